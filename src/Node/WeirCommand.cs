@@ -20,6 +20,7 @@ internal static class WeirCommand
             FormatCommand.Create(Console.In),
             ConvertCommand.Create(),
             StatusCommand.Create(),
+            DoctorCommand.Create(new HostInspection()),
             NodesCommand.Create(),
             ShardsCommand.Create(),
             LanesCommand.Create(answers),
@@ -41,6 +42,8 @@ internal static class WeirCommand
             ServeConfigCommand.Create(),
             RolloutCommand.Create(),
             SignConfigCommand.Create(),
+            HelpCommand.Create(),
+            HelpCommand.CreateVersion(),
         };
     }
 }

@@ -13,7 +13,11 @@ using Weir.Routing.Cluster.Overview;
 namespace Weir.Node.Commands;
 
 /// <summary>The node did not do what was asked; the message is for the operator.</summary>
-internal sealed class AdminRefusalException(string message) : Exception(message);
+internal sealed class AdminRefusalException(string message) : Exception(message)
+{
+    /// <summary>It does not know the route: it is of an older version.</summary>
+    public bool IsUnknownRoute { get; init; }
+}
 
 /// <summary>Asks a node's admin endpoint for a command.</summary>
 internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter errors)
@@ -46,6 +50,19 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel) =>
         GetAsync<ClusterOverview>(OverviewRoutes.Path, cancel, JsonText.PageAnswers);
+
+    /// <returns>Null from a node of a version that has none.</returns>
+    public async Task<ClusterOverview?> FindOverviewAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await GetOverviewAsync(cancel);
+        }
+        catch (AdminRefusalException refused) when (refused.IsUnknownRoute)
+        {
+            return null;
+        }
+    }
 
     /// <exception cref="AdminRefusalException">The node refused.</exception>
     public async Task<string> GetTextAsync(string path, CancellationToken cancel)
@@ -112,6 +129,17 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         using (answer)
         {
             var text = Readable.Line((await answer.Content.ReadAsStringAsync(cancel)).Trim());
+            if (answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed && text.Length == 0)
+            {
+                var path = answer.RequestMessage?.RequestUri?.AbsolutePath;
+                throw new AdminRefusalException(
+                    $"the server at {http.BaseAddress} does not know {path}: it is a node of an older version, or no "
+                    + "Weir node; upgrade it, or give --addr of a newer one")
+                {
+                    IsUnknownRoute = true,
+                };
+            }
+
             throw new AdminRefusalException(answer.StatusCode == HttpStatusCode.Unauthorized
                 && !text.Contains(AdminAccess.ShutText, StringComparison.Ordinal)
                 ? $"the node at {http.BaseAddress} asks for its token: give --token-file, or set {AdminToken.Variable}"
@@ -125,8 +153,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     {
         try
         {
-            return await answer.Content.ReadFromJsonAsync(JsonText.TypeOf<T>(json), cancel)
-                ?? throw new JsonException("null");
+            return (T)OlderAnswers.Complete(await answer.Content.ReadFromJsonAsync(JsonText.TypeOf<T>(json), cancel)
+                ?? throw new JsonException("null"));
         }
         catch (JsonException other)
         {
@@ -170,9 +198,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         }
 
         /// <summary>Runs a command against the node; a failure is said in one line.</summary>
+        /// <param name="failure">The exit code where the node could not be asked.</param>
         /// <returns>The exit code.</returns>
         public async Task<int> AskAsync(
-            ParseResult parsed, Func<AdminClient, CancellationToken, Task<int>> ask, CancellationToken cancel)
+            ParseResult parsed, Func<AdminClient, CancellationToken, Task<int>> ask, CancellationToken cancel,
+            int failure = ExitCodes.Failed)
         {
             var streams = parsed.InvocationConfiguration;
             var asked = parsed.GetValue(address)!;
@@ -214,7 +244,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 await streams.Error.WriteLineAsync($"weir: the node at {asked} takes too long to answer");
             }
 
-            return 1;
+            return failure;
         }
 
         private static async Task<int> WatchAsync(

@@ -76,7 +76,7 @@ internal static class CommandLine
     }
 
     /// <summary>A word of a letter or two is near to anything.</summary>
-    private static string WithNearest(string problem, string word, IEnumerable<string> known) =>
+    public static string WithNearest(string problem, string word, IEnumerable<string> known) =>
         word.Length > 2 && Suggestion.Closest(word, known) is { } nearest
             ? $"{problem}: did you mean {nearest}?" : problem;
 

@@ -12,7 +12,7 @@ internal static class DrainCommand
         var options = new AdminClient.Options();
         var node = new Argument<string?>("NODE")
         {
-            Description = "Name or id of the node; without it the one that is asked, after a confirmation.",
+            Description = "Name or id of the node; without it the one that is asked. A terminal asks back first.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var yes = new Option<bool>("--yes", "-y") { Description = "Drain the node that is asked without asking back." };
@@ -29,32 +29,22 @@ internal static class DrainCommand
                 var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
                 wanted = cluster.Node;
                 var name = AdminClient.NamesOf(cluster.Members).Of(wanted);
-                if (!parsed.GetValue(yes) && !await IsMeantAsync(name, terminal, client, token))
+                // A script or a preStop hook has nobody to ask, and means it.
+                if (terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
+                    $"Drain {name}, the node that is asked? It hands back its shards and ends.", terminal, client,
+                    token))
                 {
                     client.Errors.WriteLine("weir: nothing is drained");
                     return ExitCodes.Failed;
                 }
             }
 
+            var names = await client.GetNamesAsync(token); // first: the node that is asked may be the one that ends
             var drained = await client.PostAsync<DrainAnswer>(
                 $"/api/v1/nodes/{Uri.EscapeDataString(wanted)}/drain", null, token);
-            var names = await client.GetNamesAsync(token);
             client.Output.WriteLine($"node {names.Of(drained.Node)} drains, and ends");
             return ExitCodes.Done;
         }, cancel));
         return command;
-    }
-
-    private static async Task<bool> IsMeantAsync(
-        string name, TextReader? terminal, AdminClient client, CancellationToken cancel)
-    {
-        if (terminal is null)
-        {
-            throw new AdminRefusalException(
-                $"which node? `weir drain {name}` drains the one that is asked, and so does --yes");
-        }
-
-        return await Confirmation.AskAsync(
-            $"Drain {name}, the node that is asked? It hands back its shards and ends.", terminal, client, cancel);
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Weir.Node.Admin;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Commands;
@@ -24,10 +25,28 @@ internal static class StatusCommand
         {
             Description = "Show what runs on the node that is asked, with each restart's cause.",
         };
-        var command = new Command("status", "Show the state of the cluster; any node can answer.") { json, tree };
+        var check = new Option<string?>("--check")
+        {
+            Description = "Print the problems alone. Exit code 1: there is one; 2: the node could not be asked. "
+                + "With the value error, warnings do not count.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        check.AcceptOnlyFromAmong("warning", "error");
+        var command = new Command("status", "Show the state of the cluster; any node can answer.")
+        {
+            json, tree, check,
+        };
         options.AddTo(command, canBeWatched: true);
-        command.SetAction((parsed, cancel) => options.AskAsync(
-            parsed, (client, token) => (parsed.GetValue(tree), parsed.GetValue(json)) switch
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetResult(check) is not null && (parsed.GetValue(json) || parsed.GetValue(tree)))
+                parsed.AddError("--check prints problems as text: give it without --json and --tree");
+        });
+        command.SetAction((parsed, cancel) => parsed.GetResult(check) is not null
+            ? options.AskAsync(
+                parsed, (client, token) => CheckAsync(client, parsed.GetValue(check) == "error", token), cancel,
+                failure: ExitCodes.Undecided)
+            : options.AskAsync(parsed, (client, token) => (parsed.GetValue(tree), parsed.GetValue(json)) switch
             {
                 (true, true) => client.PrintAsync("/api/v1/actors", token),
                 (true, false) => PrintTreeAsync(client, token),
@@ -35,6 +54,14 @@ internal static class StatusCommand
                 _ => PrintAsync(client, token),
             }, cancel));
         return command;
+    }
+
+    private static async Task<int> CheckAsync(AdminClient client, bool errorsOnly, CancellationToken cancel)
+    {
+        var overview = await client.GetOverviewAsync(cancel);
+        ProblemText.Print(overview, client.Screen);
+        return overview.Level >= (errorsOnly ? ProblemLevel.Error : ProblemLevel.Warning)
+            ? ExitCodes.Failed : ExitCodes.Done;
     }
 
     private static async Task<int> PrintTreeAsync(AdminClient client, CancellationToken cancel)
@@ -49,7 +76,13 @@ internal static class StatusCommand
         var destinations = await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel);
         var live = cluster.Members
             .Where(member => member.Condition is MemberCondition.Alive or MemberCondition.Late).ToList();
-        ProblemText.Print(await client.GetOverviewAsync(cancel), client.Screen);
+        if (await client.FindOverviewAsync(cancel) is { } overview) ProblemText.Print(overview, client.Screen);
+        else
+        {
+            client.Screen.WriteLine("The node that is asked is of an older version, and names no remedies.");
+            NodesCommand.PrintTroubles(cluster.Members, client.Screen);
+        }
+
         client.Screen.WriteLine();
         client.Screen.WriteLine($"{Many(live.Count, "node")}, "
             + $"{Many(live.Count(member => member.Roles.Contains(NodeSelf.Writer)), "writer")}, "

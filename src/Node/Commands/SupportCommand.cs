@@ -54,7 +54,7 @@ internal static class SupportCommand
     private static async Task<List<(string File, string Text)>> CollectAsync(
         AdminClient client, CancellationToken cancel)
     {
-        await client.GetOverviewAsync(cancel);
+        await client.GetNamesAsync(cancel); // every version answers this
         List<(string File, string Text)> parts = [("versions.txt", Versions())];
         foreach (var (file, path) in Answers)
         {

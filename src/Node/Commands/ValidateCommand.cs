@@ -38,7 +38,7 @@ internal static class ValidateCommand
         return command;
     }
 
-    private static void Print(string path, ReadConfiguration read, TextWriter output, TextWriter errors)
+    public static void Print(string path, ReadConfiguration read, TextWriter output, TextWriter errors)
     {
         foreach (var message in read.Errors.Concat(read.Warnings)) errors.WriteLine($"{message}\n");
         var warnings = read.Warnings.Count == 0 ? "" : $", {Count(read.Warnings.Count, "warning")}";
