@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using Weir.Node.Actors;
 using Weir.Node.Admin;
 using Weir.Node.Cluster;
 using Weir.Node.Exporters;
@@ -92,7 +93,8 @@ internal sealed class NodeProcess(
         var block = BlockOf<ClusterBlockOptions>(early, "cluster");
         var clustering = settings.Cluster.Apply(block, out var problems);
         if (problems.Count > 0) return Refuse(problems);
-        var events = new NodeEvents(log, _metrics);
+        await using var actors = new NodeActors(log, _time);
+        var events = new NodeEvents(log, _metrics) { Supervision = actors };
         await PrepareStorageAsync();
         // Disposed from the bottom up: sources first, the listener last, because it may be a destination (the store).
         using var store = OpenStore();

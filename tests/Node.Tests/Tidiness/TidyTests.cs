@@ -84,7 +84,11 @@ public sealed partial class TidyTests
     [Fact]
     public void Only_supervisors_and_the_program_catch_every_exception()
     {
-        string[] allowed = ["src/Routing/Foundation/Actors/Supervision.cs", "src/Node/Program.cs"];
+        string[] allowed =
+        [
+            "src/Routing/Foundation/Actors/Supervision.cs", "src/Node/Actors/LoopActor.cs",
+            "src/Node/Actors/TimerScheduler.cs", "src/Node/Program.cs",
+        ];
 
         var catches =
             from file in CodeFiles().Where(file => Relative(file).StartsWith("src/", StringComparison.Ordinal))

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Foundation.Actors;
 
-/// <summary>Runs a loop again after a fault, by a <see cref="RestartPolicy"/>.</summary>
+/// <summary>Runs a loop again after a fault, by a <see cref="RestartPolicy"/>, without leaving the caller's scheduling
+/// context. Simulations and trials need that; a node has Akka.NET instead.</summary>
 public static class Supervision
 {
     /// <summary>Returns when <paramref name="run"/> returns; a stop

@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Foundation.Actors;
 
@@ -11,11 +12,13 @@ namespace Weir.Routing.Foundation.Actors;
 public sealed class Supervisor(string name, string kind, NodeEvents events, TimeProvider time)
 {
     private const int NamedMax = 3;
+    private const string HostKind = "host";
 
     private readonly Lock _gate = new();
     private readonly HashSet<Supervisor> _children = [];
     private string? _faultName;
     private Supervisor? _parent;
+    private volatile Supervisor? _adopter;
     private CancellationToken _stopping;
     private DateTimeOffset _since = time.GetUtcNow();
     private bool _isRestarting;
@@ -50,6 +53,7 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
     /// <summary>Adds a part of the node, with everything that it runs. It stays in the tree.</summary>
     public void Adopt(Supervisor part)
     {
+        part._adopter = this;
         lock (_gate) _children.Add(part);
     }
 
@@ -62,17 +66,27 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
         _parent?.Adopt(this);
         try
         {
-            await Supervision.RunAsync(
-                stop =>
-                {
-                    Started();
-                    return run(stop);
-                },
-                restarts, Faulted, time, cancel);
+            if (events.Supervision is not { } port)
+            {
+                await Supervision.RunAsync(RunOnceAsync, restarts, Faulted, time, cancel);
+                return;
+            }
+
+            await port.RunAsync(
+                new SupervisedLoop(
+                    (_parent ?? _adopter)?.GetPath() ?? [], name, RunOnceAsync, Faulted,
+                    restarts.FaultsMax, restarts.DelayMin, restarts.DelayMax, restarts.HealthyAfter),
+                cancel);
         }
         finally
         {
             _parent?.Remove(this);
+        }
+
+        Task RunOnceAsync(CancellationToken stop)
+        {
+            Started();
+            return run(stop);
         }
     }
 
@@ -88,6 +102,9 @@ public sealed class Supervisor(string name, string kind, NodeEvents events, Time
         events.ActorHangs(_faultName ?? name, deadline, string.Join(", ", children));
         return false;
     }
+
+    /// <returns>The names from below the host down to this actor.</returns>
+    private string[] GetPath() => kind == HostKind ? [] : [.. (_parent ?? _adopter)?.GetPath() ?? [], name];
 
     private void Remove(Supervisor child)
     {

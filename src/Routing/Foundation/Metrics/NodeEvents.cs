@@ -16,6 +16,10 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     public MetricRegistry Metrics { get; } = metrics;
 
+    /// <summary>Runs the loops of the node's actors. Null: they run in their callers' scheduling context, by which a
+    /// simulation orders all steps.</summary>
+    public ISupervision? Supervision { get; init; }
+
     /// <summary>Why the spool takes nothing and sources wait, and what to do about it; null while commits
     /// succeed.</summary>
     public string? SpoolTrouble

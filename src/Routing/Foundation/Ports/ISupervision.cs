@@ -1,0 +1,22 @@
+namespace Weir.Routing.Foundation.Ports;
+
+/// <summary>A loop, its place in the tree of actors, and how it is restarted after faults.</summary>
+/// <param name="Parents">Names of the actors above it, from the top. The host is not among them.</param>
+/// <param name="RunAsync">One run, until it ends or faults.</param>
+/// <param name="Faulted">Called for each fault, with the number of faults in a row.</param>
+/// <param name="FaultsMax">Faults in a row that are followed by a restart; <see cref="int.MaxValue"/>: all.</param>
+/// <param name="DelayMin">Wait before the first restart. It doubles with each fault in a row.</param>
+/// <param name="HealthyAfter">After a run of this length, faults are counted from 1 again.</param>
+public sealed record SupervisedLoop(
+    IReadOnlyList<string> Parents, string Name, Func<CancellationToken, Task> RunAsync, Action<int, Exception> Faulted,
+    int FaultsMax, TimeSpan DelayMin, TimeSpan DelayMax, TimeSpan HealthyAfter);
+
+/// <summary>Runs loops and restarts them after faults. In a node that is Akka.NET.</summary>
+/// <seealso href="docs/decisions/0033-actor-tree.md"/>
+public interface ISupervision
+{
+    /// <summary>Returns when the loop does. It runs at least once, and two of its runs never overlap.</summary>
+    /// <param name="cancel">Given to the loop. What the loop throws after it is no fault.</param>
+    /// <exception cref="Exception">The last fault, when no restart is left.</exception>
+    Task RunAsync(SupervisedLoop supervised, CancellationToken cancel);
+}
