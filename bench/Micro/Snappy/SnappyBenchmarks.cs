@@ -21,7 +21,7 @@ public class SnappyBenchmarks
         if (Weir_decode() != _text.Length || !_output.AsSpan().SequenceEqual(_text))
             throw new InvalidOperationException("the round trip differs");
 
-        Console.WriteLine($"// of {_text.Length} bytes: Weir {_compressed.Length}, IronSnappy {IronSnappy_encode()}");
+        Console.WriteLine($"// of {_text.Length} bytes: Weir {_compressed.Length}, Snappier {Snappier_encode()}");
     }
 
     [Benchmark(Baseline = true)]
@@ -31,10 +31,13 @@ public class SnappyBenchmarks
     public int Libsnappy_encode() => NativeSnappy.Compress(_text, _block);
 
     [Benchmark]
-    public int IronSnappy_encode() => IronSnappy.Snappy.Encode(_text).Length;
+    public int Snappier_encode() => Snappier.Snappy.Compress(_text, _block);
 
     [Benchmark]
     public int Weir_decode() => SnappyDecoder.TryDecompress(_compressed, _output, out var written) ? written : -1;
+
+    [Benchmark]
+    public int Snappier_decode() => Snappier.Snappy.Decompress(_compressed, _output);
 
     [Benchmark]
     public int Libsnappy_decode() => NativeSnappy.Decompress(_compressed, _output);

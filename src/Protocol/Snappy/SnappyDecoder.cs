@@ -1,15 +1,16 @@
-using System.Runtime.CompilerServices;
+using System.Buffers;
 
 namespace Weir.Protocol.Snappy;
 
-/// <summary>Reads raw Snappy blocks from anywhere: every length and offset is checked before it is followed.</summary>
+/// <summary>Reads raw Snappy blocks from anywhere, with Snappier. What it accepts is safe to join.</summary>
+/// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
 public static unsafe class SnappyDecoder
 {
     /// <summary>Largest uncompressed length accepted: 1 GiB. Callers with a tighter limit check it first.</summary>
     public const int UncompressedBytesMax = 1 << 30;
 
-    // One literal or copy of up to 16 bytes is moved whole when both sides have this much room left.
-    private const int FastBytes = 16;
+    // The longest literal whose length stands in its tag.
+    private const int ShortLiteralMax = 60;
 
     /// <summary>The length that the block states, before anything is trusted or allocated.</summary>
     /// <returns>False when the preamble is malformed or above <see cref="UncompressedBytesMax"/>.</returns>
@@ -31,111 +32,86 @@ public static unsafe class SnappyDecoder
         written = 0;
         if (!SnappyFormat.TryReadPreamble(block, out var stated, out var consumed)) return false;
         if (stated > UncompressedBytesMax || stated > destination.Length) return false;
-
-        fixed (byte* input = block, output = destination)
-        {
-            if (!TryDecompressBody(input + consumed, input + block.Length, output, output + (int)stated)) return false;
-        }
+        if (!HasWholeElements(block[consumed..], stated)) return false;
+        if (stated > 0 && !TryDecode(block, destination[..(int)stated])) return false;
 
         written = (int)stated;
         return true;
     }
 
-    private static bool TryDecompressBody(byte* input, byte* inputEnd, byte* start, byte* end)
+    /// <summary>Whether the elements end with the body and yield exactly what is stated.</summary>
+    /// <remarks>Snappier reads blocks as streams: it takes a last element that is cut short. Joined with another body,
+    /// that element would take in the other's bytes.</remarks>
+    private static bool HasWholeElements(ReadOnlySpan<byte> body, uint stated)
     {
-        var output = start;
-        while (input < inputEnd)
+        long yielded = 0, at = 0;
+        while (at < body.Length)
         {
-            uint tag = *input++;
-            if ((tag & 3) == SnappyFormat.Literal)
+            int tag = body[(int)at++], kind = tag & 3;
+            long length = (tag >> 2) + 1;
+            if (kind != SnappyFormat.Literal)
             {
-                var length = (tag >> 2) + 1;
-                if (length <= FastBytes && inputEnd - input >= FastBytes && end - output >= FastBytes)
-                {
-                    SnappyFormat.Move(input, output);
-                }
-                else
-                {
-                    if (length > 60 && !TryReadLiteralLength(ref input, inputEnd, ref length)) return false;
-                    if (length > (ulong)(inputEnd - input) || length > (ulong)(end - output)) return false;
-
-                    Buffer.MemoryCopy(input, output, length, length);
-                }
-
-                input += length;
-                output += length;
+                yielded += kind == SnappyFormat.CopyNear ? ((tag >> 2) & 7) + 4 : length;
+                at += 1 << (kind - 1); // the offset: 1, 2 or 4 bytes
                 continue;
             }
 
-            if (!TryReadCopy(ref input, inputEnd, tag, out var copied, out var offset)) return false;
-            if (offset == 0 || offset > (ulong)(output - start) || copied > (ulong)(end - output)) return false;
+            if (length > ShortLiteralMax)
+            {
+                // The length stands in 1 to 4 bytes behind the tag, minus one.
+                var bytes = (int)length - ShortLiteralMax;
+                if (body.Length - at < bytes) return false;
+                length = 1;
+                for (var i = 0; i < bytes; i++) length += (long)body[(int)at++] << (8 * i);
+            }
 
-            Copy(output, offset, copied, end);
-            output += copied;
+            yielded += length;
+            at += length;
         }
 
-        return output == end;
+        return at == body.Length && yielded == stated;
     }
 
-    /// <summary>Lengths above 60 stand in 1 to 4 bytes behind the tag, minus one.</summary>
-    private static bool TryReadLiteralLength(ref byte* input, byte* inputEnd, ref uint length)
+    /// <summary>Straight into the destination: for spans, Snappier would decode into a buffer of its own.</summary>
+    private static bool TryDecode(ReadOnlySpan<byte> block, Span<byte> destination)
     {
-        var bytes = (int)length - 60;
-        if (inputEnd - input < bytes) return false;
-
-        uint stated = 0;
-        for (var i = 0; i < bytes; i++) stated |= (uint)input[i] << (8 * i);
-        if (stated >= UncompressedBytesMax) return false;
-
-        input += bytes;
-        length = stated + 1;
-        return true;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryReadCopy(ref byte* input, byte* inputEnd, uint tag, out uint length, out uint offset)
-    {
-        length = (tag >> 2) + 1;
-        offset = 0;
-        switch (tag & 3)
+        fixed (byte* input = block, output = destination)
         {
-            case SnappyFormat.CopyNear:
-                if (input >= inputEnd) return false;
-                length = ((tag >> 2) & 7) + 4;
-                offset = ((tag >> 5) << 8) | *input++;
+            try
+            {
+                Snappier.Snappy.Decompress(
+                    new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory),
+                    new PinnedBytes(output, destination.Length));
                 return true;
-            case SnappyFormat.CopyFar:
-                if (inputEnd - input < sizeof(ushort)) return false;
-                offset = Unsafe.ReadUnaligned<ushort>(input);
-                input += sizeof(ushort);
-                return true;
-            default:
-                if (inputEnd - input < sizeof(uint)) return false;
-                offset = Unsafe.ReadUnaligned<uint>(input);
-                input += sizeof(uint);
-                return true;
+            }
+            catch (InvalidDataException)
+            {
+                return false; // a copy reaches before the start of the block
+            }
         }
     }
 
-    /// <summary>Copies from behind; where source and target overlap, the bytes just written repeat.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Copy(byte* output, uint offset, uint length, byte* end)
+    /// <summary>A pinned span as memory, and as a writer that has just this memory.</summary>
+    private sealed class PinnedBytes(byte* start, int length) : MemoryManager<byte>, IBufferWriter<byte>
     {
-        var from = output - offset;
-        if (offset >= FastBytes && end - output >= 4 * FastBytes)
+        private int _written;
+
+        public override Span<byte> GetSpan() => new(start, length);
+
+        public override MemoryHandle Pin(int elementIndex = 0) => new(start + elementIndex);
+
+        public override void Unpin()
         {
-            // 64 is the longest copy: up to four whole moves, none of which reads what it has not yet written.
-            SnappyFormat.Move(from, output);
-            if (length <= FastBytes) return;
-
-            SnappyFormat.Move(from + FastBytes, output + FastBytes);
-            if (length <= 2 * FastBytes) return;
-
-            SnappyFormat.Move(from + 2 * FastBytes, output + 2 * FastBytes);
-            SnappyFormat.Move(from + 3 * FastBytes, output + 3 * FastBytes);
-            return;
         }
 
-        for (var i = 0u; i < length; i++) output[i] = from[i];
+        void IBufferWriter<byte>.Advance(int count) => _written += count;
+
+        Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint) => Memory[_written..];
+
+        Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => GetSpan()[_written..];
+
+        protected override void Dispose(bool disposing)
+        {
+        }
     }
 }

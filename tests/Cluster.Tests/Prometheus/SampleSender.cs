@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
-using IronSnappy;
+using Snappier;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 
@@ -46,7 +46,7 @@ public sealed class SampleSender(Uri url, int series) : IDisposable
             written += WriteRequestWriter.WriteSample(request.AsSpan(written), TimeOf(push), push);
         }
 
-        return Snappy.Encode(request.AsSpan(0, written));
+        return Snappy.CompressToArray(request.AsSpan(0, written));
     }
 
     private async Task SendAsync(byte[] body)

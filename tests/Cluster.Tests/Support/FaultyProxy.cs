@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Google.Protobuf;
-using IronSnappy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Snappier;
 using Weir.Cluster.Tests.Protos;
 
 namespace Weir.Cluster.Tests.Support;
@@ -53,7 +53,7 @@ public sealed class FaultyProxy : IAsyncDisposable
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        var request = PushRequest.Parser.ParseFrom(Snappy.Decode(body.ToArray()));
+        var request = PushRequest.Parser.ParseFrom(Snappy.DecompressToArray(body.ToArray()));
         var again = Select(request, Repeats);
         if (again.Streams.Count > 0) (await SendAsync(context, BodyOf(again))).Dispose();
         await AnswerAsync(context, BodyOf(Select(request, line => !Swallows(line))));
@@ -74,7 +74,7 @@ public sealed class FaultyProxy : IAsyncDisposable
 
     private static ByteArrayContent BodyOf(PushRequest request)
     {
-        var content = new ByteArrayContent(Snappy.Encode(request.ToByteArray()));
+        var content = new ByteArrayContent(Snappy.CompressToArray(request.ToByteArray()));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-protobuf");
         return content;
     }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
-using IronSnappy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Snappier;
 using Weir.Cluster.Tests.Protos;
 using Weir.Support;
 
@@ -219,7 +219,7 @@ public sealed class LokiSink : IAsyncDisposable
 
     private void Store(string tenant, byte[] body, bool isHalf)
     {
-        var request = PushRequest.Parser.ParseFrom(Snappy.Decode(body));
+        var request = PushRequest.Parser.ParseFrom(Snappy.DecompressToArray(body));
         if (Received is { } received)
         {
             lock (_changed) received(tenant, request);

@@ -21,6 +21,10 @@ public sealed class SnappyDecoderTests
     [InlineData("near copy cut short", new byte[] { 5, 0, 1, 1 })]
     [InlineData("far copy cut short", new byte[] { 5, 0, 1, 2 | (3 << 2), 1 })]
     [InlineData("farthest copy cut short", new byte[] { 5, 0, 1, 3 | (3 << 2), 1, 0, 0 })]
+    [InlineData("complete, then a copy cut short", new byte[] { 1, 0, 1, 2 | (3 << 2), 1 })]
+    [InlineData("complete, then a literal without bytes", new byte[] { 1, 0, 1, 3 << 2 })]
+    [InlineData("complete within a literal cut short", new byte[] { 2, 3 << 2, 1, 2 })]
+    [InlineData("nothing stated, and a literal", new byte[] { 0, 0, 1 })]
     public void Malformed_blocks_are_refused(string fault, byte[] block)
     {
         Assert.False(SnappyDecoder.TryDecompress(block, new byte[64], out var written), fault);
@@ -68,6 +72,26 @@ public sealed class SnappyDecoderTests
 
             Assert.True(memory.AsSpan(0, 64).IndexOfAnyExcept((byte)0xa5) < 0);
             Assert.True(memory.AsSpan(64 + (accepted ? written : input.Length)).IndexOfAnyExcept((byte)0xa5) < 0);
+        });
+    }
+
+    [Fact]
+    public void Damaged_blocks_are_judged_as_the_format_says()
+    {
+        var encoder = new SnappyEncoder();
+        Fuzz.Run(20_000, random =>
+        {
+            var input = new byte[random.Next(300)];
+            random.GetItems("ab"u8, input);
+            var destination = new byte[SnappyEncoder.MaxCompressedLength(input.Length)];
+            var block = Fuzz.Damage(random, destination[..encoder.Compress(input, destination)]);
+            if (random.Next(4) == 0) block = [.. block, .. Fuzz.Bytes(random, 3)];
+            var output = new byte[1024];
+
+            var accepted = SnappyDecoder.TryDecompress(block, output, out var written);
+
+            var expected = PlainSnappy.Decode(block) is { Length: <= 1024 } fitting ? fitting : null;
+            Assert.Equal(expected, accepted ? output[..written] : null);
         });
     }
 }
