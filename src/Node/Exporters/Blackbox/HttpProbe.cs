@@ -38,7 +38,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         "Returns the Last-Modified HTTP response header in unixtime");
 
     private readonly TlsFacts _tls = new();
-    private readonly IWebProxy? _proxy = ConfiguredProxy.From(options.Client.Proxy);
+    private readonly ConfiguredProxy? _proxy = ConfiguredProxy.From(options.Client.Proxy);
     private byte[] _body = [];
     private (double Resolve, double Connect, double Tls, double Processing, double Transfer) _phases;
     private IPAddress? _first; // the target's, looked up once
@@ -123,6 +123,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
+        _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
         var (host, started) = (context.DnsEndPoint.Host.Trim('[', ']'), probe.Now);
         var address = _first;
         if (host != _firstHost)
@@ -156,6 +157,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
 
         if (!request.Headers.NonValidated.Contains("User-Agent"))
             request.Headers.TryAddWithoutValidation("User-Agent", HttpClients.UserAgent);
+        _proxy?.Authorize(request);
         return request;
     }
 

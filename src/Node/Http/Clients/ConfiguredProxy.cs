@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Http.Clients;
@@ -22,8 +23,27 @@ internal sealed class ConfiguredProxy : IWebProxy
 
     public ICredentials? Credentials { get; set; }
 
-    /// <summary>The user and password for a proxy; null for none.</summary>
-    public NetworkCredential? UserOf(Uri proxy) => Credentials?.GetCredential(proxy, "Basic");
+    /// <summary>The user and password for a proxy, as a header; null for none.</summary>
+    public AuthenticationHeaderValue? BasicOf(Uri proxy) => Credentials?.GetCredential(proxy, "Basic") is { } user
+        ? Clients.Credentials.Basic(user.UserName, user.Password) : null;
+
+    /// <summary>Gives a request that the proxy reads its password at once: after a 407 the body would travel
+    /// twice.</summary>
+    public void Authorize(HttpRequestMessage request)
+    {
+        var server = request.RequestUri!;
+        var isRead = server.Scheme == Uri.UriSchemeHttp && !IsBypassed(server)
+            && _forHttp!.Scheme is "http" or "https";
+        // A request that was redirected still has the header, and the proxy may not be there to take it out.
+        if (_forHttp is not null && BasicOf(_forHttp) is { } basic)
+            request.Headers.ProxyAuthorization = isRead ? basic : null;
+    }
+
+    /// <summary>The same for the runtime's own CONNECT, which is seen only when a connection is made for it.</summary>
+    public void AuthorizeTunnel(HttpRequestMessage request)
+    {
+        if (request.Method == HttpMethod.Connect) request.Headers.ProxyAuthorization ??= BasicOf(request.RequestUri!);
+    }
 
     /// <returns>Null when the options name none.</returns>
     public static ConfiguredProxy? From(ProxyOptions options)

@@ -16,6 +16,11 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
 {
     private const int AnswerBytesMax = 16 * 1024;
 
+    // The kernel probes a quiet connection, and ends it about a minute after the last sign of its peer.
+    private const int QuietSeconds = 30;
+    private const int ProbeIntervalSeconds = 10;
+    private const int ProbesMax = 3;
+
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     /// <returns>To a server of https, a stream that has its TLS already.</returns>
     /// <exception cref="HttpRequestException">The proxy refused.</exception>
@@ -54,7 +59,7 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         TargetHost = string.IsNullOrEmpty(tls.TargetHost) ? server.IdnHost : tls.TargetHost,
         EnabledSslProtocols = tls.EnabledSslProtocols,
         RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
-        LocalCertificateSelectionCallback = tls.LocalCertificateSelectionCallback,
+        ClientCertificateContext = tls.ClientCertificateContext,
         ApplicationProtocols = version.Major >= 2
             ? [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http11],
     };
@@ -73,9 +78,8 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"CONNECT {host}:{target.Port} HTTP/1.1\r\n");
         text.Append(CultureInfo.InvariantCulture, $"Host: {host}:{target.Port}\r\n");
-        if (proxy?.UserOf(through) is { } user)
-            text.Append(CultureInfo.InvariantCulture,
-                $"Proxy-Authorization: {Credentials.Basic(user.UserName, user.Password)}\r\n");
+        if (proxy?.BasicOf(through) is { } basic)
+            text.Append(CultureInfo.InvariantCulture, $"Proxy-Authorization: {basic}\r\n");
         foreach (var (name, values) in options.Proxy.ConnectHeaders)
         {
             foreach (var value in values) text.Append(name).Append(": ").Append(value.Reveal()).Append("\r\n");
@@ -84,7 +88,8 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         return Encoding.UTF8.GetBytes(text.Append("\r\n").ToString());
     }
 
-    private static async Task<Stream> DialAsync(DnsEndPoint target, CancellationToken cancel)
+    /// <summary>Opens a TCP connection with keep-alive.</summary>
+    public static async Task<Stream> DialAsync(DnsEndPoint target, CancellationToken cancel)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
@@ -96,6 +101,10 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
             if (!socket.Connected) socket.Dispose();
         }
 
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, QuietSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeIntervalSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, ProbesMax);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         return new NetworkStream(socket, ownsSocket: true);
     }
 

@@ -25,7 +25,7 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
             var response = await base.SendAsync(request, cancel);
             if (followed == RedirectsMax || Target(request, response) is not { } target) return response;
             response.Dispose();
-            if (!SameOrigin(origin, target))
+            if (!IsSameServer(origin, target))
             {
                 request.Options.Set(LeftOriginKey, true);
                 request.Headers.Authorization = null;
@@ -48,7 +48,8 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
         return downgrade || target.Scheme is not ("http" or "https") ? null : target;
     }
 
-    private static bool SameOrigin(Uri left, Uri right) =>
-        left.Scheme == right.Scheme && left.Port == right.Port
-        && left.IdnHost.Equals(right.IdnHost, StringComparison.OrdinalIgnoreCase);
+    /// <summary>The same host and port; or the same host, which asks for TLS and so has another port.</summary>
+    private static bool IsSameServer(Uri origin, Uri target) =>
+        origin.IdnHost.Equals(target.IdnHost, StringComparison.OrdinalIgnoreCase)
+        && (origin.Scheme == target.Scheme ? origin.Port == target.Port : target.Scheme == Uri.UriSchemeHttps);
 }

@@ -7,73 +7,63 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Http.Clients;
 
-/// <summary>Certificates and trust of one client or listener; files that changed are read again at the next
-/// handshake.</summary>
-internal sealed class TlsMaterial(TlsOptions options)
+/// <summary>Certificates and trust of one client or listener, as they were when this was made.</summary>
+internal sealed class TlsMaterial
 {
-    private readonly Lock _gate = new();
-    private (DateTime CertificateAt, DateTime KeyAt, X509Certificate2 Certificate)? _client;
-    private (DateTime At, X509Certificate2Collection Authorities)? _trust;
+    private const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
+    private const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
+
+    private readonly TlsOptions _options;
+    private readonly SslStreamCertificateContext? _own;
+    private readonly X509Certificate2Collection? _authorities;
 
     /// <exception cref="ComponentException">A file or a PEM text cannot be read.</exception>
-    public SslClientAuthenticationOptions ToClientOptions()
+    public TlsMaterial(TlsOptions options)
     {
-        try
-        {
-            if (options.HasCertificate) ReadCertificate();
-            if (HasAuthorities) ReadAuthorities();
-        }
-        catch (SystemException fault)
-            when (fault is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw new ComponentException($"tls_config: {fault.Message}");
-        }
-
-        var client = new SslClientAuthenticationOptions
-        {
-            EnabledSslProtocols = Protocols(options.VersionMin),
-            RemoteCertificateValidationCallback = IsTrusted,
-        };
-        if (options.ServerName.Length > 0) client.TargetHost = options.ServerName;
-        if (options.HasCertificate)
-            client.LocalCertificateSelectionCallback = (_, _, _, _, _) => ReadCertificate();
-        return client;
+        _options = options;
+        if (options.HasCertificate) _own = Read(ReadCertificate, options.CertificateFile, options.KeyFile);
+        if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Read(ReadAuthorities, options.CaFile);
     }
+
+    /// <summary>Tells when it is time for new material. Call it before the first one is made.</summary>
+    public static WatchedFiles Watch(TlsOptions options) =>
+        new(options.CaFile, options.CertificateFile, options.KeyFile);
+
+    public SslClientAuthenticationOptions ToClientOptions() => new()
+    {
+        TargetHost = _options.ServerName.Length > 0 ? _options.ServerName : null,
+        EnabledSslProtocols = Protocols(_options.VersionMin),
+        RemoteCertificateValidationCallback = IsTrusted,
+        ClientCertificateContext = _own,
+        // For the broker's client library, which takes a certificate and no chain.
+        LocalCertificateSelectionCallback = _own is null ? null : (_, _, _, _, _) => _own.TargetCertificate,
+    };
 
     /// <summary>For a listener: its certificate and, with authorities, the proof of clients.</summary>
-    /// <exception cref="ComponentException">A file or a PEM text cannot be read.</exception>
-    public SslServerAuthenticationOptions ToServerOptions()
+    public SslServerAuthenticationOptions ToServerOptions() => new()
     {
-        try
-        {
-            if (HasAuthorities) ReadAuthorities();
-            return new SslServerAuthenticationOptions
-            {
-                EnabledSslProtocols = Protocols(options.VersionMin),
-                ServerCertificate = ReadCertificate(),
-                ClientCertificateRequired = HasAuthorities,
-                RemoteCertificateValidationCallback = HasAuthorities
-                    ? (_, certificate, chain, _) => ProblemOf(certificate, chain, "1.3.6.1.5.5.7.3.2") is null : null,
-            };
-        }
-        catch (SystemException fault)
-            when (fault is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw new ComponentException($"tls_config: {fault.Message}");
-        }
-    }
+        EnabledSslProtocols = Protocols(_options.VersionMin),
+        ServerCertificateContext = _own,
+        ClientCertificateRequired = _authorities is not null,
+        AllowTlsResume = _authorities is null, // a resumed session has forgotten the client's intermediate authorities
+        RemoteCertificateValidationCallback = _authorities is null ? null : IsClientTrusted,
+    };
 
-    private bool HasAuthorities => options.CaPem.Length > 0 || options.CaFile.Length > 0;
+    /// <inheritdoc cref="IsTrusted"/>
+    private bool IsClientTrusted(
+        object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        ProblemOf(certificate, chain, ClientPurpose) is not { } problem ? true
+            : throw new AuthenticationException($"the client's certificate is not trusted: {problem}");
 
     /// <exception cref="AuthenticationException">It is not, and why: for a false .NET would say no more than that this
     /// method was asked.</exception>
     private bool IsTrusted(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (options.InsecureSkipVerify) return true;
+        if (_options.InsecureSkipVerify) return true;
         if (certificate is null) throw new AuthenticationException("the server shows no certificate");
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             throw new AuthenticationException($"the server's certificate is for other names: {NamesOf(certificate)}");
-        var problem = HasAuthorities ? ProblemOf(certificate, chain, "1.3.6.1.5.5.7.3.1")
+        var problem = _authorities is not null ? ProblemOf(certificate, chain, ServerPurpose)
             : errors == SslPolicyErrors.None ? null : TextOf(chain);
         return problem is null ? true
             : throw new AuthenticationException($"the server's certificate is not trusted: {problem}");
@@ -94,7 +84,7 @@ internal sealed class TlsMaterial(TlsOptions options)
         if (certificate is null) return "there is none";
         using var own = new X509Chain();
         own.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        own.ChainPolicy.CustomTrustStore.AddRange(ReadAuthorities());
+        own.ChainPolicy.CustomTrustStore.AddRange(_authorities!);
         own.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         own.ChainPolicy.ApplicationPolicy.Add(new Oid(purpose));
         if (chain is not null) own.ChainPolicy.ExtraStore.AddRange(chain.ChainPolicy.ExtraStore);
@@ -105,37 +95,35 @@ internal sealed class TlsMaterial(TlsOptions options)
     private static string TextOf(X509Chain? chain) =>
         chain?.ChainStatus is [var first, ..] ? first.StatusInformation.TrimEnd('.') : "its issuer is not known";
 
-    private X509Certificate2 ReadCertificate()
+    /// <param name="files">Named where their contents are of no use.</param>
+    private static T Read<T>(Func<T> read, params string[] files)
     {
-        var (certificateAt, keyAt) = (ChangedAt(options.CertificateFile), ChangedAt(options.KeyFile));
-        lock (_gate)
+        try
         {
-            if (_client is { } known && known.CertificateAt == certificateAt && known.KeyAt == keyAt)
-                return known.Certificate;
-            var pem = options.CertificateFile.Length > 0
-                ? File.ReadAllText(options.CertificateFile) : options.CertificatePem;
-            var key = options.KeyFile.Length > 0 ? File.ReadAllText(options.KeyFile) : options.KeyPem?.Reveal();
-            var certificate = X509Certificate2.CreateFromPem(pem, key);
-            _client = (certificateAt, keyAt, certificate);
-            return certificate;
+            return read();
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            throw new ComponentException($"tls_config: {unreadable.Message}");
+        }
+        catch (CryptographicException malformed)
+        {
+            var place = string.Join(" and ", files.Where(file => file.Length > 0));
+            throw new ComponentException($"tls_config: {place}{(place.Length > 0 ? ": " : "")}{malformed.Message}");
         }
     }
+
+    private SslStreamCertificateContext ReadCertificate() => CertificateChain.Of(
+        _options.CertificateFile.Length > 0 ? File.ReadAllText(_options.CertificateFile) : _options.CertificatePem,
+        _options.KeyFile.Length > 0 ? File.ReadAllText(_options.KeyFile) : _options.KeyPem?.Reveal());
 
     private X509Certificate2Collection ReadAuthorities()
     {
-        var at = ChangedAt(options.CaFile);
-        lock (_gate)
-        {
-            if (_trust is { } known && known.At == at) return known.Authorities;
-            var authorities = new X509Certificate2Collection();
-            authorities.ImportFromPem(options.CaFile.Length > 0 ? File.ReadAllText(options.CaFile) : options.CaPem);
-            if (authorities.Count == 0) throw new CryptographicException("the authorities' PEM holds no certificate");
-            _trust = (at, authorities);
-            return authorities;
-        }
+        var authorities = new X509Certificate2Collection();
+        authorities.ImportFromPem(_options.CaFile.Length > 0 ? File.ReadAllText(_options.CaFile) : _options.CaPem);
+        return authorities.Count > 0
+            ? authorities : throw new CryptographicException("the authorities' PEM holds no certificate");
     }
-
-    private static DateTime ChangedAt(string path) => path.Length > 0 ? File.GetLastWriteTimeUtc(path) : default;
 
     private static SslProtocols Protocols(TlsVersion least)
     {

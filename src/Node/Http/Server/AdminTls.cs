@@ -16,6 +16,8 @@ internal static class AdminTls
         [SslProtocols.Tls, SslProtocols.Tls11, SslProtocols.Tls12, SslProtocols.Tls13];
 #pragma warning restore SYSLIB0039, CA5397, CA5398
 
+    /// <summary>Files that change are read again at the next handshake. While they cannot be used, as in the middle of
+    /// a renewal, what was read before stays.</summary>
     /// <exception cref="IOException">A certificate or key cannot be read, is malformed, or they do not
     /// match.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
@@ -23,27 +25,24 @@ internal static class AdminTls
     {
         _ = TryParseClientAuth(options.ClientAuthType, out var mode, out var verify);
         _ = TryParseVersions(options.MinVersion, options.MaxVersion, out var protocols);
-        try
+        var (gate, files) = (new Lock(), new WatchedFiles(options.CertFile, options.KeyFile, options.ClientCaFile));
+        var current = Read(options);
+        return new HttpsConnectionAdapterOptions
         {
-            var pem = options.CertPem.Length > 0 ? options.CertPem : File.ReadAllText(options.CertFile);
-            var key = options.KeyPem.IsEmpty ? File.ReadAllText(options.KeyFile) : options.KeyPem.Reveal();
-            var chain = new X509Certificate2Collection();
-            chain.ImportFromPem(pem);
-            var authorities = Authorities(options);
-            return new HttpsConnectionAdapterOptions
+            // Kestrel wants to be given a certificate. The context takes its place.
+            ServerCertificate = current.Own.TargetCertificate,
+            OnAuthenticate = (_, handshake) =>
             {
-                ServerCertificate = X509Certificate2.CreateFromPem(pem, key),
-                ServerCertificateChain = chain,
-                ClientCertificateMode = mode,
-                SslProtocols = protocols,
-                ClientCertificateValidation = (certificate, _, _) => !verify || IsTrusted(certificate, authorities),
-            };
-        }
-        // ArgumentException: the PEM has no key of the certificate's kind.
-        catch (Exception unusable) when (unusable is CryptographicException or ArgumentException)
-        {
-            throw new IOException($"http.tls: certificate and key cannot be used: {unusable.Message}", unusable);
-        }
+                lock (gate) current = files.HaveChanged() ? TryRead(options) ?? current : current;
+                (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, current.Own);
+                // A resumed session has forgotten the client's intermediate authorities.
+                handshake.AllowTlsResume = !verify;
+            },
+            ClientCertificateMode = mode,
+            SslProtocols = protocols,
+            ClientCertificateValidation = (certificate, shown, _) =>
+                !verify || IsTrusted(certificate, shown, current.Authorities),
+        };
     }
 
     public static bool TryParseClientAuth(string name, out ClientCertificateMode mode, out bool verify)
@@ -74,6 +73,34 @@ internal static class AdminTls
     private static int IndexOf(string version) =>
         Array.FindIndex(VersionNames, name => name == version || $"Version{name}" == version);
 
+    private static Material Read(HttpTlsOptions options)
+    {
+        try
+        {
+            var pem = options.CertPem.Length > 0 ? options.CertPem : File.ReadAllText(options.CertFile);
+            var key = options.KeyPem.IsEmpty ? File.ReadAllText(options.KeyFile) : options.KeyPem.Reveal();
+            return new Material(CertificateChain.Of(pem, key), Authorities(options));
+        }
+        catch (CryptographicException unusable)
+        {
+            throw new IOException($"http.tls: certificate and key cannot be used: {unusable.Message}", unusable);
+        }
+    }
+
+    private static Material? TryRead(HttpTlsOptions options)
+    {
+        try
+        {
+            var read = Read(options);
+            // An empty file is one that is being written. Without authorities, all those of the host would count.
+            return options.ClientCaFile.Length > 0 && read.Authorities.Count == 0 ? null : read;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     private static X509Certificate2Collection Authorities(HttpTlsOptions options)
     {
         var authorities = new X509Certificate2Collection();
@@ -82,13 +109,18 @@ internal static class AdminTls
         return authorities;
     }
 
-    private static bool IsTrusted(X509Certificate2 certificate, X509Certificate2Collection authorities)
+    /// <param name="shown">Has the intermediate authorities that the client has sent.</param>
+    private static bool IsTrusted(
+        X509Certificate2 certificate, X509Chain? shown, X509Certificate2Collection authorities)
     {
         using var chain = new X509Chain();
         // Without authorities of its own, those of the host count.
         if (authorities.Count > 0) chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        if (shown is not null) chain.ChainPolicy.ExtraStore.AddRange(shown.ChainPolicy.ExtraStore);
         return chain.Build(certificate);
     }
+
+    private sealed record Material(SslStreamCertificateContext Own, X509Certificate2Collection Authorities);
 }

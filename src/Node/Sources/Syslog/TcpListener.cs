@@ -33,8 +33,7 @@ internal sealed class TcpListener(
     /// <exception cref="ComponentException">The certificate cannot be used.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
-        var tls = form().Options.Tls is { } options ? new TlsMaterial(options) : null;
-        _ = tls?.ToServerOptions(); // an unreadable certificate fails now, not at the first connection
+        var tls = form().Options.Tls is { } options ? new ListenerTls(context.Host, options) : null;
         socket.Listen(BacklogMax);
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
@@ -64,7 +63,7 @@ internal sealed class TcpListener(
         }
     }
 
-    private async Task ServeAsync(Socket accepted, TlsMaterial? tls, CancellationToken cancel)
+    private async Task ServeAsync(Socket accepted, ListenerTls? tls, CancellationToken cancel)
     {
         context.Metrics.Connections.Add(1L);
         try
@@ -75,17 +74,16 @@ internal sealed class TcpListener(
             Stream stream = tls is null ? plain : await HandshakeAsync(plain, tls, cancel);
             await new SyslogConnection(context, stream, peer, form).RunAsync(cancel);
         }
-        catch (Exception refused) when (refused is AuthenticationException or TimeoutException
-            or ComponentException)
+        catch (Exception refused) when (refused is AuthenticationException or TimeoutException)
         {
             context.Metrics.ClosedForTls.Increment();
             context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "a TLS handshake failed",
-                new LogField("reason", refused.Message));
+                new LogField("reason", FailureText.Of(refused)));
         }
         catch (Exception broken) when (broken is IOException or SocketException)
         {
             context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, "a sender's connection broke",
-                new LogField("reason", broken.Message));
+                new LogField("reason", FailureText.Of(broken)));
         }
         finally
         {
@@ -94,10 +92,10 @@ internal sealed class TcpListener(
         }
     }
 
-    private async Task<SslStream> HandshakeAsync(Stream stream, TlsMaterial tls, CancellationToken cancel)
+    private async Task<SslStream> HandshakeAsync(Stream stream, ListenerTls tls, CancellationToken cancel)
     {
         var secured = new SslStream(stream);
-        await secured.AuthenticateAsServerAsync(tls.ToServerOptions(), cancel)
+        await secured.AuthenticateAsServerAsync(tls.GetOptions(), cancel)
             .WaitAsync(HandshakeTimeout, context.Host.Time, cancel);
         return secured;
     }

@@ -26,9 +26,38 @@ public sealed class ProxyTests
 
         Assert.Equal(new PushAnswer(PushOutcome.Answered, 204, default, ""), answer);
         Assert.Equal(50_000, Assert.Single(server.Seen).Body.Length);
-        Assert.Contains(proxy.Heads, head => head.StartsWith($"POST http://localhost:{server.Port}/loki/api/v1/push"));
-        Assert.Contains(proxy.Heads, head =>
-            head.Contains("Proxy-Authorization: Basic " + Convert.ToBase64String("me:pa:ss"u8)));
+        var head = Assert.Single(proxy.Heads); // no 407 came first
+        Assert.StartsWith($"POST http://localhost:{server.Port}/loki/api/v1/push", head);
+        Assert.Contains("Proxy-Authorization: Basic " + Convert.ToBase64String("me:pa:ss"u8), head);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("localhost")]
+    public async Task The_proxys_password_comes_with_each_first_request_and_never_goes_through_a_tunnel(string name)
+    {
+        await using var secure = await LoopbackServer.StartAsync(https: https =>
+            https.ServerCertificate = TlsTests.SelfSigned());
+        await using var plain = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = 308;
+            context.Response.Headers.Location = secure.Url.ToString();
+            return Task.CompletedTask;
+        });
+        await using var proxy = new LoopbackProxy();
+        using var client = HttpClients.Create(
+            new()
+            {
+                Proxy = new() { Url = proxy.Url("me:pass@") },
+                Tls = new() { InsecureSkipVerify = true, ServerName = name },
+            },
+            TimeProvider.System);
+
+        using var answer = await client.PostAsync(plain.Url, null);
+
+        Assert.Equal([true, true], proxy.Heads.Select(head => head.Contains("Proxy-Authorization: Basic ")));
+        Assert.Equal(0, Assert.Single(secure.Seen).Headers.ProxyAuthorization.Count);
+        Assert.Equal(name.Length == 0, Assert.Single(plain.Seen).Headers.ContainsKey("Proxy-Authorization"));
     }
 
     [Theory]

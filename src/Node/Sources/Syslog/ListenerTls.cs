@@ -1,0 +1,36 @@
+using System.Net.Security;
+using Weir.Node.Http;
+using Weir.Node.Http.Clients;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources.Syslog;
+
+/// <summary>The certificates of a listener. Files that change are read again at the next handshake.</summary>
+/// <exception cref="ComponentException">When it is made: the certificate cannot be used.</exception>
+internal sealed class ListenerTls(IComponentHost host, TlsOptions options)
+{
+    private readonly Lock _gate = new();
+    private readonly WatchedFiles _files = TlsMaterial.Watch(options);
+    private TlsMaterial _material = new(options);
+
+    public SslServerAuthenticationOptions GetOptions()
+    {
+        lock (_gate)
+        {
+            try
+            {
+                if (_files.HaveChanged()) _material = new TlsMaterial(options);
+            }
+            catch (ComponentException unusable)
+            {
+                host.Events.Log.Write(LogSeverity.Warn, host.Id,
+                    "the files of tls_config have changed and cannot be used: what was read before stays",
+                    new LogField("reason", unusable.Message));
+            }
+
+            return _material.ToServerOptions();
+        }
+    }
+}
