@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace Weir.Protocol.Syslog;
 
 /// <summary>What Cisco's devices may write besides RFC 3164; each is read where it is there.</summary>
@@ -25,10 +27,16 @@ public enum CiscoParts
 /// <remarks>Only the priority must be there: what cannot be told apart stays in the text (section 4.3.2).</remarks>
 public static class Rfc3164
 {
+    /// <summary>Counter, sequence number and host.</summary>
+    private const int CiscoPartsMax = 3;
+
+    private static readonly SearchValues<byte> OfAddresses = SearchValues.Create("0123456789abcdefABCDEF:."u8);
+
     /// <param name="source">One message without its framing.</param>
     /// <param name="now">Nanoseconds since the epoch: a time that names no year is the nearest to it, in UTC.</param>
-    /// <param name="fault">What is wrong, "" otherwise.</param>
-    /// <returns>False when malformed.</returns>
+    /// <param name="fault">What is wrong, "" otherwise. Also set where a head is there and cannot be read: all behind
+    /// the priority is text then.</param>
+    /// <returns>False without a priority.</returns>
     public static bool TryParse(
         ReadOnlySpan<byte> source, long now, CiscoParts cisco, out SyslogMessage message, out string fault)
     {
@@ -51,6 +59,7 @@ public static class Rfc3164
         {
             rest = source[at..];
             read.Hostname = read.MessageCounter = read.Sequence = default;
+            fault = FaultOfHead(rest, now);
         }
 
         read.Text = rest;
@@ -58,34 +67,74 @@ public static class Rfc3164
         return true;
     }
 
-    private static void ReadCiscoParts(
-        scoped ref ReadOnlySpan<byte> rest, CiscoParts cisco, scoped ref SyslogMessage message)
+    /// <returns>"" for a message that has no head, which the RFC allows.</returns>
+    private static string FaultOfHead(ReadOnlySpan<byte> rest, long now)
     {
-        if (cisco.HasFlag(CiscoParts.MessageCounter)) message.MessageCounter = Part(ref rest, isNumber: true);
-        if (cisco.HasFlag(CiscoParts.Hostname)) message.Hostname = Part(ref rest, isNumber: false);
-        if (cisco.HasFlag(CiscoParts.Sequence)) message.Sequence = Part(ref rest, isNumber: true);
+        if (rest.StartsWith("1 - "u8) || (rest.StartsWith("1 "u8) && SyslogTime.LooksLikeOne(rest[2..])))
+            return "it has the head of RFC 5424: set syslog_format to rfc5424 if senders use that";
+        SyslogMessage ignored = default;
+        // Not behind a word and a colon: that is a tag, and the time is part of the text.
+        if (rest is [(>= (byte)'0' and <= (byte)'9') or (byte)':', ..])
+            ReadCiscoParts(ref rest, CiscoParts.All, ref ignored);
+        if (!SyslogTime.LooksLikeOne(WithoutMark(rest))) return "";
+        return TryReadTime(ref rest, now, CiscoParts.All, ref ignored)
+            ? "its head has fields that are not turned on: set them in rfc3164_cisco_components"
+            : "the time in its head is no valid time";
     }
 
-    /// <summary>What stands before a colon and a space, both of which are passed over; empty where it is something
-    /// else.</summary>
-    private static ReadOnlySpan<byte> Part(scoped ref ReadOnlySpan<byte> rest, bool isNumber)
+    /// <summary>The host may stand before, between or behind the numbers. Of two numbers the counter is the
+    /// first.</summary>
+    private static void ReadCiscoParts(
+        scoped ref ReadOnlySpan<byte> rest, CiscoParts wanted, scoped ref SyslogMessage message)
     {
-        var text = rest.TrimStart((byte)' ');
-        var end = text.IndexOf(": "u8);
-        if (end <= 0) return default;
-        var part = text[..end];
-        if (part.Contains((byte)' ') || part[0] is (byte)'*' or (byte)'%') return default;
-        if (isNumber == part.ContainsAnyExceptInRange((byte)'0', (byte)'9')) return default;
-        rest = text[(end + 2)..];
-        return part;
+        for (var index = 0; index < CiscoPartsMax; index++)
+        {
+            var text = rest.TrimStart((byte)' ');
+            if (!TryReadPart(text, out var part)) return;
+            var behind = text[(part.Length + 2)..];
+            // A device without a counter sends its colon all the same.
+            var kind = part.IsEmpty ? (index == 0 ? wanted & CiscoParts.MessageCounter : CiscoParts.None)
+                : IsNumber(part) ? KindOfNumber(wanted, index, behind) : CiscoParts.Hostname;
+            if (!wanted.HasFlag(kind)) return;
+            if (kind == CiscoParts.Hostname) message.Hostname = part;
+            else if (kind == CiscoParts.Sequence) message.Sequence = WithoutZeros(part);
+            else if (kind == CiscoParts.MessageCounter) message.MessageCounter = WithoutZeros(part);
+            wanted &= ~kind;
+            rest = behind;
+        }
+    }
+
+    /// <summary>A number behind the host is the sequence number, unless another one follows.</summary>
+    private static CiscoParts KindOfNumber(CiscoParts wanted, int index, ReadOnlySpan<byte> behind) =>
+        wanted.HasFlag(CiscoParts.MessageCounter) && (index == 0 || !wanted.HasFlag(CiscoParts.Sequence)
+            || (TryReadPart(behind, out var next) && IsNumber(next)))
+            ? CiscoParts.MessageCounter : CiscoParts.Sequence;
+
+    /// <summary>A word before a colon and a space. It may be empty.</summary>
+    private static bool TryReadPart(ReadOnlySpan<byte> text, out ReadOnlySpan<byte> part)
+    {
+        var end = text.IndexOf((byte)' ') - 1;
+        part = end < 0 ? default : text[..end];
+        return end >= 0 && text[end] == ':' && text[0] is not ((byte)'*' or (byte)'%')
+            && !SyslogTime.LooksLikeOne(part);
+    }
+
+    private static bool IsNumber(ReadOnlySpan<byte> part) => !part.ContainsAnyExceptInRange((byte)'0', (byte)'9');
+
+    private static ReadOnlySpan<byte> WithoutZeros(ReadOnlySpan<byte> number) =>
+        number.TrimStart((byte)'0') is { IsEmpty: false } digits ? digits : "0"u8;
+
+    /// <summary>An asterisk or a point before the time says that the device's clock is not set.</summary>
+    private static ReadOnlySpan<byte> WithoutMark(ReadOnlySpan<byte> text)
+    {
+        text = text.TrimStart((byte)' ');
+        return text is [(byte)'*' or (byte)'.', .. var time] ? time : text;
     }
 
     private static bool TryReadTime(
         scoped ref ReadOnlySpan<byte> rest, long now, CiscoParts cisco, scoped ref SyslogMessage message)
     {
-        // An asterisk or a point: the device's clock is not set.
-        var text = rest.TrimStart((byte)' ');
-        if (!text.IsEmpty && text[0] is (byte)'*' or (byte)'.') text = text[1..];
+        var text = WithoutMark(rest);
         var fractions = cisco.HasFlag(CiscoParts.SecondFractions);
         if (!SyslogTime.TryParse(text, now, fractions, out var timestamp, out var length)) return false;
         if (length < text.Length && text[length] is not ((byte)' ' or (byte)':')) return false;
@@ -95,21 +144,31 @@ public static class Rfc3164
         return true;
     }
 
-    /// <summary>The next word, unless it is a tag.</summary>
+    /// <summary>The next word, unless it is a tag or the beginning of the text.</summary>
     private static void ReadHostname(scoped ref ReadOnlySpan<byte> rest, scoped ref SyslogMessage message)
     {
         var end = rest.IndexOf((byte)' ');
-        if (end <= 0 || rest[end - 1] == ':' || rest[..end].Contains((byte)'[')) return;
-        message.Hostname = rest[..end];
+        if (end <= 0) return;
+        var word = rest[..end];
+        if (word[^1] == ':' || word.Contains((byte)'[') || (word.Contains((byte)':') && !IsAddress(word))) return;
+        message.Hostname = word;
         rest = rest[(end + 1)..];
     }
 
-    /// <summary><c>name: </c> or <c>name[id]: </c>, the colon optional behind an id.</summary>
+    /// <summary>An address of IPv6 or a MAC address; not <c>CEF:0|…</c>, a URL or <c>10:15:32</c>.</summary>
+    private static bool IsAddress(ReadOnlySpan<byte> word)
+    {
+        var end = word.IndexOfAnyExcept(OfAddresses);
+        return (end < 0 || word[end] == '%') && (word.Count((byte)':') > 2 || word.IndexOf("::"u8) >= 0);
+    }
+
+    /// <summary><c>name: </c> or <c>name[id]: </c>. Behind an id, colon or space is enough.</summary>
     private static void ReadTag(scoped ref ReadOnlySpan<byte> rest, scoped ref SyslogMessage message)
     {
-        var end = rest.IndexOfAny(" :["u8);
-        if (end <= 0 || rest[end] == ' ') return;
-        var after = rest[end..];
+        var text = rest.TrimStart((byte)' ');
+        var end = text.IndexOfAny(" :["u8);
+        if (end <= 0 || text[end] == ' ') return;
+        var after = text[end..];
         var process = ReadOnlySpan<byte>.Empty;
         if (after[0] == '[')
         {
@@ -118,10 +177,11 @@ public static class Rfc3164
             process = after[1..close];
             after = after[(close + 1)..];
         }
+        else if (after is [_, not ((byte)' ' or (byte)'\t'), ..]) return; // a colon within the text's first word
 
         if (!after.IsEmpty && after[0] == ':') after = after[1..];
         else if (!after.IsEmpty && after[0] != ' ') return;
-        message.AppName = rest[..end];
+        message.AppName = text[..end];
         message.ProcessId = process;
         rest = !after.IsEmpty && after[0] == ' ' ? after[1..] : after;
     }

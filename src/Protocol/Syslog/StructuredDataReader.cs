@@ -20,7 +20,7 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
     {
         while (!_rest.IsEmpty)
         {
-            if (_rest[0] == ']') _rest = _rest[1..];
+            if (_rest[0] == ']' || _rest.StartsWith(" ]"u8)) _rest = _rest[1..];
             else if (_rest[0] == '[')
             {
                 var end = _rest.IndexOfAny((byte)' ', (byte)']');
@@ -83,6 +83,7 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
         while (at < text.Length)
         {
             if (text[at] == ']') return at + 1;
+            if (text[at..].StartsWith(" ]"u8)) return at + 2; // against the RFC, as OpenStack Swift writes it
             if (text[at] != ' ') return 0;
             var name = NameLength(text[(at + 1)..]);
             at += 1 + name;

@@ -28,10 +28,10 @@ public ref struct SyslogMessage
 
     public ReadOnlySpan<byte> MessageId { get; internal set; }
 
-    /// <summary>Cisco's number of messages sent.</summary>
+    /// <summary>Cisco's number of messages sent, without zeros before it.</summary>
     public ReadOnlySpan<byte> MessageCounter { get; internal set; }
 
-    /// <summary>Cisco's number of messages made.</summary>
+    /// <summary>Cisco's number of messages made, without zeros before it.</summary>
     public ReadOnlySpan<byte> Sequence { get; internal set; }
 
     /// <summary>All elements with their brackets; <see cref="StructuredDataReader"/> walks them.</summary>

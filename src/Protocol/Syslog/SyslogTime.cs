@@ -1,3 +1,4 @@
+using System.Buffers;
 using Weir.Protocol.Time;
 
 namespace Weir.Protocol.Syslog;
@@ -7,6 +8,8 @@ internal static class SyslogTime
 {
     private const long HalfYear = 183L * 86_400 * UnixNanoseconds.PerSecond;
     private const int FractionDigits = 9;
+
+    private static readonly SearchValues<byte> DigitsAndSpace = SearchValues.Create("0123456789 "u8);
 
     /// <param name="now">Nanoseconds since the epoch: the year is chosen so that the time is nearest to it.</param>
     /// <param name="fractions">Whether a fraction of the second may follow.</param>
@@ -25,6 +28,16 @@ internal static class SyslogTime
         return year > 0
             ? TryMake(year, month, day, ofDay, out timestamp)
             : TryNearest(now, month, day, ofDay, out timestamp);
+    }
+
+    /// <summary>Whether a text begins as a time does, be there such a time or not: <c>Dec 40 25:00</c>.</summary>
+    public static bool LooksLikeOne(ReadOnlySpan<byte> text)
+    {
+        if (text is [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _, (byte)'T', ..])
+            return !text[..4].ContainsAnyExceptInRange((byte)'0', (byte)'9');
+        if (!TryReadMonth(ref text, out _)) return false;
+        var end = text.IndexOfAnyExcept(DigitsAndSpace);
+        return end > 0 && text[end] == ':';
     }
 
     private static bool TryNearest(long now, int month, int day, long ofDay, out long timestamp)

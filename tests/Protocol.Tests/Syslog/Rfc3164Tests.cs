@@ -16,7 +16,14 @@ public sealed class Rfc3164Tests
     [InlineData("<13>Feb 05 17:32:18 h app[12] text", "2024-02-05T17:32:18Z|h|app|12|text")]
     [InlineData("<13>Feb  5 17:32:18 app[12]: without a host", "2024-02-05T17:32:18Z||app|12|without a host")]
     [InlineData("<13>Feb  5 17:32:18 app: without a host", "2024-02-05T17:32:18Z||app||without a host")]
-    [InlineData("<13>Feb  5 17:32:18 h app:no space", "2024-02-05T17:32:18Z|h|app||no space")]
+    [InlineData("<13>Feb  5 17:32:18 h app:no space", "2024-02-05T17:32:18Z|h|||app:no space")]
+    [InlineData("<13>Feb  5 17:32:18 h app[12]:no space", "2024-02-05T17:32:18Z|h|app|12|no space")]
+    [InlineData("<13>Feb  5 17:32:18 h CEF:0|Maker|A B", "2024-02-05T17:32:18Z|h|||CEF:0|Maker|A B")]
+    [InlineData("<13>Feb  5 17:32:18 CEF:0|Maker|A B", "2024-02-05T17:32:18Z||||CEF:0|Maker|A B")]
+    [InlineData("<13>Feb  5 17:32:18 10:15:32 done", "2024-02-05T17:32:18Z||||10:15:32 done")]
+    [InlineData("<13>Feb  5 17:32:18 fe80::1%eth0 app: text", "2024-02-05T17:32:18Z|fe80::1%eth0|app||text")]
+    [InlineData("<13>Feb  5 17:32:18 h  app[12]: two blanks", "2024-02-05T17:32:18Z|h|app|12|two blanks")]
+    [InlineData("<13>Feb  5 17:32:18 h   at line 3", "2024-02-05T17:32:18Z|h|||  at line 3")]
     [InlineData("<13>Feb  5 17:32:18 h [12]: text", "2024-02-05T17:32:18Z|h|||[12]: text")]
     [InlineData("<13>Feb  5 17:32:18 h a[open: text", "2024-02-05T17:32:18Z|h|||a[open: text")]
     [InlineData("<13>Feb  5 17:32:18 h", "2024-02-05T17:32:18Z||||h")]
@@ -52,7 +59,7 @@ public sealed class Rfc3164Tests
 
     [Theory]
     [InlineData("<189>237: router1: 000485: *Jan  8 19:46:03.295: %SYS-5-CONFIG_I: Configured", CiscoParts.All,
-        "2024-01-08T19:46:03.295Z|router1|%SYS-5-CONFIG_I||Configured", "237 000485")]
+        "2024-01-08T19:46:03.295Z|router1|%SYS-5-CONFIG_I||Configured", "237 485")]
     [InlineData("<189>237: *Jan  8 19:46:03: %SYS-5-X: text", CiscoParts.MessageCounter,
         "2024-01-08T19:46:03Z||%SYS-5-X||text", "237 ")]
     [InlineData("<189>*Jan  8 19:46:03.295: %SYS-5-X: text", CiscoParts.SecondFractions,
@@ -65,6 +72,48 @@ public sealed class Rfc3164Tests
 
         Assert.Equal(expected, Shown(message));
         Assert.Equal(numbers, $"{Text(message.MessageCounter)} {Text(message.Sequence)}");
+    }
+
+    [Theory]
+    [InlineData("237: 000042: r1: ", CiscoParts.All, "237|42|r1")]
+    [InlineData("237: r1: 000042: ", CiscoParts.All, "237|42|r1")]
+    [InlineData("r1: 237: 000042: ", CiscoParts.All, "237|42|r1")]
+    [InlineData("r1: 000042: ", CiscoParts.All, "|42|r1")]
+    [InlineData(": 000042: r1: ", CiscoParts.All, "0|42|r1")]
+    [InlineData(": ", CiscoParts.MessageCounter, "0||")]
+    [InlineData("237: : 000000: ", CiscoParts.All, "237|0|")]
+    [InlineData("237: 192.0.2.1: ", CiscoParts.All, "237||192.0.2.1")]
+    [InlineData("000042: ", CiscoParts.Sequence, "|42|")]
+    public void Ciscos_counter_sequence_and_host_come_in_any_order(string head, CiscoParts parts, string expected)
+    {
+        var bytes = Encoding.UTF8.GetBytes($"<189>{head}*Jan  8 19:46:03: %SYS-5-X: text");
+
+        Assert.True(Rfc3164.TryParse(bytes, Now, parts, out var message, out var fault));
+
+        Assert.Equal(expected, $"{Text(message.MessageCounter)}|{Text(message.Sequence)}|{Text(message.Hostname)}");
+        Assert.Equal(("text", ""), (Text(message.Text), fault));
+    }
+
+    [Theory]
+    [InlineData("Dec 40 12:23:16 h app: text", CiscoParts.None, "time")]
+    [InlineData("Dec  4 2026 25:00:00 h app: text", CiscoParts.None, "time")]
+    [InlineData("2026-13-01T00:00:00Z h app: text", CiscoParts.None, "time")]
+    [InlineData("237: *Dec 40 12:23:16: text", CiscoParts.All, "time")]
+    [InlineData("237: *Dec  4 12:23:16: text", CiscoParts.None, "rfc3164_cisco_components")]
+    [InlineData("Dec  4 12:23:16.295 h app: text", CiscoParts.None, "rfc3164_cisco_components")]
+    [InlineData("1 2003-10-11T22:14:15Z h a - - - x", CiscoParts.None, "rfc5424")]
+    [InlineData("no head at all", CiscoParts.None, "")]
+    [InlineData("May 5 people come?", CiscoParts.None, "")]
+    [InlineData("app: Dec  4 12:23:16 was the time", CiscoParts.None, "")]
+    public void A_head_that_cannot_be_read_stays_in_the_text_and_is_named(string text, CiscoParts parts, string named)
+    {
+        var bytes = Encoding.UTF8.GetBytes($"<13>{text}");
+
+        Assert.True(Rfc3164.TryParse(bytes, Now, parts, out var message, out var fault));
+
+        Assert.Equal((13, $"-||||{text}"), (message.Priority, Shown(message)));
+        Assert.Equal(named.Length > 0, fault.Length > 0);
+        Assert.Contains(named, fault, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Syslog;
+using Weir.Routing.Pipeline.Discovery;
 using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Syslog;
@@ -122,9 +123,11 @@ internal sealed class SyslogLabels
         _name.Write("\0"u8);
         _name.Write(name);
         if (_structured.TryGet(_name.WrittenSpan, out var known)) return known;
-        var label = StructuredPrefix + Encoding.UTF8.GetString(id).Replace('@', '_') + "_"
+        // Alloy leaves dots and hyphens in the name. Rules that spell it so find it, too.
+        var asSent = StructuredPrefix + Encoding.UTF8.GetString(id).Replace('@', '_') + "_"
             + Encoding.UTF8.GetString(name);
-        return _structured.Keep(_name.WrittenSpan, _rules.Reads(label) ? label : null);
+        var clean = ForeignNames.Sanitise(asSent);
+        return _structured.Keep(_name.WrittenSpan, _rules.Reads(clean) ? clean : _rules.Reads(asSent) ? asSent : null);
     }
 
     private LabelSet? Work(ReadOnlySpan<byte> key)
@@ -139,8 +142,23 @@ internal sealed class SyslogLabels
         }
 
         if (_rules.Apply(labels) is not { } kept) return null;
-        var set = _sets.Of(kept.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)));
+        var shown = kept.Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal));
+        var set = _sets.Of(_readsStructured ? WithValidNames(shown) : shown);
         return set.Count > 0 ? set : _sets.Of([new Label(JobLabel, _component)]);
+    }
+
+    /// <summary>A <c>labelmap</c> makes names of what senders wrote, and Loki refuses a stream for one it does not
+    /// take.</summary>
+    private static Dictionary<string, string> WithValidNames(IEnumerable<KeyValuePair<string, string>> labels)
+    {
+        var valid = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in labels)
+        {
+            if (LabelText.IsName(name)) valid[name] = value;
+            else valid.TryAdd(ForeignNames.Sanitise(name is [>= '0' and <= '9', ..] ? "_" + name : name), value);
+        }
+
+        return valid;
     }
 
     /// <summary>A text with its length before it, from <paramref name="at"/> on; both are passed over.</summary>

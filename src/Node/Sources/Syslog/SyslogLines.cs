@@ -73,7 +73,9 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         {
             var isOwnTime = options.UseIncomingTimestamp && message.HasTimestamp;
             var isWhole = options.UseWholeMessage && options.Format == SyslogFormat.Rfc5424;
-            AddLine(batch, Unique(isOwnTime ? message.Timestamp : _now), set, isWhole ? bytes : message.Text);
+            if (fault.Length > 0) CountMalformed(peer, fault); // its priority is known, the rest of its head is not
+            AddLine(batch, Unique(isOwnTime ? message.Timestamp : _now), set, isWhole ? bytes : message.Text,
+                fault.Length > 0 ? fault : null);
         }
     }
 
@@ -120,11 +122,16 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
             return;
         }
 
+        CountMalformed(peer, fault);
+        AddLine(batch, Unique(_now), set, bytes, fault);
+    }
+
+    private void CountMalformed(SyslogPeer peer, string fault)
+    {
         _counts.Malformed++;
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
             $"a message is malformed: {fault}; it is delivered as it came, with parse_error",
             new("listener", _form!.Options.Address), new("sender", Encoding.UTF8.GetString(peer.Address)));
-        AddLine(batch, Unique(_now), set, bytes, fault);
     }
 
     private bool TryParse(

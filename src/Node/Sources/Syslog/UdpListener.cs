@@ -96,26 +96,21 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
         }
     }
 
-    /// <summary>One message, or several on lines of their own; counted ones are taken as they are over TCP.</summary>
+    /// <summary>One message, whatever its lines begin with (RFC 5426). Raw lines, and messages with their length before
+    /// them, are taken as they are over TCP.</summary>
     private void TakeDatagram(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> datagram)
     {
         var options = _lines.Form.Options;
-        var isCounted = options.Delimiter is null && !datagram.IsEmpty && (uint)(datagram[0] - '0') <= 9;
-        if (isCounted || options.Delimiter is not null)
+        var digits = datagram.IndexOfAnyExceptInRange((byte)'0', (byte)'9');
+        if (options.Delimiter is not null || (digits > 0 && datagram[digits..].StartsWith(" <"u8)))
         {
             SyslogStream.Take(new(options.MessageBytes, options.Delimiter), _lines, batch, peer, datagram, atEnd: true);
             return;
         }
 
-        // A line feed within a message is part of it, unless another message follows (RFC 5426: there should be one).
-        while (!datagram.IsEmpty)
-        {
-            var end = datagram.IndexOf("\n<"u8);
-            var message = (end < 0 ? datagram : datagram[..end]).TrimEnd("\r\n\0"u8);
-            datagram = end < 0 ? default : datagram[(end + 1)..];
-            if (message.Length > options.MessageBytes) TakePieces(batch, peer, message, options.MessageBytes);
-            else if (!message.IsEmpty) _lines.Take(batch, peer, message);
-        }
+        var message = datagram.TrimEnd("\r\n\0"u8);
+        if (message.Length > options.MessageBytes) TakePieces(batch, peer, message, options.MessageBytes);
+        else if (!message.IsEmpty) _lines.Take(batch, peer, message);
     }
 
     private void TakePieces(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> message, int bytesMax)

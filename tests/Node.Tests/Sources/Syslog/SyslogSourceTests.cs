@@ -167,7 +167,9 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     [InlineData("<13>1 - - - - - - one", "one")]
     [InlineData("<13>1 - - - - - - one\n", "one")]
     [InlineData("<13>1 - - - - - - one\ntwo\n", "one\ntwo")]
-    [InlineData("<13>1 - - - - - - one\n<13>1 - - - - - - two\n", "one,two")]
+    [InlineData("<13>1 - - - - - - one\n<13>1 - - - - - - two\n", "one\n<13>1 - - - - - - two")]
+    [InlineData("<13>1 - - - - - - <a>\n<b/>\n</a>", "<a>\n<b/>\n</a>")]
+    [InlineData("3 disks failed:\nsda", "3 disks failed:\nsda")]
     [InlineData("21 <13>1 - - - - - - one", "one")]
     public async Task Datagrams_become_lines(string datagram, string expected)
     {
@@ -175,8 +177,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
 
         await SendUdpAsync(port, datagram);
 
-        var lines = expected.Split(',');
-        Assert.Equal(lines, await Receiver.LinesAsync(lines.Length));
+        Assert.Equal([expected], await Receiver.LinesAsync(1));
     }
 
     [Fact]
@@ -266,7 +267,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
         const string Dropped = "weir_source_syslog_dropped_messages_total";
         var port = await StartAsync(Udp);
         Receiver.Close();
-        await SendUdpAsync(port, "<13>1 - - - - - - one\n<13>1 - - - - - - two\n<13>1 - - - - - - three\n");
+        await SendUdpAsync(port, "21 <13>1 - - - - - - one21 <13>1 - - - - - - two21 <13>1 - - - - - - six");
         await UntilAsync(() => Host.Metrics.Sum("loki_source_syslog_entries_total") > 0);
 
         await Stop.CancelAsync();
