@@ -81,7 +81,8 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
                 _tails.Publish(tenant, push);
             }
 
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            if (push.Refusal.Length > 0) await LokiAnswer.RefuseAsync(context, push.Refusal);
+            else context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
         catch (PushException refused)
         {

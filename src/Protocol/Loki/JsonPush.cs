@@ -25,6 +25,10 @@ public sealed class JsonPush
     private readonly ArrayBufferWriter<byte> _metadata = new();
     private readonly List<Label> _pairs = [];
 
+    /// <summary>Whether labels that Loki does not take are written as they came, so that <see cref="LabelText"/>
+    /// refuses their stream alone. Otherwise they make the whole body malformed.</summary>
+    public bool PassesBadLabels { get; init; }
+
     /// <param name="json">The whole body, decompressed.</param>
     /// <param name="request">Receives the request; on a fault, what was whole before it.</param>
     /// <param name="fault">What is wrong and at which byte, "" otherwise.</param>
@@ -118,17 +122,19 @@ public sealed class JsonPush
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var name = reader.GetString() ?? "";
-            if (!LabelText.IsName(Encoding.UTF8.GetBytes(name))) return "expected a label name";
+            if (!PassesBadLabels && !LabelText.IsName(name)) return "expected a label name";
 
             reader.Read();
             if (reader.TokenType != JsonTokenType.String) return "expected a label's value to be a string";
-            if (_pairs.Count == LabelText.LabelsMax) return $"more than {LabelText.LabelsMax} labels";
+            if (!PassesBadLabels && _pairs.Count == LabelText.LabelsMax)
+                return $"more than {LabelText.LabelsMax} labels";
 
-            _pairs.Add(new Label(name, reader.GetString() ?? ""));
+            // One too many is enough to have the stream refused.
+            if (_pairs.Count <= LabelText.LabelsMax) _pairs.Add(new Label(name, reader.GetString() ?? ""));
         }
 
         _pairs.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
-        for (var i = 1; i < _pairs.Count; i++)
+        for (var i = 1; i < _pairs.Count && !PassesBadLabels; i++)
         {
             if (_pairs[i].Name == _pairs[i - 1].Name) return $"label {_pairs[i].Name} occurs twice";
         }

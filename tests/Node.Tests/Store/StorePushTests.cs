@@ -86,6 +86,26 @@ public sealed class StorePushTests
         Assert.All(refusals.Zip(parts), pair => Assert.Contains(pair.Second, pair.First, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("""{"source-address":"a"}""", "source-address")]
+    [InlineData("{}", "at least one label")]
+    public async Task A_stream_with_bad_labels_is_refused_and_the_others_are_stored(string labels, string reason)
+    {
+        await using var server = await StoreServer.StartAsync();
+        var push = $$"""
+            {"streams":[{"stream":{{labels}},"values":[["1704164645000000000","refused"]]},
+            {"stream":{"app":"web"},"values":[["1704164645000000000","kept"]]}]}
+            """;
+
+        using var answer = await server.PushAsync(Encoding.UTF8.GetBytes(push), "application/json");
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(
+            """[{"stream":{"app":"web","service_name":"web"},"values":[["1704164645000000000","kept"]]}]""",
+            await server.RangeAsync("""{app="web"}"""));
+    }
+
     [Fact]
     public async Task A_body_that_is_too_large_is_refused_before_it_comes()
     {

@@ -11,6 +11,7 @@ internal sealed class ApiMetrics
 
     private readonly MetricFamily _durations;
     private readonly MetricFamily _refused;
+    private readonly MetricFamily _dropped;
     private readonly string _component;
 
     private ApiMetrics(
@@ -28,9 +29,10 @@ internal sealed class ApiMetrics
         _refused = metrics.Counter($"{own}_refused_pushes_total",
             "Pushes that were not taken, by reason: bytes, count or time that pushes wait, slow, credentials, tenants.",
             "component_id", "reason");
-        Unwanted = metrics.Counter($"{own}_dropped_{content}_total",
+        _dropped = metrics.Counter($"{own}_dropped_{content}_total",
             $"{char.ToUpperInvariant(content[0])}{content[1..]} dropped on purpose, by reason.", "component_id",
-            "reason").With(component, "relabel");
+            "reason");
+        Unwanted = _dropped.With(component, "relabel");
     }
 
     public static ApiMetrics OfLines(MetricRegistry metrics, string component) => new(
@@ -59,6 +61,9 @@ internal sealed class ApiMetrics
 
     /// <summary>Counts a push that was not taken.</summary>
     public void Refused(string reason) => _refused.With(_component, reason).Increment();
+
+    /// <summary>Counts the lines of streams that were refused for their labels.</summary>
+    public void DropForLabels(long lines) => _dropped.With(_component, "invalid_labels").Add(lines);
 
     public void Observe(string route, int status, TimeSpan duration) =>
         _durations.With(_component, route, status.ToString(CultureInfo.InvariantCulture))

@@ -1,6 +1,4 @@
-using System.Buffers;
 using Weir.Node.Http.Server;
-using Weir.Protocol.Loki;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Api;
@@ -51,8 +49,6 @@ internal sealed class LinesRoutes(
     private static void ReadJson(PushedLines lines, ReadOnlySpan<byte> json, PushShare share)
     {
         share.Hold(json.Length * 3L); // the text, the request made of it, and its lines
-        var request = new ArrayBufferWriter<byte>(json.Length + 256);
-        if (!new JsonPush().TryConvert(json, request, out var fault)) throw new PushException(fault);
-        lines.Read(request.WrittenSpan);
+        lines.Read(PushDecoder.RequestOf(json));
     }
 }

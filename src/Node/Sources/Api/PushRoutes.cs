@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Api;
 /// <param name="BytesHeld">Memory that the batches take.</param>
 /// <param name="Unwanted">Entries that a rule drops.</param>
 internal readonly record struct PushedBatches(
-    IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0);
+    IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0, RefusedStreams? Refused = null);
 
 /// <summary>What a source that takes pushes answers, whatever is pushed.</summary>
 /// <remarks>204 when the spool has the lines; 503 or 429 when it could not take them, so that the sender pushes them
@@ -152,7 +152,10 @@ internal abstract class PushRoutes(
             throw;
         }
 
-        return new ReceivedPush(digest, pushed.Batches, share, pushed.Count, pushed.Unwanted);
+        return new ReceivedPush(digest, pushed.Batches, share, pushed.Count, pushed.Unwanted)
+        {
+            Refused = pushed.Refused,
+        };
     }
 
     private async Task AnswerAsync(HttpContext context, ReceivedPush push)
@@ -162,7 +165,12 @@ internal abstract class PushRoutes(
             metrics.Entries.Add(push.Lines);
             metrics.Unwanted.Add(push.Unwanted);
             host.Events.Ledger.DroppedBySource(host.Id, "relabel", push.Unwanted);
-            await ReplyAsync(context, StatusCodes.Status204NoContent, "");
+            if (push.Refused is { } refused)
+            {
+                metrics.DropForLabels(refused.Lines);
+                await ReplyAsync(context, StatusCodes.Status400BadRequest, refused.Reason);
+            }
+            else await ReplyAsync(context, StatusCodes.Status204NoContent, "");
         }
         else await PutOffAsync(context, StatusCodes.Status503ServiceUnavailable, "time",
             "the pipeline does not keep up: the lines are not durable yet");

@@ -5,13 +5,16 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Api;
 
-/// <summary>Makes batches of one request: all of it, or nothing where it is malformed.</summary>
+/// <summary>Makes batches of one request: nothing where it is malformed, else of all streams whose labels can be
+/// parsed.</summary>
 /// <param name="tenant">"" where the request names none.</param>
 internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant)
 {
     private readonly ReceivedLines _lines = new(host, tenant);
+    private RefusedStreams? _refused;
+    private bool _isRefused;
 
-    public PushedBatches Batches => _lines.Batches;
+    public PushedBatches Batches => _lines.Batches with { Refused = _refused };
 
     /// <param name="request">A <c>PushRequest</c>.</param>
     /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
@@ -25,6 +28,9 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
             {
                 case PushToken.Stream:
                     labels = LabelsOf(reader.Labels);
+                    break;
+                case PushToken.Entry when _isRefused:
+                    _refused!.Lines++;
                     break;
                 case PushToken.Entry when labels is null:
                     _lines.Unwanted++;
@@ -61,14 +67,15 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
         while (metadata.Read()) _lines.AddMetadata(metadata.Name, metadata.Value);
     }
 
-    /// <returns>Null: a rule drops the stream.</returns>
+    /// <returns>Null: the stream is refused, or a rule drops it.</returns>
     private LabelSet? LabelsOf(ReadOnlySpan<byte> text)
     {
         var parsed = new List<Label>();
-        if (!LabelText.TryParse(text, parsed, out var fault))
+        _isRefused = !LabelText.TryParse(text, parsed, out var fault);
+        if (_isRefused)
         {
-            _lines.Discard();
-            throw new PushException($"couldn't parse labels: {fault}");
+            _refused ??= new RefusedStreams(PushDecoder.RefusalOf(text, fault));
+            return null;
         }
 
         var labels = new Dictionary<string, string>(StringComparer.Ordinal);

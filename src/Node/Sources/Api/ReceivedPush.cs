@@ -43,6 +43,16 @@ internal enum PushState : byte
     Lost,
 }
 
+/// <summary>The streams of a push whose labels cannot be parsed. Their sender is told when the others are
+/// durable.</summary>
+/// <param name="reason">That of the first.</param>
+internal sealed class RefusedStreams(string reason)
+{
+    public string Reason => reason;
+
+    public int Lines { get; set; }
+}
+
 /// <summary>One push on its way to the spool.</summary>
 /// <param name="share">Held until the pipeline has its lines.</param>
 /// <param name="lines">Entries or samples that it brings.</param>
@@ -69,6 +79,9 @@ internal sealed class ReceivedPush(
     public int Lines => lines;
 
     public int Unwanted => unwanted;
+
+    /// <summary>Null: all streams are taken.</summary>
+    public RefusedStreams? Refused { get; init; }
 
     /// <summary>Under the intake's gate.</summary>
     public PushState State { get; set; }

@@ -111,6 +111,26 @@ public sealed class ApiSourceTests : IAsyncLifetime
         Assert.Empty(_receiver.Lines);
     }
 
+    [Theory]
+    [InlineData("""{"source-address":"a"}""", "source-address")]
+    [InlineData("""{"a":"1","a":"2"}""", "occurs twice")]
+    [InlineData("""{"a=\"b\",c":"1"}""", "label name")]
+    public async Task A_stream_with_bad_labels_is_refused_and_the_others_are_delivered(string labels, string reason)
+    {
+        await StartAsync();
+        var push = $$"""
+            {"streams":[{"stream":{"job":"a"},"values":[["1","before"]]},
+            {"stream":{{labels}},"values":[["1","x"],["2","y"]]},{"stream":{"job":"b"},"values":[["1","behind"]]}]}
+            """;
+
+        using var answer = await SendAsync("/loki/api/v1/push", Encoding.UTF8.GetBytes(push), "application/json", "");
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(["before", "behind"], _receiver.Lines);
+        Assert.Equal(2, _host.Metrics.Sum("weir_source_api_dropped_lines_total"));
+    }
+
     [Fact]
     public async Task A_push_above_the_limit_is_refused_however_small_it_was_packed()
     {
