@@ -143,12 +143,9 @@ internal struct GoTimeFields
         return location != null && year is >= 1 and <= 9998 ? seconds - OffsetAt(location, seconds) : seconds;
     }
 
-    /// <summary>
-    /// The offset of a wall time. Of one that occurs twice the standard time is meant, as of one that does not occur.
-    /// </summary>
-    private static long OffsetAt(TimeZoneInfo location, long wallSeconds)
-    {
-        var wall = DateTimeOffset.FromUnixTimeSeconds(wallSeconds).DateTime;
-        return (long)location.GetUtcOffset(DateTime.SpecifyKind(wall, DateTimeKind.Unspecified)).TotalSeconds;
-    }
+    /// <summary>The offset of a wall time, as Go finds it: the wall time taken for UTC gives a first offset, and that
+    /// gives the instant whose offset counts.</summary>
+    /// <remarks>So a time that occurs twice is the first one west of Greenwich, and the second one elsewhere.</remarks>
+    private static long OffsetAt(TimeZoneInfo location, long wallSeconds) =>
+        OffsetOf(location, wallSeconds - OffsetOf(location, wallSeconds));
 }

@@ -169,6 +169,25 @@ public sealed class GoTimeLayoutTests
         Assert.Equal("2026-12-01 11:00", Format("2006-01-02 15:04", winter));
     }
 
+    [Theory]
+    [InlineData("America/New_York", "2026-11-01 01:30", "2026-11-01 05:30")] // twice: the first
+    [InlineData("America/New_York", "2026-03-08 02:30", "2026-03-08 06:30")] // never
+    [InlineData("Europe/Berlin", "2026-10-25 02:30", "2026-10-25 01:30")] // twice: the second
+    [InlineData("Europe/Berlin", "2026-03-29 02:30", "2026-03-29 01:30")]
+    [InlineData("Europe/Dublin", "2026-10-25 01:30", "2026-10-25 01:30")] // its standard time is summer's
+    [InlineData("Europe/Dublin", "2026-03-29 01:30", "2026-03-29 01:30")]
+    [InlineData("America/Santiago", "2026-04-04 23:30", "2026-04-05 02:30")]
+    [InlineData("Australia/Lord_Howe", "2026-04-05 01:45", "2026-04-04 15:15")] // half an hour
+    [InlineData("Europe/Moscow", "2014-10-26 01:30", "2014-10-25 22:30")] // the standard time itself changes
+    public void A_local_time_that_comes_twice_or_never_is_read_as_Go_reads_it(string zone, string text, string utc)
+    {
+        var layout = GoTimeLayout.Compile("2006-01-02 15:04", zone);
+
+        Assert.True(layout.TryParse(Encoding.UTF8.GetBytes(text), Now, out var time));
+
+        Assert.Equal(utc, Format("2006-01-02 15:04", time));
+    }
+
     [Fact]
     public void An_unknown_location_or_layout_is_refused_with_a_remedy()
     {
