@@ -44,7 +44,12 @@ internal interface IJournal : IDisposable
     /// <exception cref="JournalException">None is there any more.</exception>
     string CheckAccess();
 
-    /// <summary>Waits until there may be more entries, or the time is up.</summary>
+    /// <summary>Opens the files that journald has begun since, and closes those that it has removed. Where the current
+    /// entry was in one of these, there is none any more.</summary>
+    /// <exception cref="JournalException">The journal cannot be read.</exception>
+    void Refresh();
+
+    /// <summary>Waits until there may be more entries, or the time is up, and refreshes.</summary>
     ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel);
 }
 

@@ -80,6 +80,16 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return false;
     }
 
+    /// <summary>For a reader that lags, and so never waits. Otherwise it holds removed files open, which keeps their
+    /// space taken, and passes the entries of new files by.</summary>
+    public void Refresh()
+    {
+        var place = journal.TryCursor(out _) ? Place : null;
+        journal.Refresh();
+        // Its file is gone, with what was not read of it: as after a restart, the next entry tells how much.
+        if (place is not null && !journal.TryCursor(out _)) TryResume(place, place.Index);
+    }
+
     /// <summary>The counts so far; they begin again at zero.</summary>
     public EntryCounts TakeCounts()
     {

@@ -34,7 +34,12 @@ internal sealed class JournalPump(
         while (true)
         {
             cancel.ThrowIfCancellationRequested();
-            if (!await ReadAsync(cancel)) continue;
+            if (!await ReadAsync(cancel))
+            {
+                lines.Refresh();
+                continue;
+            }
+
             var before = host.Time.GetTimestamp();
             await journal.WaitAsync(inlet.HoldsLines ? ReleaseInterval : LookInterval, cancel);
             if (inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);

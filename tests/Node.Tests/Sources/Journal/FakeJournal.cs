@@ -108,8 +108,8 @@ internal sealed class FakeJournal(FakeFiles files) : IJournal
 
     public bool TryCursor(out string cursor)
     {
-        cursor = _current!.Cursor;
-        return true;
+        cursor = _current?.Cursor ?? "";
+        return _current is not null;
     }
 
     public bool TryTimestamp(out long microseconds)
@@ -127,6 +127,11 @@ internal sealed class FakeJournal(FakeFiles files) : IJournal
     }
 
     public string CheckAccess() => files.Problem;
+
+    public void Refresh()
+    {
+        if (!files.Entries.Any(entry => entry.Number == _at)) _current = null;
+    }
 
     public async ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel) =>
         await files.ChangedAsync(_at, cancel);

@@ -249,6 +249,10 @@ public sealed class JournalLinesTests
 
         public int Back(int entries) => 0;
 
+        public void Refresh()
+        {
+        }
+
         public void SeekTime(long microseconds)
         {
         }

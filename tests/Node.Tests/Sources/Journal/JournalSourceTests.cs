@@ -156,6 +156,23 @@ public sealed class JournalSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reader_that_lags_lets_go_of_removed_files_and_counts_what_they_held()
+    {
+        // A batch is full with two of them.
+        for (var i = 1; i <= 12; i++) _files.Add(i, $"MESSAGE={i} {new string('x', 200_000)}");
+        _receiver.Close();
+        await StartAsync();
+        await _receiver.HeldAsync();
+
+        _files.Vacuum(10);
+        _receiver.Open();
+        await _receiver.UntilAsync("the last line", entries => entries is [.., { Line: ['1', '2', ..] }]);
+
+        Assert.Equal([1, 2, 11, 12], _receiver.Lines.Select(line => int.Parse(line[..2], null)));
+        Assert.Equal(8, _host.Metrics.Sum("weir_source_journal_lost_entries_total"));
+    }
+
+    [Fact]
     public async Task Many_entries_that_rules_drop_move_the_position_on()
     {
         for (var i = 0; i < 12_000; i++) _files.Add(i, "PRIORITY=6");

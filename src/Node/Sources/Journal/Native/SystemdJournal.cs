@@ -121,8 +121,10 @@ internal sealed class SystemdJournal : IJournal
         _watch.Arm();
         await _wake.WaitAsync(limit);
         cancel.ThrowIfCancellationRequested();
-        Process();
+        Refresh();
     }
+
+    public unsafe void Refresh() => Check(_library.Process(_journal), "its changes cannot be followed");
 
     public unsafe void Dispose()
     {
@@ -158,8 +160,6 @@ internal sealed class SystemdJournal : IJournal
             throw new JournalException($"{name} cannot be watched: {Text(descriptor)}; "
                 + "raise fs.inotify.max_user_instances and fs.inotify.max_user_watches");
     }
-
-    private unsafe void Process() => Check(_library.Process(_journal), "its changes cannot be followed");
 
     private int Check(int result, string what) =>
         result >= 0 ? result : throw new JournalException($"{_name}: {what}: {Text(result)}");
