@@ -81,7 +81,13 @@ internal sealed record PodSpec(
     string? NodeName, string? RestartPolicy, IReadOnlyList<Container>? Containers,
     IReadOnlyList<Container>? InitContainers, string? Hostname, bool HostNetwork);
 
-internal sealed record Container(string Name, string? Image, IReadOnlyList<PodPort>? Ports);
+/// <param name="RestartPolicy">Null: that of the pod. <c>Always</c> makes an init container a sidecar.</param>
+/// <param name="RestartPolicyRules">Exit codes after which it restarts, whatever the policy says.</param>
+internal sealed record Container(
+    string Name, string? Image, IReadOnlyList<PodPort>? Ports, string? RestartPolicy,
+    IReadOnlyList<RestartRule>? RestartPolicyRules);
+
+internal sealed record RestartRule(string? Action);
 
 internal sealed record PodPort(string? Name, int ContainerPort, string? Protocol);
 

@@ -17,7 +17,7 @@ internal interface IObjectWatch
 }
 
 /// <summary>Keeps the objects of one resource: lists them once, then watches what changes.</summary>
-/// <remarks>A watch that ends or breaks goes on from where it was. Only where the server has forgotten that version the
+/// <remarks>A watch that ends or breaks goes on from where it was. After an error of the server, or a silence, the
 /// objects are listed again.</remarks>
 /// <param name="path">For example <c>api/v1/pods</c>.</param>
 /// <param name="query">Selectors, each behind an ampersand; "" for none.</param>
@@ -61,9 +61,8 @@ internal sealed class ObjectWatch<T>(
             try
             {
                 if (version.Length == 0) version = await ListAsync(cancel);
-                Say("");
                 var longest = WatchMin * (1 + Random.Shared.NextDouble());
-                await foreach (var change in api.WatchAsync<T>(path, query, version, longest, cancel))
+                await foreach (var change in api.WatchAsync<T>(path, query, version, longest, () => Say(""), cancel))
                 {
                     failures = 0;
                     version = change.Version;
@@ -80,6 +79,7 @@ internal sealed class ObjectWatch<T>(
             }
             catch (KubernetesException fault)
             {
+                if (fault.NeedsList) version = "";
                 Say(fault.Message);
                 await Task.Delay(Retries.Delay(++failures, Random.Shared), time, cancel);
             }
@@ -91,7 +91,7 @@ internal sealed class ObjectWatch<T>(
         var listed = new Dictionary<string, T>(StringComparer.Ordinal);
         var version = await api.ListAsync<T>(path, query, one => listed[one.Key] = one, cancel);
         lock (_gate) _objects = listed;
-        IsListed = true;
+        (IsListed, Problem) = (true, "");
         changed();
         return version;
     }

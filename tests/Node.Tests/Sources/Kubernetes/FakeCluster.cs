@@ -26,6 +26,8 @@ internal sealed class FakeCluster : IAsyncDisposable
     private CancellationTokenSource _connections = new();
     private int _version = 10;
     private int _forgotten;
+    private int _forgottenCode;
+    private int _rotations;
 
     public FakeCluster()
     {
@@ -35,7 +37,15 @@ internal sealed class FakeCluster : IAsyncDisposable
         _application.Run(AnswerAsync);
     }
 
-    public KubernetesClientOptions Client => new() { ApiServer = _application.Urls.First() };
+    public KubernetesClientOptions Client => new() { ApiServer = _application.Urls.First() + Prefix };
+
+    /// <summary>The path below which it answers, as behind a gateway to several clusters.</summary>
+    public string Prefix { get; set; } = "";
+
+    public string GitVersion { get; set; } = "v1.33.1";
+
+    /// <summary>Called with the path of each request, before it is answered.</summary>
+    public Action<string> OnAsked { get; set; } = _ => { };
 
     /// <summary>Logs end with the last line, as those of ended containers do.</summary>
     public bool EndsLogs { get; set; }
@@ -78,10 +88,18 @@ internal sealed class FakeCluster : IAsyncDisposable
     }
 
     /// <summary>Forgets all changes so far: who watches has to list again.</summary>
-    public void ForgetHistory()
+    /// <param name="code">Of the error that such a watch gets.</param>
+    public void ForgetHistory(int code = 410)
     {
-        lock (_gate) _forgotten = ++_version;
+        lock (_gate) (_forgotten, _forgottenCode) = (++_version, code);
     }
+
+    /// <summary>Open logs stay open and bring nothing more, as with a kubelet before 1.29.</summary>
+    public void RotateLogs() => Interlocked.Increment(ref _rotations);
+
+    /// <summary>Waits until so many requests had this in their path or query.</summary>
+    public Task AskedAsync(string part, int times = 1) => _changed.UntilAsync($"{times} requests with {part}",
+        () => _asked.Count(one => one.Contains(part, StringComparison.Ordinal)) >= times);
 
     public void Write(string container, DateTimeOffset time, string line)
     {
@@ -107,8 +125,16 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context)
     {
-        var path = context.Request.Path.Value!.Trim('/');
+        if (!context.Request.Path.StartsWithSegments(Prefix, out var below))
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        var path = below.Value!.Trim('/');
+        OnAsked(path);
         _asked.Enqueue(path + context.Request.QueryString);
+        _changed.Raise();
         if (Refusal.Length > 0)
         {
             context.Response.StatusCode = StatusCodes.Status403Forbidden;
@@ -123,6 +149,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             if (path.EndsWith("/log", StringComparison.Ordinal)) await FollowLogAsync(context, either.Token);
             else if (context.Request.Query["watch"] == "true") await WatchAsync(context, path, either.Token);
+            else if (path == "version") await context.Response.WriteAsync($$"""{"gitVersion":"{{GitVersion}}"}""");
             else await ListAsync(context, path);
         }
         catch (OperationCanceledException)
@@ -164,8 +191,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         {
             if (version < _forgotten)
             {
-                await context.Response.WriteAsync(
-                    """{"type":"ERROR","object":{"code":410,"message":"too old resource version"}}""" + "\n", cancel);
+                var status = $$"""{"code":{{_forgottenCode}},"message":"unknown resource version"}""";
+                await context.Response.WriteAsync($$"""{"type":"ERROR","object":{{status}}}""" + "\n", cancel);
                 return;
             }
 
@@ -191,7 +218,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         var log = _logs.GetOrAdd(context.Request.Query["container"]!, _ => []);
         var since = context.Request.Query["sinceTime"].ToString() is { Length: > 0 } text
             ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture) : DateTimeOffset.MinValue;
-        for (var next = 0; ;)
+        for (var (next, file) = (0, _rotations); ;)
         {
             List<(DateTimeOffset Time, string Line)> come;
             lock (_gate) come = [.. log.Skip(next)];
@@ -200,7 +227,7 @@ internal sealed class FakeCluster : IAsyncDisposable
                 await context.Response.WriteAsync($"{Stamp(time)} {line}\n", cancel);
             await context.Response.Body.FlushAsync(cancel);
             if (EndsLogs) return;
-            await _changed.UntilAsync(() => log.Count > next ? "" : null, cancel);
+            await _changed.UntilAsync(() => log.Count > next && file == _rotations ? "" : null, cancel);
         }
     }
 }

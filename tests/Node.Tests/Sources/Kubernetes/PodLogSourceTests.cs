@@ -15,6 +15,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     private readonly MemoryPositions _positions = new();
     private readonly RecordingHost _host = new("loki.source.kubernetes.t");
     private readonly List<(CancellationTokenSource Stop, Task Running)> _runs = [];
+    private readonly ManualTime _deadlines = new();
     private FakeCluster _cluster = null!;
 
     public async Task InitializeAsync() => _cluster = await FakeCluster.StartAsync();
@@ -65,6 +66,58 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Lines_that_come_between_the_end_of_a_connection_and_that_of_the_container_are_read()
+    {
+        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p", phase: "Succeeded"));
+        _cluster.EndsLogs = true;
+        _cluster.OnAsked = path =>
+        {
+            if (path.EndsWith("/pods/p", StringComparison.Ordinal)) Write(0, 1);
+        };
+
+        await StartAsync(Target("web"));
+
+        Assert.Equal(["line 0"], await _receiver.LinesAsync(1));
+    }
+
+    [Theory]
+    [InlineData("initContainers", "initContainerStatuses")]
+    [InlineData("containers", "containerStatuses")]
+    public async Task A_container_that_restarts_by_its_own_policy_is_followed_after_exit_0(string kind, string states)
+    {
+        _cluster.Put(KubernetesTargetsTests.Pods, $$"""
+            {
+              "metadata": {"name": "p", "namespace": "shop", "uid": "uid-p"},
+              "spec": {"restartPolicy": "Never", "{{kind}}": [{"name": "web", "restartPolicy": "Always"}]},
+              "status": {"phase": "Running", "{{states}}": [{"name": "web", "state": {"terminated": {} } }]}
+            }
+            """);
+        _cluster.EndsLogs = true;
+        await StartAsync(Target("web"));
+
+        await _cluster.AskedAsync("/log", times: 3);
+        Write(0, 1);
+
+        Assert.Equal(["line 0"], await _receiver.LinesAsync(1));
+    }
+
+    [Fact]
+    public async Task A_log_that_an_old_kubelet_has_rotated_is_opened_again()
+    {
+        _cluster.GitVersion = "v1.28.9-eks-036c24b";
+        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        Write(0, 1);
+        await StartAsync(Target("web"));
+        await _receiver.LinesAsync(1);
+
+        _cluster.RotateLogs();
+        Write(1, 3);
+        _deadlines.Advance(await _deadlines.ArmedAsync(TimeSpan.FromSeconds(10)).WaitAsync(Signals.Patience));
+
+        Assert.Equal(["line 0", "line 1", "line 2", "line 3"], await _receiver.LinesAsync(4));
+    }
+
+    [Fact]
     public async Task Targets_that_name_no_container_are_ignored_and_named()
     {
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
@@ -89,7 +142,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     private async Task<PodLogSource> StartAsync(Dictionary<string, string> target)
     {
         var source = new PodLogSource(_host, _positions, client => new KubernetesApi(
-            KubernetesServer.Of(client, _ => null), TimeProvider.System), () => null);
+            KubernetesServer.Of(client, _ => null), _deadlines), () => null);
         await source.ApplyAsync(
             (object)new PodLogOptions { Targets = [target], ForwardTo = [_receiver], Client = _cluster.Client },
             default);

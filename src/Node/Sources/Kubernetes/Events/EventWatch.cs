@@ -78,15 +78,15 @@ internal sealed class EventWatch(
         try
         {
             if (!_isListed) await ListAsync(inlet, cancel);
-            Say("");
             await FollowAsync(inlet, cancel);
             return true;
         }
         catch (KubernetesException fault)
         {
             // It has forgotten the version, or it was restored from a backup and does not know it yet.
-            if (_isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout) _isListed = false;
-            else Say(fault.Message);
+            var isUsual = _isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout;
+            if (!isUsual) Say(fault.Message);
+            if (fault.NeedsList) _isListed = false;
             return false;
         }
     }
@@ -107,6 +107,7 @@ internal sealed class EventWatch(
         var unread = events.Where(one => one.Version > _version && one.Time > before).OrderBy(one => one.Version);
         foreach (var some in unread.Chunk(BatchEvents)) await SendAsync(some, inlet, cancel);
         (_version, _isListed) = (version, true);
+        Say("");
     }
 
     private async Task FollowAsync(FanOut inlet, CancellationToken cancel)
@@ -114,7 +115,7 @@ internal sealed class EventWatch(
         var longest = options().IsClustered ? LookInterval : WatchMin * (1 + Random.Shared.NextDouble());
         var version = _version.ToString(CultureInfo.InvariantCulture);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        await using var changes = api.WatchAsync<ClusterEvent>(_path, "", version, longest, ending.Token)
+        await using var changes = api.WatchAsync<ClusterEvent>(_path, "", version, longest, () => Say(""), ending.Token)
             .GetAsyncEnumerator(CancellationToken.None);
         var next = Task.FromResult(true);
         try

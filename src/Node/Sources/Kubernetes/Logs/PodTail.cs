@@ -17,13 +17,20 @@ internal sealed record PodContext(
     /// <summary>By its key.</summary>
     public required Func<string, PodTarget?> Find { get; init; }
 
+    /// <summary>Of one container: each tail reads with a copy of its own.</summary>
+    public LogSilence Silence { get; init; } = Api.CreateLogSilence();
+
     /// <inheritdoc/>
     public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
-        Find(id) is { } target ? Api.OpenLogAsync(PathOf(target), target.Container, since, cancel)
+        Find(id) is { } target ? Api.OpenLogAsync(PathOf(target), target.Container, since, Silence, cancel)
             : Task.FromResult<HttpResponseMessage?>(null);
 
     /// <inheritdoc/>
-    internal override void Count(in LineCounts counts) => Metrics.Add(counts);
+    internal override void Count(in LineCounts counts)
+    {
+        Metrics.Add(counts);
+        if (counts.Entries + counts.Empty > 0) Silence.NoteLines();
+    }
 
     public static string PathOf(PodTarget target) => $"api/v1/namespaces/{target.Namespace}/pods/{target.Pod}";
 }
@@ -36,8 +43,21 @@ internal sealed class PodTail(PodContext context, PodTarget target)
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(30));
 
+    private readonly LogSilence _silence = context.Api.CreateLogSilence();
     private readonly SourceKey _source = new(context.Host.Id, target.Key);
     private readonly ContainerProgress _progress = new(target.Key, target.Name, new TailLabels(target.Labels, null));
+
+    private enum Fate : byte
+    {
+        /// <summary>It runs, or may run again.</summary>
+        Open,
+
+        /// <summary>It will never run again. Its log is still there.</summary>
+        Over,
+
+        /// <summary>Its pod is gone, or another one has taken the name.</summary>
+        Gone,
+    }
 
     /// <summary>The container will not run again, and its log was read to the end.</summary>
     public bool HasEnded { get; private set; }
@@ -77,7 +97,7 @@ internal sealed class PodTail(PodContext context, PodTarget target)
         var position = await context.Positions.ResumeAsync(_source, cancel);
         using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
         using var inlet = new FanOut(context.Receivers);
-        var pump = new LogPump(context, _source, lines, inlet, _progress);
+        var pump = new LogPump(context with { Silence = _silence }, _source, lines, inlet, _progress);
         try
         {
             await TailAsync(pump, cancel);
@@ -94,27 +114,21 @@ internal sealed class PodTail(PodContext context, PodTarget target)
 
     private async Task TailAsync(LogPump pump, CancellationToken cancel)
     {
-        for (var failures = 0; ;)
+        for (var (failures, fate) = (0, Fate.Open); ;)
         {
             try
             {
-                _progress.State = "following";
-                var ending = await pump.ReadAsync(isTerminal: true, cancel);
+                var ending = await ReadAsync(pump, cancel);
                 if (ending == LogPump.Ending.More) failures = 0;
-                else if (await IsOverAsync(cancel))
+                if (_silence.TakeEnd()) continue;
+                if (ending != LogPump.Ending.More)
                 {
-                    await pump.FinishAsync(0, cancel); // its last line may lack a line break
-                    HasEnded = true;
-                    return;
+                    if (fate == Fate.Open && (fate = await FindFateAsync(cancel)) == Fate.Over)
+                        continue; // once more: it may have written since the connection ended
+                    if (fate != Fate.Open) break;
                 }
 
                 _progress.State = "waiting";
-            }
-            catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
-            {
-                _progress.State = "waiting"; // the container has not started
-                if (await IsOverAsync(cancel)) HasEnded = true;
-                if (HasEnded) return;
             }
             catch (IOException fault)
             {
@@ -123,28 +137,41 @@ internal sealed class PodTail(PodContext context, PodTarget target)
 
             await Task.Delay(Retries.Delay(++failures), context.Host.Time, cancel);
         }
+
+        await pump.FinishAsync(0, cancel); // its last line may lack a line break
+        HasEnded = true;
     }
 
-    /// <summary>Whether the container will never run again.</summary>
-    private async Task<bool> IsOverAsync(CancellationToken cancel)
+    private async Task<LogPump.Ending> ReadAsync(LogPump pump, CancellationToken cancel)
     {
         try
         {
-            var pod = await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel);
-            if (pod is null || pod.Metadata.Uid != target.Uid || pod.Status?.Phase is "Succeeded" or "Failed")
-                return true;
-            var isInit = pod.Spec?.InitContainers?.Any(one => one.Name == target.Container) == true;
-            var states = isInit ? pod.Status?.InitContainerStatuses : pod.Status?.ContainerStatuses;
-            var end = states?.FirstOrDefault(one => one.Name == target.Container)?.State?.Terminated;
-            var restarts = pod.Spec?.RestartPolicy ?? "Always";
-            return end is not null
-                && (restarts == "Never" || (end.ExitCode == 0 && (isInit || restarts == "OnFailure")));
+            _progress.State = "following";
+            return await pump.ReadAsync(isTerminal: true, cancel);
         }
-        catch (KubernetesException fault)
+        catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
         {
-            Complain(fault);
-            return false;
+            _progress.State = "waiting"; // the container has not started
+            return LogPump.Ending.Nothing;
         }
+    }
+
+    private async Task<Fate> FindFateAsync(CancellationToken cancel)
+    {
+        var pod = await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel);
+        if (pod is null || pod.Metadata.Uid != target.Uid) return Fate.Gone;
+        return pod.Status?.Phase is "Succeeded" or "Failed" || HasEndedForGood(pod) ? Fate.Over : Fate.Open;
+    }
+
+    private bool HasEndedForGood(Pod pod)
+    {
+        var init = pod.Spec?.InitContainers?.FirstOrDefault(one => one.Name == target.Container);
+        var container = init ?? pod.Spec?.Containers?.FirstOrDefault(one => one.Name == target.Container);
+        var states = init is not null ? pod.Status?.InitContainerStatuses : pod.Status?.ContainerStatuses;
+        var end = states?.FirstOrDefault(one => one.Name == target.Container)?.State?.Terminated;
+        if (end is null || container is { RestartPolicy: "Always" } or { RestartPolicyRules.Count: > 0 }) return false;
+        var restarts = container?.RestartPolicy ?? pod.Spec?.RestartPolicy ?? "Always";
+        return restarts == "Never" || (end.ExitCode == 0 && (init is not null || restarts == "OnFailure"));
     }
 
     private void Complain(IOException fault)
