@@ -7,12 +7,15 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Agent;
 
 /// <summary>The folder of <c>--storage.path</c>. It holds lines that only the user who runs weir may have been allowed
-/// to read, so it is that user's alone.</summary>
+/// to read, so it is that user's alone. Where root gives it to a group, as Kubernetes does with <c>fsGroup</c>, what
+/// Weir keeps in it is.</summary>
 internal static partial class StorageFolder
 {
     private const string Part = "node";
     private const uint OthersBits = 0x3f; // octal 077
     private const uint Root = 0;
+    private const int ReadWriteSearch = 7; // R_OK, W_OK and X_OK of access(2)
+    private const int NoFollow = 0x100; // AT_SYMLINK_NOFOLLOW
 
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnersFolder = OwnersFile | UnixFileMode.UserExecute;
@@ -42,8 +45,13 @@ internal static partial class StorageFolder
     public static void Prepare(string path, ProcessLog log)
     {
         Create(path);
-        TakeOver(path, log);
-        CloseFolder(path, IsShared(path), log);
+        if (IsLentByRoot(path)) UseAsItIs(path, log);
+        else
+        {
+            TakeOver(path, log);
+            CloseFolder(path, IsShared(path), log);
+        }
+
         foreach (var name in Kept) CloseContent(Path.Combine(path, name));
     }
 
@@ -65,6 +73,25 @@ internal static partial class StorageFolder
     private static bool IsShared(string path) => Directory.EnumerateFileSystemEntries(path)
         .Any(entry => Path.GetFileName(entry) is var name && name != VolumesOwn && !Kept.Contains(name));
 
+    private static bool IsLentByRoot(string path) =>
+        EffectiveUser() != Root && OwnerOf(path) == Root && Access(path, ReadWriteSearch) == 0;
+
+    /// <summary>Only root can close it, and root has chosen who may write there.</summary>
+    private static void UseAsItIs(string path, ProcessLog log)
+    {
+        var mode = File.GetUnixFileMode(path);
+        if (mode.HasFlag(UnixFileMode.OtherWrite) && IsShared(path)) throw WritableByOthers(path, mode);
+        foreach (var kept in Kept.Select(name => Path.Combine(path, name)).Where(Path.Exists))
+        {
+            if (OwnerOf(kept, NoFollow) is not Root and var owner && owner != EffectiveUser())
+                throw OfAnotherUser(kept, owner, $"chown -R {EffectiveUser()} {kept}");
+        }
+
+        log.Write(LogSeverity.Info, Part,
+            "the storage path belongs to root: it stays as it is, and what Weir makes in it is closed to other users",
+            new("path", path), new("mode", Octal(mode)));
+    }
+
     private static void TakeOver(string path, ProcessLog log)
     {
         var (owner, user) = (OwnerOf(path), EffectiveUser());
@@ -77,11 +104,24 @@ internal static partial class StorageFolder
             return;
         }
 
-        throw new IOException(
-            $"the storage path {path} belongs to user {owner}, so weir (user {user}) cannot keep others from what it "
-            + $"stores there: give the folder to weir's user (chown -R {user} {path}), or name one in it that weir "
-            + $"makes itself (--storage.path={Path.Combine(path, "weir")})");
+        // Another folder would leave behind what waits in this one, and a new one needs the right to make it.
+        var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
+        throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
+            isNew ? $", or name a folder in it that weir makes itself (--storage.path={Inside(path)})" : "");
     }
+
+    private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(
+        $"{what} belongs to user {owner}, so weir (user {EffectiveUser()}) cannot keep others from what it stores "
+        + $"there: give it to weir's user ({command}){alternative}");
+
+    private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
+        $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's files: "
+        + $"give weir a folder of its own (--storage.path={Inside(path)})"
+        + (HasSpool(path) ? $", and move {Path.Combine(path, Spool)} into it: it holds what waits" : ""));
+
+    private static bool HasSpool(string path) => Directory.Exists(Path.Combine(path, Spool));
+
+    private static string Inside(string path) => Path.Combine(path, "weir");
 
     private static void CloseFolder(string path, bool isShared, ProcessLog log)
     {
@@ -93,12 +133,7 @@ internal static partial class StorageFolder
             log.Write(LogSeverity.Warn, Part, "the storage path was open to other users: Weir has closed it",
                 new("path", path), new("mode_before", Octal(mode)), new("mode", Octal(OwnersFolder)));
         }
-        else if ((mode & OthersWrite) != 0)
-        {
-            throw new IOException(
-                $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's "
-                + $"files: give weir a folder of its own (--storage.path={Path.Combine(path, "weir")})");
-        }
+        else if ((mode & OthersWrite) != 0) throw WritableByOthers(path, mode);
         else
         {
             log.Write(LogSeverity.Warn, Part,
@@ -128,16 +163,19 @@ internal static partial class StorageFolder
         }
         catch (UnauthorizedAccessException)
         {
+            // Left by a run as root, and given to the group with the volume.
+            if (OwnerOf(path) == Root && before.HasFlag(UnixFileMode.GroupWrite)
+                && !before.HasFlag(UnixFileMode.OtherWrite)) return;
             throw new IOException(
                 $"{path} is open to other users (mode {Octal(before)}) and weir may not close it: "
                 + $"chmod {Octal(mode)} it, or give it to weir's user (chown {EffectiveUser()})");
         }
     }
 
-    private static unsafe uint OwnerOf(string path)
+    private static unsafe uint OwnerOf(string path, int flags = 0)
     {
         StatxBuffer buffer;
-        if (LibC.Statx(LibC.AtCurrentDirectory, path, 0, LibC.StatxBasicAndBirth, &buffer) == 0) return buffer.User;
+        if (LibC.Statx(LibC.AtCurrentDirectory, path, flags, LibC.StatxBasicAndBirth, &buffer) == 0) return buffer.User;
         throw new IOException($"{path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
     }
 
@@ -145,6 +183,9 @@ internal static partial class StorageFolder
 
     [LibraryImport("libc", EntryPoint = "umask")]
     private static partial uint SetMask(uint mask);
+
+    [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     private static partial uint EffectiveUser();

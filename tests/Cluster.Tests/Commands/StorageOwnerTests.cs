@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Weir.Cluster.Tests.Support;
 
 namespace Weir.Cluster.Tests.Commands;
@@ -15,5 +16,26 @@ public sealed class StorageOwnerTests : SinkTrial
             "setpriv", "/", "--reuid=12345", "--clear-groups", WeirProcess.Binary, "run", $"--storage.path={Data}");
 
         await weir.SaidAsync($"chown -R 12345 {Data}");
+    }
+
+    /// <summary>As Kubernetes prepares a volume for <c>fsGroup</c>.</summary>
+    [Fact]
+    public async Task A_storage_that_root_has_given_to_a_group_is_used_as_it_is()
+    {
+        const UnixFileMode ofGroup = (UnixFileMode)0b010_111_111_000;
+        File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
+        Directory.CreateDirectory(Data);
+        await Process.Start("chown", ["0:23456", Data]).WaitForExitAsync();
+        File.SetUnixFileMode(Data, ofGroup);
+        var configuration = Path.Combine(Folder, "empty.alloy");
+        await File.WriteAllTextAsync(configuration, "");
+
+        await using var weir = WeirProcess.RunAs(
+            "setpriv", "/", "--reuid=12345", "--regid=12345", "--groups=23456", WeirProcess.Binary, "run",
+            configuration, $"--storage.path={Data}", "--server.http.listen-addr=127.0.0.1:0");
+
+        await weir.AddressAsync();
+        Assert.Equal(ofGroup, File.GetUnixFileMode(Data));
+        Assert.Equal(0, (int)File.GetUnixFileMode(Path.Combine(Data, "spool")) & 0b111_111);
     }
 }

@@ -100,6 +100,20 @@ public sealed class StorageFolderTests : IDisposable
         Assert.Equal(Readable, File.GetUnixFileMode(Storage));
     }
 
+    [Fact]
+    public void No_remedy_leaves_a_spool_behind()
+    {
+        Make("notes.txt", "spool/spool.db");
+        File.SetUnixFileMode(Storage, Readable | UnixFileMode.OtherWrite);
+        var open = Assert.Throws<IOException>(Prepare);
+        Process.Start("chown", ["12345", Storage]).WaitForExit();
+
+        var foreign = Assert.Throws<IOException>(Prepare);
+
+        Assert.Contains($"move {Storage}/spool into it", open.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"(chown -R 0 {Storage})", foreign.Message, StringComparison.Ordinal);
+    }
+
     private void Prepare() => StorageFolder.Prepare(Storage, new ProcessLog(_output, TimeProvider.System));
 
     private void Make(params string[] files)
