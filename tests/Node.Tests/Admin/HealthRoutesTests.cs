@@ -26,6 +26,21 @@ public sealed class HealthRoutesTests
         Assert.Equal((HttpStatusCode.OK, text), after);
     }
 
+    [Theory]
+    [InlineData("/-/ready", HttpStatusCode.OK, "Weir is ready.")]
+    [InlineData("/ready", HttpStatusCode.OK, "ready")]
+    [InlineData("/-/healthy", HttpStatusCode.InternalServerError, "ask by the node's address for more than the status")]
+    public async Task Probes_are_answered_under_any_name_and_tell_nothing_else(
+        string path, HttpStatusCode status, string text)
+    {
+        await using var rig = await AdminRig.StartAsync(new HealthRoutes(
+            () => "", () => [State("loki.source.file.a", HealthState.Unhealthy, "/secret.log")],
+            _ => Task.FromResult<IReadOnlyList<string>>([])));
+        rig.Client.DefaultRequestHeaders.Host = "weir.logging.svc";
+
+        Assert.Equal((status, text), await rig.GetAsync(path));
+    }
+
     [Fact]
     public async Task Healthy_lists_what_is_not()
     {

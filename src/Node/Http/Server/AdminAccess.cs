@@ -95,6 +95,8 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (caller == Caller.Unknown && !(isPublic && IsOpen(request.Path))
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
+            // A probe comes by whatever name its supervisor or proxy has for the node.
+            if (IsProbe(request.Path)) return AnswerWithStatusAloneAsync(context, next);
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
                 $"forbidden: this node is not asked as \"{request.Host.Value}\", so a web page may have sent this: "
                 + "ask it by its address, or start it with --server.http.allowed-hosts and that name");
@@ -113,6 +115,24 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
             body.MaxRequestBodySize = ApiBodyMax;
         return next(context);
+    }
+
+    /// <summary>The text may name files and endpoints, and a web page may be who asks.</summary>
+    private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next)
+    {
+        var body = context.Response.Body;
+        using var held = new MemoryStream();
+        context.Response.Body = held;
+        await next(context);
+        context.Response.Body = body;
+        var isReady = context.Response.StatusCode == StatusCodes.Status200OK
+            && !context.Request.Path.Equals(ProbePaths.Healthy, StringComparison.OrdinalIgnoreCase);
+        if (isReady) await body.WriteAsync(held.ToArray()); // a fixed text, which some probes compare
+        else
+        {
+            await AdminServer.TextAsync(
+                context, context.Response.StatusCode, "ask by the node's address for more than the status");
+        }
     }
 
     private Caller CallerOf(HttpRequest request) =>
