@@ -184,12 +184,11 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <exception cref="IOException">The disk failed or has no room.</exception>
     public async ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
+        var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
         var count = await _context.Committer.ResendAsync(ids, cancel);
+        lock (_gate) letters.ForEach(letter => _lanes.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter));
         foreach (var backlog in await _spool.ListBacklogsAsync(cancel))
-        {
             lock (_gate) LaneOf(backlog.Lane).Extend(backlog);
-        }
-
         return count;
     }
 

@@ -20,6 +20,14 @@ public sealed partial class MetricNamesTests
 {
     private static readonly string[] Reserved = ["_count", "_sum", "_bucket"];
 
+    /// <summary>Alloy and Promtail have these with types that their names do not fit.</summary>
+    private static readonly string[] OfAlloy =
+    [
+        "loki_source_api_entries_written", "loki_source_file_file_bytes_total", "loki_source_file_files_active_total",
+        "loki_source_file_read_bytes_total", "promtail_file_bytes_total", "promtail_files_active_total",
+        "promtail_read_bytes_total", "promtail_targets_active_total",
+    ];
+
     private readonly MetricRegistry _metrics = new();
     private readonly RecordingLog _log = new();
     private readonly ManualTime _time = new();
@@ -87,6 +95,7 @@ public sealed partial class MetricNamesTests
 
     private static IEnumerable<string> Problems(string name, string type)
     {
+        if (OfAlloy.Contains(name)) yield break;
         var isTotal = name.EndsWith("_total", StringComparison.Ordinal);
         if (type == "counter" && !isTotal) yield return $"{name}: a counter ends in _total";
         if (type is not ("counter" or "untyped") && isTotal) yield return $"{name}: a {type} does not end in _total";

@@ -25,7 +25,7 @@ internal sealed class ApiMetrics
             "Current number of inflight requests.", "component_id").With(component);
         MessageBytes = metrics.Histogram($"{prefix}_request_message_bytes",
             "Size (in bytes) of messages received in the request.", Sizes, "component_id").With(component);
-        Entries = metrics.Untyped(written, writtenHelp, "component_id").With(component);
+        Entries = metrics.Counter(written, writtenHelp, "component_id").With(component);
         _refused = metrics.Counter($"{own}_refused_pushes_total",
             "Pushes that were not taken, by reason: bytes, count or time that pushes wait, slow, credentials, tenants.",
             "component_id", "reason");

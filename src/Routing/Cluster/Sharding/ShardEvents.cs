@@ -7,20 +7,7 @@ namespace Weir.Routing.Cluster.Sharding;
 /// <summary>Events of the writer nodes of a cluster.</summary>
 internal sealed class ShardEvents(NodeEvents node)
 {
-    private readonly Metric _shardsTaken =
-        node.Metrics.Counter("weir_shard_taken_total", "Times that this node became the owner of a shard.").With();
-
-    private readonly Metric _shardsLost = node.Metrics.Counter(
-        "weir_shard_lost_total", "Times that this node lost a shard without giving it back.").With();
-
-    private readonly Metric _shardDamaged = node.Metrics.Counter(
-        "weir_shard_damaged_messages_total", "Messages that could not be read; kept as dead letters.").With();
-
-    private readonly Metric _lanesParked = node.Metrics.Counter(
-        "weir_shard_lanes_parked_total", "Times that a lane was parked so that others could go on.").With();
-
-    private readonly Metric _fragmentsParked = node.Metrics.Counter(
-        "weir_shard_parked_fragments_total", "Fragments put into the parked queue of their lane.").With();
+    private readonly ShardMetrics _counts = new(node.Metrics);
 
     private readonly MetricFamily _repeatedEntries = node.Metrics.Counter(
         "weir_shard_repeated_entries_total",
@@ -45,7 +32,7 @@ internal sealed class ShardEvents(NodeEvents node)
 
     internal void LaneParked(in LaneKey lane)
     {
-        _lanesParked.Increment();
+        _counts.LanesParked.Increment();
         node.Log.Write(LogSeverity.Info, lane.Destination,
             "a lane is parked: its fragments wait in a queue of their own, and others go on",
             new("shard", lane.Partition), new("endpoint", lane.Endpoint), new("tenant", lane.Tenant));
@@ -66,7 +53,7 @@ internal sealed class ShardEvents(NodeEvents node)
         "a parked queue has no leader: nothing was in it, and another one takes its place",
         new("shard", shard.Shard), new("queue", queue));
 
-    internal void FragmentParked() => _fragmentsParked.Increment();
+    internal void FragmentParked() => _counts.FragmentsParked.Increment();
 
     internal void LaneUnparked(in LaneKey lane) => node.Log.Write(
         LogSeverity.Info, lane.Destination, "what a lane had parked is delivered",
@@ -78,7 +65,7 @@ internal sealed class ShardEvents(NodeEvents node)
 
     internal void ShardTaken(ShardId shard)
     {
-        _shardsTaken.Increment();
+        _counts.Taken.Increment();
         node.Log.Write(LogSeverity.Info, shard.Destination, "owns a shard", new LogField("shard", shard.Shard));
     }
 
@@ -92,14 +79,14 @@ internal sealed class ShardEvents(NodeEvents node)
             return;
         }
 
-        _shardsLost.Increment();
+        _counts.Lost.Increment();
         node.Log.Write(LogSeverity.Warn, shard.Destination, "lost a shard; what was in hand is in its queue",
             new("shard", shard.Shard), new("reason", lost));
     }
 
     internal void ShardMessageDamaged(ShardId shard, string fault, int bytes)
     {
-        _shardDamaged.Increment();
+        _counts.Damaged.Increment();
         node.Log.Write(LogSeverity.Error, shard.Destination, "a message cannot be read; it is kept as a dead letter",
             new("shard", shard.Shard), new("fault", fault), new("bytes", bytes));
     }

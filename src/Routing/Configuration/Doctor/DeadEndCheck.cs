@@ -46,8 +46,8 @@ internal sealed class DeadEndCheck : IConfigurationCheck
             findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait",
                 "add client { endpoint = … }; only an agent of a cluster leaves it out");
         if (component.IsDestination && cluster is null && !PushPathCheck.EndpointsOf(component).Any())
-            findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait, and so do their "
-                + "other destinations, unless this node is an agent of a cluster whose writers have endpoints for it",
+            findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait or leave it out, "
+                + "unless this node is an agent of a cluster whose writers have endpoints for it",
                 component.Name == "loki.write"
                     ? "add endpoint { url = \"http://HOST:3100/loki/api/v1/push\" }"
                     : "add endpoint { url = \"http://HOST:9090/api/v1/write\" }");

@@ -29,12 +29,12 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     private readonly Lock _gate = new();
     private readonly Dictionary<BuilderKey, LaneBuilder> _builders = [];
-    private readonly PauseGate _hold = new(isDown: true);
     private DestinationSettings _settings = new();
     private DestinationLimits _limits = new([], BuilderBehavior.FragmentBytesMax, TimeSpan.FromSeconds(1), 0,
         int.MaxValue);
     private CardinalityGuard? _guard;
     private SampleMetrics? _sampleMetrics;
+    private EndpointWait? _wait;
     private bool _isHeld = true; // under the lock, as the next field
     private bool _isStopped;
 
@@ -85,6 +85,9 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// <summary>Limits the batches on their way to all builders.</summary>
     public ByteGate Gate { get; } = new(new DestinationSettings().CapacityBytes, BatchesMax);
 
+    private EndpointWait Wait => LazyInitializer.EnsureInitialized(ref _wait, () => new EndpointWait(
+        id, context.Events.HeldSources, () => !IsHeld || Volatile.Read(ref _isStopped)));
+
     public static int ChargeOf(IBatch batch) => Math.Max(batch.BytesHeld, ChargeMin);
 
     public ILogsInlet Open() => new DestinationInlet(this);
@@ -117,28 +120,25 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         Hold(names.Length == 0);
     }
 
-    /// <summary>Returns when there is something to send to.</summary>
-    /// <param name="source">The component that waits; null when it is not known.</param>
+    /// <summary>Returns when there is something to send to, or when the batch's source must not wait for it.</summary>
+    /// <returns>False: the batch is counted as dropped. The caller still owns it.</returns>
     /// <exception cref="ChannelClosedException">The destination is stopped.</exception>
-    public async ValueTask AwaitEndpointAsync(string? source, CancellationToken cancel)
+    public async ValueTask<bool> AwaitEndpointAsync(IBatch batch, CancellationToken cancel)
     {
         while (true)
         {
             lock (_gate)
             {
                 if (_isStopped) throw Stopped();
-                if (!_isHeld) return;
+                if (!_isHeld) return true;
             }
 
-            if (source is not null) context.Events.HeldSources.Add(source, id);
-            try
-            {
-                await _hold.PassAsync(cancel);
-            }
-            finally
-            {
-                if (source is not null) context.Events.HeldSources.Remove(source);
-            }
+            if (await Wait.PassAsync(batch.Source, cancel)) continue;
+            var bytes = 0L;
+            if (batch is LogBatch lines)
+                foreach (ref var entry in lines.Entries) bytes += entry.LineLength;
+            Drop(batch, "", DropReason.NoEndpoint, batch.Count, bytes, hadCome: false);
+            return false;
         }
     }
 
@@ -205,7 +205,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
             _builders.Clear();
         }
 
-        _hold.Raise(); // sources that wait for an endpoint get an exception
+        Wait.Note(hasEndpoint: false); // sources that wait for an endpoint get an exception
         foreach (var builder in builders)
         {
             await builder.StopAsync(cancel);
@@ -257,11 +257,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     private void Hold(bool isHeld)
     {
-        lock (_gate)
-        {
-            _isHeld = isHeld;
-            if (isHeld && !_isStopped) _hold.Lower();
-            else _hold.Raise();
-        }
+        lock (_gate) _isHeld = isHeld;
+        Wait.Note(hasEndpoint: !isHeld);
     }
 }

@@ -43,7 +43,13 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var isSent = false;
         try
         {
-            await destination.AwaitEndpointAsync(batch.Checkpoint?.Source.Component, cancel);
+            if (!await destination.AwaitEndpointAsync(batch, cancel))
+            {
+                batch.Dispose();
+                isSent = true;
+                return;
+            }
+
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             var unlabelled = Assign(batch);
             if (destination.Taps.Open is { } taps)

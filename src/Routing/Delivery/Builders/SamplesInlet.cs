@@ -22,7 +22,12 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
         var isSent = false;
         try
         {
-            await destination.AwaitEndpointAsync(batch.Checkpoint?.Source.Component, cancel);
+            if (!await destination.AwaitEndpointAsync(batch, cancel))
+            {
+                isSent = true;
+                return;
+            }
+
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             await FollowAsync(((IBatch)batch).Source, cancel);
             foreach (var view in _views)

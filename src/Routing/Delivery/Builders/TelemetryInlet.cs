@@ -26,7 +26,12 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         var isSent = false;
         try
         {
-            await destination.AwaitEndpointAsync(batch.Checkpoint?.Source.Component, cancel);
+            if (!await destination.AwaitEndpointAsync(batch, cancel))
+            {
+                isSent = true;
+                return;
+            }
+
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             if (batch.Signal == OtlpSignal.Logs && destination.Taps.Open is { } taps) Show(taps, batch);
             for (var next = 0; TryTake(batch, ref next) is { } part;) await PostAsync(part, cancel);

@@ -25,8 +25,8 @@ internal sealed class CommitterEvents(NodeEvents node)
         "weir_spool_commits_forced_total",
         "Fragments committed before the positions of their lines, which a stage held for too long.").With();
 
-    private readonly MetricFamily _spoolFull = node.Metrics.Counter(
-        "weir_spool_full_total", "Times that the spool had no room, so that sources had to wait.", "limit");
+    private readonly Metric _diskFull = SpoolFullOf(node.Metrics).With("disk");
+    private readonly Metric _budgetFull = SpoolFullOf(node.Metrics).With("budget");
 
     private readonly Metric _spoolIsHealthy = HealthyAtFirst(node.Metrics.Gauge(
         "weir_spool_healthy", "1 while commits succeed, 0 while the disk fails or the budget is used up.").With());
@@ -68,7 +68,7 @@ internal sealed class CommitterEvents(NodeEvents node)
     public void SpoolFull(SpoolFullException full)
     {
         var usage = full.Usage;
-        _spoolFull.With(full.Limit == SpoolLimit.Disk ? "disk" : "budget").Increment();
+        (full.Limit == SpoolLimit.Disk ? _diskFull : _budgetFull).Increment();
         var (state, remedy) = full.Limit switch
         {
             SpoolLimit.Disk => (
@@ -103,6 +103,9 @@ internal sealed class CommitterEvents(NodeEvents node)
 
     private static string Mebibytes(long bytes) =>
         string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
+
+    private static MetricFamily SpoolFullOf(MetricRegistry metrics) => metrics.Counter(
+        "weir_spool_full_total", "Times that the spool had no room, so that sources had to wait.", "limit");
 
     private static Metric HealthyAtFirst(Metric gauge)
     {

@@ -41,6 +41,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     protected NodeDelivery Delivery { get; } = delivery;
 
+    private protected TwinEndpoints Twins { get; } = new(host.Id, delivery.Positions);
+
     /// <summary>What is sent here goes to writers of a cluster, which have the endpoints.</summary>
     protected bool IsInCluster => isUndefined is not null;
 
@@ -115,6 +117,12 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private (HealthState State, string Message) Look()
     {
+        if (Delivery.IsHeld(Id) && Events.HeldSources.IsLeftOut(Id))
+        {
+            return (HealthState.Degraded, "it has no endpoint, so what comes here is dropped and counted, and the "
+                + "other destinations of its sources go on; give it one, or take it out of forward_to");
+        }
+
         if (Trouble() is { } trouble) return (HealthState.Unhealthy, trouble);
         if (Lanes.FirstOrDefault(lane => lane.State == LaneState.Throttled && lane.OldestAge >= LagMax) is { } late)
         {
@@ -141,7 +149,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     {
         if (Delivery.IsHeld(Id))
         {
-            return "it has no endpoint, so its sources wait, and so do their other destinations; give it one, or "
+            return "it has no endpoint, so its sources wait unless they have another destination; give it one, or "
                 + "start this node as an agent of a cluster (--cluster.broker); nothing is lost";
         }
 

@@ -7,7 +7,7 @@ public interface IEndpointOptions
     string Url { get; }
 
     /// <summary>Name of the endpoint in the spool and in metrics. When it is empty, URL and tenant identify it.
-    /// Endpoints with the same URL and tenant need names.</summary>
+    /// Endpoints that share both are numbered.</summary>
     string Name { get; }
 
     /// <summary>Tenant of entries that have none; "" for none.</summary>

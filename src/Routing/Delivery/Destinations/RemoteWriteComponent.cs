@@ -33,7 +33,9 @@ public sealed class RemoteWriteComponent(
                 + "by the configuration of the agents");
         }
 
-        await ApplyAsync(options.Endpoints, endpoints => SettingsOf(options, endpoints));
+        var named = Twins.Name(
+            options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
+        await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
         Host.Export(new RemoteWriteExports { Receiver = Delivery.SamplesReceiverOf(Id) });
     }
 

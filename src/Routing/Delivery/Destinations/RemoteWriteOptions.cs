@@ -31,10 +31,14 @@ public sealed record RemoteWriteOptions : IValidated
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var endpoint in Endpoints)
         {
-            if (!HttpAddress.TryParse(endpoint.Url, out _, out _) || names.Add(EndpointName.Of(endpoint))) continue;
-            problems.Add("endpoint", $"two endpoints are named \"{EndpointName.Of(endpoint)}\"",
+            if (endpoint.Name.Length == 0 || names.Add(endpoint.Name)) continue;
+            problems.Add("endpoint", $"two endpoints are named \"{endpoint.Name}\"",
                 "give each a name of its own: it tells apart what waits for the one and for the other");
         }
+
+        if (Endpoints.Where((one, i) => one.Name.Length == 0
+            && Endpoints.Take(i).Any(other => OptionEquality.AreEqual(one, other))).Any())
+            problems.Add("endpoint", "two endpoints have the same settings", "remove one of them");
     }
 }
 

@@ -22,7 +22,9 @@ public sealed class WriteComponent(
 
     protected override async ValueTask ApplyAsync(WriteOptions options, CancellationToken cancel)
     {
-        await ApplyAsync(options.Endpoints, endpoints => SettingsOf(options, endpoints));
+        var named = Twins.Name(
+            options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
+        await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
         Host.Export(new WriteExports { Receiver = Delivery.ReceiverOf(Id) });
     }
 

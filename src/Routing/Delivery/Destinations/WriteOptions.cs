@@ -53,14 +53,8 @@ public sealed record WriteOptions : IValidated
         if (EndpointName.Find(other) is not { } name || EndpointName.Find(one) != name) return;
         if (OptionEquality.AreEqual(one, other))
             problems.Add("endpoint", "two endpoints have the same settings", "remove one of them");
-        else if (one.Name.Length > 0 || other.Name.Length > 0)
+        else if (one.Name.Length > 0 && other.Name.Length > 0)
             problems.Add("endpoint", $"two endpoints are named \"{name}\"", "names tell lanes apart");
-        else
-        {
-            problems.Add("endpoint", $"two endpoints have the same url and tenant_id ({name}), and no name",
-                "give each a name: it tells apart what waits for the one and for the other. What Weir 0.1.0 stored for "
-                + $"them goes on under the names \"{name}\" for the first and \"{name}#2\" for the second");
-        }
     }
 }
 

@@ -35,7 +35,8 @@ public static class DropReason
     /// <summary>The lane's parked queues are full.</summary>
     public const string ParkedFull = "parked_full";
 
-    /// <summary>A dead letter was sent again, and its endpoint is not configured any more.</summary>
+    /// <summary>A dead letter was sent again, and its endpoint is not configured any more. Or a destination has no
+    /// endpoint, and the source has another one that works.</summary>
     public const string NoEndpoint = "no_endpoint";
 
     /// <summary>A rule of <c>write_relabel_config</c> drops the series. The word is Prometheus' own.</summary>

@@ -45,11 +45,12 @@ internal sealed class LaneEvents(NodeEvents node)
         families.DroppedBytes.With(component, host, tenant, DropReason.IngesterError);
         families.Shards?.With(component, host, tenant).Set(1);
         families.MetadataBytes?.With(component, host, tenant);
+        string[] place = families.Size.LabelNames.Contains("tenant") ? [host, tenant] : [host];
         return new LaneMetrics(
             families.SentBytes.With(component, host, tenant), families.SentEntries.With(component, host, tenant),
-            families.Retries.With(component, host, tenant), families.Size.With(component, host),
-            families.Propagation.With(component, host),
-            status => families.Duration.With(component, status, host))
+            families.Retries.With(component, host, tenant), families.Size.With([component, .. place]),
+            families.Propagation.With([component, .. place]),
+            status => families.Duration.With([component, status, .. place]))
         {
             RetriedEntries = families.RetriedEntries?.With(component, host, tenant),
             NewestSent = families.NewestSent?.With(component, host, tenant),

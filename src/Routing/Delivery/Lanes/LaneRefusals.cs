@@ -34,6 +34,23 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
         }
     }
 
+    /// <summary>It is sent again. Refused anew, its entries would count twice.</summary>
+    public void TakeBack(RefusedLetter letter)
+    {
+        lock (_gate)
+        {
+            Advance();
+            _all = Math.Max(_all - letter.Entries, 0);
+            long rest = time.GetUtcNow() - letter.At < LaneStatus.Lately ? letter.Entries : 0;
+            for (var age = 1; age <= Buckets; age++) // the oldest first
+            {
+                ref var bucket = ref _lately[(_bucket + age) % Buckets];
+                var taken = Math.Min(bucket, rest);
+                (bucket, rest) = (bucket - taken, rest - taken);
+            }
+        }
+    }
+
     public LaneStatus AddTo(LaneStatus status)
     {
         lock (_gate)

@@ -30,7 +30,7 @@ internal sealed record PushFamilies(
 
     private static readonly double[] Ages = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 7200];
 
-    // Histograms have no tenant: times the statuses and buckets, tenants would make most of all series.
+    // Only these histograms have a tenant, as in Alloy: times statuses and buckets, tenants make many series.
     public static PushFamilies OfLines(MetricRegistry metrics) => new(
         metrics.Counter("loki_write_sent_bytes_total", "Compressed bytes that endpoints accepted.",
             "component_id", "host", "tenant"),
@@ -44,11 +44,11 @@ internal sealed record PushFamilies(
             "component_id", "host", "tenant", "reason"),
         metrics.Counter("loki_write_batch_retries_total", "Pushes sent again.", "component_id", "host", "tenant"),
         metrics.Histogram("loki_write_request_duration_seconds", "Time a push took; status_code failed: no answer.",
-            Seconds, "component_id", "status_code", "host"),
+            Seconds, "component_id", "status_code", "host", "tenant"),
         metrics.Histogram("loki_write_request_size_bytes", "Compressed bytes of a push.", Bytes,
-            "component_id", "host"),
+            "component_id", "host", "tenant"),
         metrics.Histogram("loki_write_entry_propagation_latency_seconds",
-            "Age of the newest entry of a push when it was accepted.", Ages, "component_id", "host"));
+            "Age of the newest entry of a push when it was accepted.", Ages, "component_id", "host", "tenant"));
 
     public static PushFamilies OfSamples(MetricRegistry metrics) => new(
         metrics.Counter("prometheus_remote_storage_bytes_total", "Compressed bytes that endpoints accepted.",

@@ -1,11 +1,56 @@
 namespace Weir.Routing.Foundation.Metrics;
 
-/// <summary>Sources that wait for a destination to get an endpoint, and all else that they feed with them. Any
-/// thread.</summary>
+/// <summary>Sources that wait for a destination to get an endpoint. One that also feeds a destination with an endpoint
+/// does not wait: that would stop the working one too. Any thread.</summary>
 public sealed class HeldSources
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (string Destination, int Waiting)> _sources = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _working = new(StringComparer.Ordinal);
+    private Dictionary<string, HashSet<string>> _ways = [];
+
+    /// <summary>What <see cref="HasOtherWay"/> answers may be different now.</summary>
+    internal event Action? Changed;
+
+    /// <summary>Whether a source feeds a destination that has an endpoint.</summary>
+    internal bool HasOtherWay(string source)
+    {
+        lock (_gate) return _ways.TryGetValue(source, out var reached) && reached.Overlaps(_working);
+    }
+
+    /// <summary>Whether a destination without an endpoint has sources, and none of them waits for it.</summary>
+    internal bool IsLeftOut(string destination)
+    {
+        lock (_gate)
+        {
+            var feeding = _ways.Values.Where(reached => reached.Contains(destination)).ToList();
+            return feeding.Count > 0 && feeding.TrueForAll(reached => reached.Overlaps(_working));
+        }
+    }
+
+    /// <param name="references">Of each component, by id.</param>
+    internal void NoteGraph(IReadOnlyDictionary<string, IReadOnlyList<string>> references)
+    {
+        // Nothing refers to a source.
+        var ways = references.Keys.Except(references.Values.SelectMany(ids => ids)).ToDictionary(id => id, Reach);
+        lock (_gate) _ways = ways;
+        Changed?.Invoke();
+
+        HashSet<string> Reach(string source)
+        {
+            var (reached, next) = (new HashSet<string>(StringComparer.Ordinal), new Stack<string>([source]));
+            while (next.TryPop(out var id))
+                foreach (var other in references.GetValueOrDefault(id, []).Where(reached.Add)) next.Push(other);
+            return reached;
+        }
+    }
+
+    internal void NoteDestination(string destination, bool hasEndpoint)
+    {
+        bool isChanged;
+        lock (_gate) isChanged = hasEndpoint ? _working.Add(destination) : _working.Remove(destination);
+        if (isChanged) Changed?.Invoke();
+    }
 
     /// <returns>The destination that the component waits for; null: it waits for none.</returns>
     public string? HolderOf(string source)

@@ -229,6 +229,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _nodes = next;
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
         _shapedBy = [.. plan.ShapedBy];
+        events.HeldSources.NoteGraph(
+            next.ToDictionary(node => node.Id, IReadOnlyList<string> (node) => [.. node.Plan.References]));
         foreach (var (node, options) in change.Kept)
         {
             if (!running.Contains(node)) continue;

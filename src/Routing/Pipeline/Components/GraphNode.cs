@@ -119,7 +119,7 @@ internal sealed class GraphNode(
     {
         if (own.State != HealthState.Healthy || !IsSource) return own;
         var reason = events.HeldSources.HolderOf(Id) is { } destination
-            ? $"{destination}, which has no endpoint: nothing goes to the source's other destinations either"
+            ? $"{destination}, which has no endpoint"
             : events.SpoolTrouble is { } trouble ? $"the spool: {trouble}" : null;
         return reason is null ? own : own with { State = HealthState.Blocked, Message = $"held back by {reason}" };
     }

@@ -20,7 +20,7 @@ internal sealed record RelabelMetrics(Metric Processed, Metric Written, Metric H
                 .With(component));
 
         Metric Of(string name, string help) =>
-            metrics.Untyped($"loki_relabel_{name}", help, "component_id").With(component);
+            metrics.Counter($"loki_relabel_{name}", help, "component_id").With(component);
     }
 
     /// <summary>Under the names of Alloy's <c>prometheus.relabel</c>.</summary>

@@ -117,10 +117,10 @@ internal sealed class SecretFilterMetrics(MetricRegistry registry, string compon
         "Number of lines dropped because they took too long.", Label).With(component);
 
     /// <summary>With <see cref="Seconds"/>, what a summary's readers look at.</summary>
-    public Metric Examined { get; } = registry.Untyped("loki_secretfilter_processing_duration_seconds_count",
+    public Metric Examined { get; } = registry.Counter("loki_secretfilter_processing_duration_seconds_count",
         "Number of entries examined.", Label).With(component);
 
-    public Metric Seconds { get; } = registry.Untyped("loki_secretfilter_processing_duration_seconds_sum",
+    public Metric Seconds { get; } = registry.Counter("loki_secretfilter_processing_duration_seconds_sum",
         "Time taken to examine entries, in seconds.", Label).With(component);
 
     public void Redacted(string rule, string origin)

@@ -89,19 +89,74 @@ public sealed class WriteComponentTests
     });
 
     [Fact]
-    public void Endpoints_that_only_their_credentials_tell_apart_need_a_name()
+    public void Endpoints_that_only_their_credentials_tell_apart_are_numbered_and_keep_their_numbers() =>
+        Run(async component =>
+        {
+            var (first, second) = (Endpoint("http://a:1@one/push"), Endpoint("http://b:2@one/push"));
+            var problems = new OptionProblems();
+            Options(first, second).Validate(problems);
+            async Task<string> NamesAsync(WriteComponent of, params EndpointOptions[] endpoints)
+            {
+                await of.ApplyAsync((object)Options(endpoints), default);
+                await Task.Delay(TimeSpan.FromSeconds(1), _fixture.Time); // the notes are committed
+                return string.Join(' ', _fixture.Delivery.Destinations
+                    .SelectMany(one => one.Settings.Endpoints).Select(one => one.Name));
+            }
+
+            Assert.Empty(problems.Items);
+            Assert.Equal("one/push one/push#2", await NamesAsync(component, first, second));
+            Assert.Equal("one/push#2 one/push", await NamesAsync(component, second, first));
+            await using var restarted = Create();
+            Assert.Equal("one/push#2 one/push", await NamesAsync(restarted, second, first));
+            Assert.Equal("one/push#2", await NamesAsync(restarted, second));
+        });
+
+    [Fact]
+    public void A_source_waits_for_a_destination_without_an_endpoint_until_it_has_one_that_works() =>
+        Run(async component =>
+        {
+            const string source = "loki.source.file.a", other = "loki.write.other";
+            await component.ApplyAsync((object)Options(), default);
+            await _fixture.Delivery.ApplyAsync(
+                other, DeliveryFixture.Settings(DeliveryFixture.Endpoint(new ScriptedPushClient())));
+            using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
+            var batch = _fixture.Batch(["one", "two"]);
+            batch.Checkpoint = _fixture.Delivery.Positions.Begin(new SourcePosition(new SourceKey(source, "f"), 8, ""));
+            var sending = inlet.SendAsync(batch, default).AsTask();
+            await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time);
+            Assert.False(sending.IsCompleted);
+
+            _fixture.Events.HeldSources.NoteGraph(new Dictionary<string, IReadOnlyList<string>>
+            {
+                [source] = [DeliveryFixture.Id, "loki.process.p"], ["loki.process.p"] = [other],
+            });
+
+            await sending;
+            Assert.Equal(2, _fixture.Metric("loki_write_dropped_entries_total", "no_endpoint"));
+            await _fixture.Delivery.RemoveAsync(other, default);
+            Assert.False(_fixture.Events.HeldSources.HasOtherWay(source));
+        });
+
+    [Fact]
+    public void Entries_that_are_sent_again_and_refused_anew_count_once() => Run(async component =>
     {
-        var problems = new OptionProblems();
-        var headers = new Dictionary<string, string> { ["A"] = "secret" };
-        var one = Endpoint("http://one:3100/push") with { Headers = headers };
+        await component.ApplyAsync((object)Options(Endpoint("http://one/push")), default);
+        _answers.Enqueue(ScriptedPushClient.Status(260));
+        _answers.Enqueue(ScriptedPushClient.Status(260));
+        await _fixture.SendAsync("one", "two");
+        await _fixture.DeliveredAsync();
+        async Task<(long, long)> ResendAsync()
+        {
+            await _fixture.Delivery.ResendDeadLettersAsync(
+                [.. _fixture.Spool.DeadLetters.Select(one => one.Id)], default);
+            await _fixture.DeliveredAsync();
+            var lane = Assert.Single(_fixture.Delivery.Lanes);
+            return (lane.RefusedEntries, lane.RefusedLately);
+        }
 
-        Options(one, Endpoint("http://user:hidden@one:3100/push?token=hidden")).Validate(problems);
-
-        var (_, message, hint) = Assert.Single(problems.Items);
-        Assert.Equal("two endpoints have the same url and tenant_id (one:3100/push), and no name", message);
-        Assert.Contains("give each a name", hint, StringComparison.Ordinal);
-        Assert.DoesNotContain("hidden", message + hint, StringComparison.Ordinal);
-    }
+        Assert.Equal((2, 2), await ResendAsync());
+        Assert.Equal((0, 0), await ResendAsync());
+    });
 
     [Fact]
     public void A_name_that_Weir_gives_itself_is_refused()
@@ -211,23 +266,25 @@ public sealed class WriteComponentTests
     private void Run(Func<WriteComponent, Task> body) =>
         _fixture.Run(DeliveryFixture.Settings(), async () =>
         {
-            var component = new WriteComponent(_host, _fixture.Delivery,
-                endpoint =>
-                {
-                    var client = new ScriptedPushClient((_, _) =>
-                        ValueTask.FromResult(_answers.TryDequeue(out var one) ? one : ScriptedPushClient.Accepted));
-                    _opened.Add((endpoint, client));
-                    return client;
-                },
-                (_, address) =>
-                {
-                    _asked.Add(address);
-                    return new ScriptedLogQuery(() => []) { Instead = _ => ScriptedLogQuery.Status(403) };
-                },
-                isUndefined: _ => _isUndefined);
+            var component = Create();
             await body(component);
             await component.DisposeAsync();
         });
+
+    private WriteComponent Create() => new(_host, _fixture.Delivery,
+        endpoint =>
+        {
+            var client = new ScriptedPushClient((_, _) =>
+                ValueTask.FromResult(_answers.TryDequeue(out var one) ? one : ScriptedPushClient.Accepted));
+            _opened.Add((endpoint, client));
+            return client;
+        },
+        (_, address) =>
+        {
+            _asked.Add(address);
+            return new ScriptedLogQuery(() => []) { Instead = _ => ScriptedLogQuery.Status(403) };
+        },
+        isUndefined: _ => _isUndefined);
 
     /// <summary>What the component says of its health after some looks.</summary>
     private async Task<string> HealthAsync(WriteComponent component)

@@ -14,8 +14,8 @@ internal sealed class FileMetrics
         _component = component;
         _byPath =
         [
-            registry.Untyped("loki_source_file_read_bytes_total", "Number of bytes read.", Labels),
-            registry.Untyped("loki_source_file_file_bytes_total", "Number of bytes total.", Labels),
+            registry.Gauge("loki_source_file_read_bytes_total", "Number of bytes read.", Labels),
+            registry.Gauge("loki_source_file_file_bytes_total", "Number of bytes total.", Labels),
             registry.Counter("loki_source_file_read_lines_total", "Number of lines read.", Labels),
             registry.Counter("weir_source_file_rotations_total", "Times a path came to name another file.", Labels),
             registry.Counter("weir_source_file_truncations_total",
@@ -33,7 +33,7 @@ internal sealed class FileMetrics
             registry.Counter("weir_source_file_cut_short_total",
                 "Times a file had lost its end: reading went on at the end of what was left.", Labels),
         ];
-        FilesActive = registry.Untyped("loki_source_file_files_active_total", "Number of active files.", "component_id")
+        FilesActive = registry.Gauge("loki_source_file_files_active_total", "Number of active files.", "component_id")
             .With(component);
         LegacyPositions = registry.Counter("weir_source_file_legacy_positions_total",
             "Positions taken over from a Promtail or Alloy positions file.", "component_id").With(component);

@@ -1,0 +1,81 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>Names endpoints that have no name, and the same URL and tenant: <c>ADDRESS</c>, <c>ADDRESS#2</c>, in the
+/// order of the file. Each keeps its name when the order changes, so what waits is not sent with another's
+/// credentials.</summary>
+/// <remarks>A name is noted with 32 bits of a hash of the credentials, as a position of the component.</remarks>
+/// <seealso href="docs/formats/spool.md"/>
+internal sealed class TwinEndpoints(string component, ISourcePositions positions)
+{
+    private const string KeyPrefix = "twin ";
+
+    private readonly Dictionary<string, (string Address, long Hash)> _noted = positions.List(component)
+        .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
+        .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Context, note.Offset));
+
+    /// <param name="clientOf">Gives what an endpoint authenticates with.</param>
+    /// <param name="named">Gives an endpoint a name.</param>
+    /// <returns>The endpoints in their order, of which no two have the same name.</returns>
+    public T[] Name<T>(
+        IReadOnlyList<T> all, Func<T, (IReadOnlyDictionary<string, string> Headers, HttpClientOptions Http)> clientOf,
+        Func<T, string, T> named)
+        where T : IEndpointOptions
+    {
+        var taken = all.Select(one => one.Name).Where(name => name.Length > 0).ToHashSet(StringComparer.Ordinal);
+        var unnamed = all.Index().Where(one => one.Item.Name.Length == 0).Select(one =>
+            (Place: one.Index, Key: (Address: EndpointName.AddressOf(one.Item), HashOf(one.Item, clientOf(one.Item)))))
+            .ToList();
+        var names = new string?[all.Count];
+        foreach (var (place, key) in unnamed)
+        {
+            names[place] = _noted.Where(note => note.Value == key).Select(note => note.Key)
+                .Order(StringComparer.Ordinal).FirstOrDefault(taken.Add);
+        }
+
+        T[] result = [.. all];
+        foreach (var (place, key) in unnamed)
+        {
+            var name = names[place] ?? Enumerable.Range(1, all.Count)
+                .Select(number => number == 1 ? key.Address : $"{key.Address}#{number}").First(taken.Add);
+            if (name != key.Address) result[place] = named(all[place], name);
+            if (_noted.ContainsKey(name) || unnamed.Count(other => other.Key.Address == key.Address) > 1)
+                Note(name, key);
+        }
+
+        return result;
+    }
+
+    private void Note(string name, (string Address, long Hash) key)
+    {
+        if (_noted.TryGetValue(name, out var known) && known == key) return;
+        _noted[name] = key;
+        positions.Begin(new SourcePosition(new SourceKey(component, KeyPrefix + name), key.Hash, key.Address))
+            .Release();
+    }
+
+    /// <summary>Of who it is to the server. A password that comes with a user is left out: it changes more often.
+    /// </summary>
+    private static long HashOf(
+        IEndpointOptions endpoint, (IReadOnlyDictionary<string, string> Headers, HttpClientOptions Http) client)
+    {
+        var http = client.Http;
+        string?[] parts =
+        [
+            endpoint.Url, http.BasicAuth?.Username, http.BearerToken?.Reveal(), http.BearerTokenFile,
+            http.Authorization?.Credentials?.Reveal(), http.Authorization?.CredentialsFile, http.OAuth2?.ClientId,
+            http.Tls?.CertificateFile,
+            .. client.Headers.Select(header => $"{header.Key}={header.Value}").Order(StringComparer.Ordinal),
+            .. http.HttpHeaders.SelectMany(header => header.Value.Select(value => $"{header.Key}={value.Reveal()}"))
+                .Order(StringComparer.Ordinal),
+        ];
+        return BinaryPrimitives.ReadUInt32LittleEndian(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', parts))));
+    }
+}
