@@ -7,6 +7,9 @@ public interface ILiveWriters
     /// same object means the same writers with the same destinations.</summary>
     IReadOnlyList<string> Writers { get; }
 
+    /// <summary>Ids of live nodes of version 0.1. When they change, <see cref="Writers"/> is replaced too.</summary>
+    IReadOnlyList<string> FormerNodes => [];
+
     /// <summary>Those of <see cref="Writers"/> whose configuration gives a destination endpoints.</summary>
     IReadOnlyList<string> WritersOf(string destination);
 

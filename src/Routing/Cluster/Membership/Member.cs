@@ -33,4 +33,8 @@ public sealed record Member(
     public bool IsShown => IsLive || Condition == MemberCondition.Unknown;
 
     public bool IsWriter => State.Roles.Contains(NodeSelf.Writer);
+
+    /// <summary>Whether it uses the queues of version 0.1. Later builds have that version number too, but they tell
+    /// their clock.</summary>
+    internal static bool IsFormer(NodeState state) => state is { Broker: not null, ClockMs: 0 };
 }

@@ -16,6 +16,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private IReadOnlyList<string> _writers = [];
     private ILookup<string, string> _writersOf = Array.Empty<string>().ToLookup(id => id);
     private string[] _defined = [];
+    private IReadOnlyList<string> _former = [];
     private readonly ChangeSignal _writersChanged = new();
     private long _stateBytes;
     private int _shardCount; // of this node
@@ -23,6 +24,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private long _expiredAt = time.GetTimestamp();
 
     public IReadOnlyList<string> Writers => Volatile.Read(ref _writers);
+
+    public IReadOnlyList<string> FormerNodes => Volatile.Read(ref _former);
 
     public IReadOnlyList<string> WritersOf(string destination) => [.. Volatile.Read(ref _writersOf)[destination]];
 
@@ -262,8 +265,11 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         var writers = _known.Values.Where(TakesShards).OrderBy(known => known.Id, StringComparer.Ordinal).ToArray();
         _events.MembersCounted(_known.Values.Count(known => known.IsHere), writers.Length);
         string[] defined = [.. writers.SelectMany(known => known.Defined.Select(id => $" {id}").Prepend(known.Id))];
-        if (defined.SequenceEqual(_defined)) return;
+        string[] former =
+            [.. _known.Values.Where(one => one.IsHere && Member.IsFormer(one.State)).Select(one => one.Id)];
+        if (defined.SequenceEqual(_defined) && former.SequenceEqual(_former)) return;
         _defined = defined;
+        Volatile.Write(ref _former, former);
         Volatile.Write(ref _writersOf, writers
             .SelectMany(known => known.Defined.Select(destination => (known.Id, Destination: destination)))
             .ToLookup(one => one.Destination, one => one.Id, StringComparer.Ordinal));

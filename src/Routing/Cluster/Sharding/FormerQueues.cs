@@ -13,12 +13,29 @@ internal sealed class FormerQueues(ShardId shard, ShardContext context)
         if (shard.Shard == 0) queues.Add(names.DeadLetters(shard.Destination));
         while (true)
         {
-            var isAny = false;
+            var seen = context.FormerNodes.Changed.Version;
+            var isAny = context.FormerNodes.AreThere; // it makes its queue with its first fragment
             foreach (var queue in queues) isAny |= await context.InheritAsync(queue, cancel);
             // Asking for a queue that does not exist costs a channel: the shards do not ask at the same time.
             var pause = isAny ? ShardLimits.InheritEvery
                 : ShardLimits.FindFormerWithin * (1 + context.Random.NextDouble()) / 2;
-            await Task.Delay(pause, context.Time, cancel);
+            await PauseAsync(pause, seen, cancel);
+        }
+    }
+
+    /// <summary>It ends when such a node comes or goes: one that goes is upgraded, and its new lines must not overtake
+    /// the former ones.</summary>
+    private async Task PauseAsync(TimeSpan pause, long seen, CancellationToken cancel)
+    {
+        using var over = new CancellationTokenSource(pause, context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, over.Token);
+        try
+        {
+            await context.FormerNodes.Changed.WaitAsync(seen, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // The pause is over.
         }
     }
 }

@@ -22,6 +22,8 @@ internal sealed record ShardContext(
 
     public ShardEvents ShardEvents { get; } = new(Events);
 
+    public FormerNodes FormerNodes { get; } = new();
+
     /// <summary>Limits how many parked lanes are read at the same time.</summary>
     public ByteGate Drains { get; } = new(long.MaxValue, ShardLimits.DrainsMax);
 

@@ -62,8 +62,8 @@ public static class ShardLimits
     /// <summary>How often an owner moves messages from queues of version 0.1.</summary>
     public static readonly TimeSpan InheritEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>When there are none, a node of version 0.1 may still create one. It is found within this
-    /// time.</summary>
+    /// <summary>When there are none, a node of version 0.1 that is not heard may still create one. It is found
+    /// within this time.</summary>
     public static readonly TimeSpan FindFormerWithin = TimeSpan.FromMinutes(10);
 
     /// <summary>A parked queue that nobody has used for this long is deleted.</summary>

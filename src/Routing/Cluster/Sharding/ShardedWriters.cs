@@ -145,7 +145,10 @@ public sealed class ShardedWriters : IClusterWriters, IShardOwners, IAsyncDispos
     public async Task FollowAsync(ILiveWriters live, CancellationToken cancel)
     {
         for (var writers = live.Writers; ; writers = await live.ChangedAsync(writers, cancel))
+        {
+            _context.FormerNodes.Note(live.FormerNodes);
             Assign(live.WritersOf);
+        }
     }
 
     /// <summary>Takes no more shards, finishes running pushes and gives all shards back. It needs a little
