@@ -117,15 +117,16 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
     {
         var id = long.Parse((string)context.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
         var node = context.Request.Query["node"].ToString();
+        _ = int.TryParse(context.Request.Query["from"], CultureInfo.InvariantCulture, out var from);
         if (node != Broker || letters is null)
         {
             await NodeAnswers.AskAsync(context, cluster, node.Length > 0 ? node : cluster.Self.Id,
-                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id } });
+                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } });
             return;
         }
 
         await AskBrokerAsync(context, async () => await letters.FindAsync(id, context.RequestAborted) is { } found
-            ? DeadLetterContent.Of(Broker, found) : null);
+            ? DeadLetterContent.Of(Broker, found, from) : null);
     }
 
     /// <param name="ask">Null: there is no such letter.</param>

@@ -269,7 +269,7 @@ internal sealed class NodeProcess(
             new ExporterRoutes(exporters),
         ];
         if (reader.IsPromtail) routes.Add(new PromtailRoutes(running, () => _configuration!.Masked));
-        if (store is not null) routes.Add(new StoreRoutes(store, _labels, _time));
+        routes.Add(store is null ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time));
         return routes;
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
-using Weir.Protocol.Batches;
+using Weir.Node.Admin;
+using Weir.Node.Logging;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Otlp;
@@ -14,7 +15,7 @@ namespace Weir.Node.Agent;
 /// <summary>Prints what would be pushed, an entry a line, and says that it was taken.</summary>
 /// <remarks>
 /// Columns, parted by tabs: time, destination, tenant, labels, structured metadata, line; <c>-</c> for none. Line ends
-/// within a line are written <c>\n</c>.
+/// within a line are written <c>\n</c>, and other control characters as in <c>\x1b</c>.
 /// </remarks>
 /// <param name="component">Whose endpoint it is; the second column has both.</param>
 /// <param name="output">Shared by all clients of a run.</param>
@@ -81,8 +82,8 @@ internal sealed class PrintingPushClient(
             {
                 case PushToken.Stream: stream = Encoding.UTF8.GetString(reader.Labels); break;
                 case PushToken.Entry:
-                    AppendLine(text, TimeOf(reader.Timestamp), tenant, stream, MetadataOf(reader.Metadata),
-                        OneLine(Encoding.UTF8.GetString(reader.Line)));
+                    AppendLine(text, TimeOf(reader.Timestamp), tenant, stream,
+                        DeadLetterContent.MetadataOf(reader.Metadata) ?? None, Encoding.UTF8.GetString(reader.Line));
                     break;
                 case PushToken.Fault: throw Unreadable(reader.Fault);
                 default: return;
@@ -121,19 +122,9 @@ internal sealed class PrintingPushClient(
 
     private void AppendLine(
         StringBuilder text, string time, string tenant, string labels, string metadata, string content) =>
-        text.Append(time).Append('\t').Append(component).Append(' ').Append(endpoint).Append('\t').Append(tenant)
-            .Append('\t').Append(labels).Append('\t').Append(metadata).Append('\t').Append(content).Append('\n');
-
-    private static string MetadataOf(MetadataReader reader)
-    {
-        var pairs = new List<Label>();
-        while (reader.Read())
-            pairs.Add(new Label(Encoding.UTF8.GetString(reader.Name), Encoding.UTF8.GetString(reader.Value)));
-        if (pairs.Count == 0) return None;
-        var text = new ArrayBufferWriter<byte>();
-        LabelText.Write([.. pairs], text);
-        return OneLine(Encoding.UTF8.GetString(text.WrittenSpan));
-    }
+        text.Append(time).Append('\t').Append(component).Append(' ').Append(endpoint).Append('\t')
+            .Append(OneLine(tenant)).Append('\t').Append(OneLine(labels)).Append('\t').Append(OneLine(metadata))
+            .Append('\t').Append(OneLine(content)).Append('\n');
 
     private static string TimeOf(long timestamp)
     {
@@ -141,7 +132,7 @@ internal sealed class PrintingPushClient(
         return Encoding.ASCII.GetString(text[..Rfc3339.WriteFixed(text, timestamp)]);
     }
 
-    private static string OneLine(string text) => text.ReplaceLineEndings("\\n");
+    private static string OneLine(string text) => TerminalText.Line(text.ReplaceLineEndings("\\n"));
 
     // The node itself has built it.
     private static InvalidDataException Unreadable(string fault) => new($"a push of this node cannot be read: {fault}");

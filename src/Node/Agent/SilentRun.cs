@@ -1,3 +1,4 @@
+using Weir.Node.Actors;
 using Weir.Node.Http.Server;
 using Weir.Node.Logging;
 using Weir.Node.Sources;
@@ -51,7 +52,8 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
         var stop = ending.Token;
         var metrics = new MetricRegistry();
         var labels = new LabelSets();
-        var events = new NodeEvents(log, metrics);
+        await using var actors = new NodeActors(log, _time);
+        var events = new NodeEvents(log, metrics) { Supervision = actors };
         await using var spool = SqliteSpool.Open(
             new SpoolOptions { Directory = folder, BytesMax = settings.SpoolBytesMax },
             new SpoolEvents(log, metrics), _time, Random.Shared);

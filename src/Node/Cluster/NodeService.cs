@@ -41,7 +41,7 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.Drain => Drain(),
                 Request.WhatOneofCase.Rebalance => Answer(new RebalanceAnswer(shards?.Rebalance() ?? 0)),
                 Request.WhatOneofCase.ListDeadLetters => await ListAsync(request.ListDeadLetters, cancel),
-                Request.WhatOneofCase.ShowDeadLetter => await ShowAsync(request.ShowDeadLetter.Id, cancel),
+                Request.WhatOneofCase.ShowDeadLetter => await ShowAsync(request.ShowDeadLetter, cancel),
                 Request.WhatOneofCase.ResendDeadLetters => Answer(new ResendAnswer(
                     await delivery.ResendDeadLettersAsync([.. request.ResendDeadLetters.Ids], cancel))),
                 Request.WhatOneofCase.DiscardDeadLetters => Answer(new DiscardAnswer(
@@ -105,11 +105,12 @@ internal sealed class NodeService(
         });
     }
 
-    private async ValueTask<NodeAnswer> ShowAsync(long id, CancellationToken cancel)
+    private async ValueTask<NodeAnswer> ShowAsync(ShowDeadLetter wanted, CancellationToken cancel)
     {
+        var id = wanted.Id;
         var found = await spool.ListDeadLettersAsync(id - 1, 1, cancel);
         return found.Count > 0 && found[0].Id == id
-            ? Answer(DeadLetterContent.Of(self.Id, found[0]))
+            ? Answer(DeadLetterContent.Of(self.Id, found[0], wanted.From))
             : new NodeAnswer($"node {self.Name} keeps no dead letter {id}", default);
     }
 

@@ -28,8 +28,10 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public TextWriter Errors => errors;
 
+    public RemedyOptions Remedies { get; init; } = new();
+
     /// <summary>The same node, asked for another screen.</summary>
-    public AdminClient For(Screen other) => new(http, other, errors);
+    public AdminClient For(Screen other) => new(http, other, errors) { Remedies = Remedies };
 
     /// <param name="json">How the answer is written; null: as most are.</param>
     /// <exception cref="AdminRefusalException">The node refused.</exception>
@@ -48,8 +50,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
         return await ReadAsync<T>(answer, cancel);
     }
 
-    public Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel) =>
-        GetAsync<ClusterOverview>(OverviewRoutes.Path, cancel, JsonText.PageAnswers);
+    public async Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel)
+    {
+        var overview = await GetAsync<ClusterOverview>(OverviewRoutes.Path, cancel, JsonText.PageAnswers);
+        return overview with { Problems = [.. overview.Problems.Select(Remedies.AddTo)] };
+    }
 
     /// <returns>Null from a node of a version that has none.</returns>
     public async Task<ClusterOverview?> FindOverviewAsync(CancellationToken cancel)
@@ -94,6 +99,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     /// <exception cref="AdminRefusalException">The node refused.</exception>
     public async Task<NodeNames> GetNamesAsync(CancellationToken cancel) =>
         NamesOf(await GetAsync<List<MemberView>>("/api/v1/nodes", cancel));
+
+    /// <summary>The path of a node's details. An older node knows others by their ids alone.</summary>
+    /// <param name="node">Its name or id.</param>
+    public static string PathOf(string node, NodeNames names) =>
+        $"/api/v1/nodes/{Uri.EscapeDataString(names.Find(node) is [var id] ? id : node)}";
 
     public static NodeNames NamesOf(IEnumerable<MemberView> members) => new(members.Select(member => (
         member.Id, member.Name, member.Condition is MemberCondition.Alive or MemberCondition.Late)));
@@ -211,7 +221,12 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 using var http = new HttpClient { BaseAddress = AdminAddress.Url(asked, "/") };
                 if (ReadToken(parsed.GetValue(_token)) is { } token)
                     http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-                var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error);
+                var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)
+                {
+                    Remedies = new RemedyOptions(
+                        (address.Name, parsed.GetResult(address) is { Implicit: false } ? asked : null),
+                        (_token.Name, parsed.GetValue(_token))),
+                };
                 return parsed.GetValue(_watch) ? await WatchAsync(client, ask, cancel) : await ask(client, cancel);
             }
             catch (AdminRefusalException refused)

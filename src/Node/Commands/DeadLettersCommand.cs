@@ -84,11 +84,20 @@ internal static class DeadLettersCommand
         var kept = (await AllAsync(client, node, cancel)).FindAll(letter => letter.Id == id);
         if (kept.Count == 0) throw new AdminRefusalException($"no dead letter {id} is kept");
         await ThrowIfAmbiguousAsync(client, kept, cancel);
-        var content = await client.GetAsync<DeadLetterContent>(
-            $"/api/v1/deadletters/{id.ToString(CultureInfo.InvariantCulture)}"
-            + $"?node={Uri.EscapeDataString(kept[0].Node)}", cancel);
+        var path = $"/api/v1/deadletters/{Readable.Count(id)}?node={Uri.EscapeDataString(kept[0].Node)}";
+        var content = await client.GetAsync<DeadLetterContent>(path, cancel);
+        while (content.Omitted > 0)
+        {
+            var from = content.Entries.Count;
+            var page = await client.GetAsync<DeadLetterContent>($"{path}&from={Readable.Count(from)}", cancel);
+            if (page.From != from) break;
+            content = page with { Entries = [.. content.Entries, .. page.Entries], From = 0 };
+        }
+
         client.Output.WriteLine(JsonText.Write(content));
-        return 0;
+        if (content.Omitted > 0)
+            client.Errors.WriteLine($"weir: {content.Omitted} entries are left out: the node is of an older version");
+        return ExitCodes.Done;
     }
 
     /// <param name="act">Does it to letters of one node; gives how many there were.</param>

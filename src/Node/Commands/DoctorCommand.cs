@@ -50,11 +50,9 @@ internal static class DoctorCommand
         var overview = await client.GetOverviewAsync(cancel);
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var configuration = await client.GetAsync<ConfigurationAnswer>("/api/v1/configuration", cancel);
-        List<Problem> problems =
-        [
-            .. overview.Problems.Concat(FindInConfiguration(overview.Node, configuration))
-                .Concat(FindOtherVersion(overview.Node, cluster)).OrderByDescending(problem => problem.Level),
-        ];
+        var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
+        var problems = overview.Problems.Concat(own.Select(client.Remedies.AddTo))
+            .OrderByDescending(problem => problem.Level).ToList();
         if (problems.Count == 0)
         {
             client.Screen.WriteLine(overview.Sentence, Tone.Good);

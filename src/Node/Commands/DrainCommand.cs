@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Weir.Node.Admin;
+using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Commands;
 
-/// <summary><c>weir drain NODE</c>: a node hands its shards back, finishes what is in flight, and ends.</summary>
+/// <summary><c>weir drain NODE</c>: a node hands over its work, finishes what is in flight, and ends.</summary>
 internal static class DrainCommand
 {
     /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
@@ -16,33 +17,29 @@ internal static class DrainCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var yes = new Option<bool>("--yes", "-y") { Description = "Drain the node that is asked without asking back." };
-        var command = new Command("drain", "Let a node hand back its shards, finish and end, as SIGTERM does.")
-        {
-            node, yes,
-        };
+        var command = new Command("drain", "Let a node hand over its work, finish and end.") { node, yes };
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
+            // First: the node that is asked may be the one that ends.
+            var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
+            var names = AdminClient.NamesOf(cluster.Members);
             var wanted = parsed.GetValue(node);
-            if (wanted is null)
+            // A script or a preStop hook has nobody to ask, and means it.
+            if (wanted is null && terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
+                $"Drain {names.Of(cluster.Node)}, the node that is asked? It hands over its work and ends.", terminal,
+                client, token))
             {
-                var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
-                wanted = cluster.Node;
-                var name = AdminClient.NamesOf(cluster.Members).Of(wanted);
-                // A script or a preStop hook has nobody to ask, and means it.
-                if (terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
-                    $"Drain {name}, the node that is asked? It hands back its shards and ends.", terminal, client,
-                    token))
-                {
-                    client.Errors.WriteLine("weir: nothing is drained");
-                    return ExitCodes.Failed;
-                }
+                client.Errors.WriteLine("weir: nothing is drained");
+                return ExitCodes.Failed;
             }
 
-            var names = await client.GetNamesAsync(token); // first: the node that is asked may be the one that ends
             var drained = await client.PostAsync<DrainAnswer>(
-                $"/api/v1/nodes/{Uri.EscapeDataString(wanted)}/drain", null, token);
-            client.Output.WriteLine($"node {names.Of(drained.Node)} drains, and ends");
+                $"{AdminClient.PathOf(wanted ?? cluster.Node, names)}/drain", null, token);
+            var isHost = StatusCommand.IsFleetWithoutBroker(cluster)
+                && cluster.Members.Any(member => member.Id == drained.Node && !member.Roles.Contains(NodeSelf.Writer));
+            client.Output.WriteLine(
+                $"node {names.Of(drained.Node)} drains, and ends{(isHost ? " when nothing waits in its spool" : "")}");
             return ExitCodes.Done;
         }, cancel));
         return command;

@@ -21,7 +21,7 @@ internal static class NodesCommand
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var node = parsed.GetValue(name);
-            var path = node is null ? "/api/v1/nodes" : $"/api/v1/nodes/{Uri.EscapeDataString(node)}";
+            var path = node is null ? "/api/v1/nodes" : AdminClient.PathOf(node, await client.GetNamesAsync(token));
             if (parsed.GetValue(json)) return await client.PrintAsync(path, token);
             if (node is null)
             {
@@ -57,8 +57,9 @@ internal static class NodesCommand
         table.Print(screen);
         if (members.Any(member => member.Condition == MemberCondition.Unknown))
         {
-            screen.WriteLine(
-                "unknown: the broker is away or accepts nothing; shards and lanes are as last seen");
+            screen.WriteLine(members.Any(member => member.Broker is not null)
+                ? "unknown: the broker is away or accepts nothing; shards and lanes are as last seen"
+                : "unknown: the node that is asked reaches no writer; lanes are as last seen");
         }
     }
 
@@ -67,7 +68,7 @@ internal static class NodesCommand
     {
         var names = AdminClient.NamesOf(members);
         var troubles = members.Where(IsLive).OrderBy(member => names.Of(member.Id), StringComparer.Ordinal)
-            .SelectMany(member => TroublesOf(member)
+            .SelectMany(member => TroublesOf(member, names.Of(member.Id))
             .Select(trouble => new Cell($"{names.Of(member.Id)}: {trouble.Text}", trouble.Tone))).ToList();
         if (troubles.Count == 0) return;
         screen.WriteLine();
@@ -98,7 +99,7 @@ internal static class NodesCommand
     public static Cell HealthOf(MemberView member)
     {
         if (!IsLive(member)) return "unknown";
-        var troubles = TroublesOf(member).ToList();
+        var troubles = TroublesOf(member, member.Name).ToList();
         return troubles.Count == 0 ? new Cell("ok", Tone.Good)
             : new Cell(
                 string.Join(", ", troubles.GroupBy(one => one.Tone).OrderByDescending(group => group.Key)
@@ -106,7 +107,7 @@ internal static class NodesCommand
                 troubles.Max(one => one.Tone));
     }
 
-    private static IEnumerable<Cell> TroublesOf(MemberView member)
+    private static IEnumerable<Cell> TroublesOf(MemberView member, string name)
     {
         if (member.Spool is { IsHealthy: false } spool)
         {
@@ -116,7 +117,7 @@ internal static class NodesCommand
 
         foreach (var component in member.Unhealthy) yield return new Cell(component, Tone.Bad);
         if (member.UnhealthyMore > 0)
-            yield return new Cell($"and {member.UnhealthyMore} more: `weir nodes NODE` lists all", Tone.Bad);
+            yield return new Cell($"and {member.UnhealthyMore} more: `weir nodes {name}` lists all", Tone.Bad);
         foreach (var component in member.Degraded) yield return new Cell(component, Tone.Warning);
     }
 

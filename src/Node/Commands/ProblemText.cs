@@ -37,7 +37,7 @@ internal static class ProblemText
         Print($"→ {problem.Remedy}", Indent, Tone.Plain, screen);
     }
 
-    /// <summary>Breaks between words.</summary>
+    /// <summary>Breaks between words, and before a command rather than in it: it is there to be copied.</summary>
     /// <param name="width">Null: one line.</param>
     public static IEnumerable<string> Wrap(string text, int? width)
     {
@@ -45,6 +45,9 @@ internal static class ProblemText
         {
             var end = text.LastIndexOf(' ', most);
             if (end <= 0) end = most;
+            var (opened, closed) = (text.LastIndexOf(" `", end, StringComparison.Ordinal), text.IndexOf('`', end));
+            var isInCommand = text.AsSpan(0, end).Count('`') % 2 == 1 && closed > 0;
+            if (isInCommand && opened > 0 && closed - opened <= most) end = opened;
             yield return text[..end];
             text = text[end..].TrimStart();
         }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using Weir.Node.Logging;
 
 namespace Weir.Node.Commands;
 
@@ -42,20 +42,6 @@ internal static class Readable
 
     public static string Count(long count) => count.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>One line without what would steer a terminal: who writes a log must not.</summary>
-    public static string Line(string text)
-    {
-        if (!text.Any(IsControl)) return text;
-        var safe = new StringBuilder(text.Length + 16);
-        foreach (var letter in text)
-        {
-            if (letter is '\n' or '\r') safe.Append(' ');
-            else if (IsControl(letter)) safe.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
-            else safe.Append(letter);
-        }
-
-        return safe.ToString();
-    }
-
-    private static bool IsControl(char letter) => char.IsControl(letter) && letter != '\t';
+    /// <inheritdoc cref="TerminalText.Line"/>
+    public static string Line(string text) => TerminalText.Line(text);
 }

@@ -85,14 +85,18 @@ internal static class StatusCommand
 
         client.Screen.WriteLine();
         client.Screen.WriteLine($"{Many(live.Count, "node")}, "
-            + $"{Many(live.Count(member => member.Roles.Contains(NodeSelf.Writer)), "writer")}, "
-            + $"{ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
+            + $"{Many(live.Count(member => member.Roles.Contains(NodeSelf.Writer)), "writer")}"
+            + (IsFleetWithoutBroker(cluster) ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}"));
         client.Screen.WriteLine();
         NodesCommand.Print(cluster.Members, client.Screen);
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
         PrintTroubled(cluster, client.Screen);
         return ExitCodes.Done;
     }
+
+    /// <summary>A node alone is agent and writer.</summary>
+    public static bool IsFleetWithoutBroker(ClusterAnswer cluster) => cluster is { Broker: null, Shards.Count: 0 }
+        && cluster.Members is not [{ Roles.Count: 2 }];
 
     private static string ShardsOf(ClusterAnswer cluster)
     {
@@ -141,7 +145,7 @@ internal static class StatusCommand
             table.Add(
                 destination.Id, Readable.Count(destination.WaitingFragments), Readable.Bytes(destination.WaitingBytes),
                 Readable.Duration(destination.LagSeconds), destination.IsDefined
-                    ? string.Join(", ", destination.Endpoints) : new Cell("NO ENDPOINT: its sources wait", Tone.Bad));
+                    ? string.Join(", ", destination.Endpoints) : new Cell("NO ENDPOINT", Tone.Bad));
         }
 
         table.Print(screen);

@@ -13,7 +13,7 @@ internal static class SignedText
 {
     private const string Mark = " weir-signature: ";
     private const string Changed = "it was changed since it was signed, or signed with a key that this node does not "
-        + "trust; sign it again with `weir sign-config`";
+        + "trust; sign it again with `weir sign-config --key-file=KEY FILE`";
 
     private const DSASignatureFormat Format = DSASignatureFormat.Rfc3279DerSequence;
 
@@ -34,7 +34,7 @@ internal static class SignedText
     {
         if (keyFile.Length == 0) return null;
         var (content, signature) = Part(text);
-        if (signature is null) return "it is not signed; sign it with `weir sign-config`";
+        if (signature is null) return "it is not signed; sign it with `weir sign-config --key-file=KEY FILE`";
         var (data, bytes) = (Encoding.UTF8.GetBytes(content), new byte[signature.Length]);
         if (!Convert.TryFromBase64String(signature, bytes, out var length)) return Changed;
         try

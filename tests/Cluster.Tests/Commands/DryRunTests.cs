@@ -59,6 +59,16 @@ public sealed class DryRunTests : SinkTrial
     }
 
     [Fact]
+    public async Task What_would_steer_a_terminal_is_printed_as_text()
+    {
+        Configure("\e[2Jgone\a\n", "app.log");
+
+        await using var weir = Start(ConfigureFiles("", Sink), "--dry-run");
+
+        await weir.SaidAsync("\t\\x1b[2Jgone\\x07");
+    }
+
+    [Fact]
     public async Task It_needs_a_configuration()
     {
         var (exitCode, _, errors) = await WeirCommand.RunAsync("run", "--dry-run");

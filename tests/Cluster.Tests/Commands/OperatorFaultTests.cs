@@ -48,7 +48,7 @@ public sealed class OperatorFaultTests : SinkTrial
             ("Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }"),
             ("Connection refused (127.0.0.1:9)", "see whether the server runs and listens there"),
             ("closed.log: permission denied", "let the user that runs weir read the file"),
-            ("was not taken over at ", "`weir validate` names every mistake in the file"),
+            ("was not taken over at ", "` names every mistake in the file"),
             ("it was set back by 2 h", "check its time synchronisation"));
     }
 

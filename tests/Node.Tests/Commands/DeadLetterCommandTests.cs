@@ -1,7 +1,12 @@
+using System.Text;
+using Weir.Node.Admin;
 using Weir.Node.Cluster;
+using Weir.Node.Logging;
 using Weir.Node.Tests.Cluster;
+using Weir.Protocol.Batches;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -136,6 +141,28 @@ public sealed class DeadLetterCommandTests : OperatorTrial
         Assert.Contains("none of these dead letters is kept", Errors.ToString(), StringComparison.Ordinal);
         Assert.Empty(a.Spool.DeadLetters);
         Assert.Empty(b.Spool.DeadLetters);
+    }
+
+    [Fact]
+    public async Task A_letter_of_several_pages_is_shown_whole()
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        await rig.Delivery.ApplyAsync(ClusterRig.Destination, new DestinationSettings
+        {
+            Endpoints = [DeliveryFixture.Endpoint(Always(260))],
+            ExternalLabels = [new Label("long", new string('x', 1000))], // each entry of an answer repeats them
+        });
+        string[] lines = [.. Enumerable.Range(0, 2500).Select(number => $"{number}")];
+        await rig.SendAsync("", lines);
+        await rig.UntilAsync("/api/v1/deadletters", letters => letters.GetArrayLength() > 0);
+        var first = await rig.GetAsync("/api/v1/deadletters/1");
+
+        var code = await RunAsync(rig, "deadletters", "show", "1");
+
+        var shown = JsonText.Read<DeadLetterContent>(Encoding.UTF8.GetBytes(Output.ToString()));
+        Assert.True(first.GetProperty("omitted").GetInt32() > 0);
+        Assert.Equal((0, 0), (code, shown.Omitted));
+        Assert.Equal(lines, shown.Entries.Select(entry => entry.Line));
     }
 
     private static DeadLetter Letter() => new(

@@ -66,7 +66,8 @@ public sealed class DoctorCommandTests : OperatorTrial
         Assert.Equal((1, ""), (code, Errors.ToString()));
         Assert.Matches(
             @"(?s)^3 problems:\n.*it is so.*a\.alloy:3:\d+ \[path-matches-nothing\]\n.*none\.log matches no file.*"
-            + "the former text is still in force\n  → `weir reload`\n$", Output.ToString());
+            + $"the former text is still in force\n  → `weir reload --addr {node.Address.Authority}`\n$",
+            Output.ToString());
     }
 
     [Theory]

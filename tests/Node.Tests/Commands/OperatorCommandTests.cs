@@ -51,7 +51,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Matches($@"(?m)^{Host} .* 1 unhealthy, 1 degraded$", Output.ToString());
         Assert.StartsWith(
             "The newest configuration is not in force; 1 more problem.\n\n"
-            + $"{Host}: configuration\n  a.alloy was not taken over\n  → `weir validate` names ",
+            + $"{Host}: configuration\n  a.alloy was not taken over\n  → `weir doctor --addr {Address(rig)}` ",
             Output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
             $"\n\n{Host}: discovery.relabel.c\n  0 of 5 targets go on\n  → ", Output.ToString(),

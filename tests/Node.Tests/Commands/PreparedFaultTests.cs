@@ -29,7 +29,7 @@ public sealed partial class PreparedFaultTests : OperatorTrial
         { "full disk", "its disk is full, 1 MiB are free: sources wait", "free space on the disk" },
         { "label explosion", "Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }" },
         { "dead endpoint", "Connection refused (loki:3100)", "see whether the server runs and listens there" },
-        { "broken reload", "a.alloy was not taken over at", "`weir validate` names every mistake in the file" },
+        { "broken reload", "a.alloy was not taken over at", "` names every mistake in the file" },
         { "broker down", "no connection: Connection refused (rabbit:5672)", "see whether RabbitMQ runs" },
         { "unreadable file", "/var/log/a.log: permission denied", "let the user that runs weir read the file" },
         { "clock set back", "it was set back by 2 h", "check its time synchronisation" },

@@ -84,7 +84,7 @@ public sealed class FleetServerTests : IAsyncLifetime
 
         Assert.Null(run);
         Assert.Equal("a refused it: the configuration cannot be trusted: it is not signed; sign it with "
-            + "`weir sign-config`", _fleet.View.Files.Single().Stopped);
+            + "`weir sign-config --key-file=KEY FILE`", _fleet.View.Files.Single().Stopped);
     }
 
     [Fact]

@@ -13,6 +13,8 @@ internal sealed record TopData(
     /// <summary>Dead letters that are listed.</summary>
     private const int LettersMax = 1000;
 
+    public NodeNames Names => field ??= AdminClient.NamesOf(Cluster.Members);
+
     public static async Task<TopData> ReadAsync(AdminClient client, TopView view, CancellationToken cancel) => new(
         await client.GetOverviewAsync(cancel),
         await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel),

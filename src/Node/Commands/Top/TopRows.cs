@@ -106,7 +106,7 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
                         ("roles", string.Join(", ", member.Roles)), ("version", member.Version),
                         ("spool", $"{Readable.Bytes(spool)} of {Readable.Bytes(member.Spool?.BytesMax ?? 0)}"),
                         ("dead letters", Readable.Count(letters)),
-                        ("broker", member.Broker is { } broker ? $"{broker.Node} {broker.LastError}" : "none"),
+                        .. member.Broker is { } broker ? new[] { ("broker", $"{broker.Node} {broker.LastError}") } : [],
                         .. member.Unhealthy.Select(text => ("problem", text)),
                         .. member.Degraded.Select(text => ("warning", text)),
                     ]);
@@ -134,11 +134,8 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
                 ])),
         ]);
 
-    private static string NamesOf(TopData data, IReadOnlyList<string> nodes)
-    {
-        var names = AdminClient.NamesOf(data.Cluster.Members);
-        return string.Join(", ", nodes.Select(names.Of));
-    }
+    private static string NamesOf(TopData data, IReadOnlyList<string> nodes) =>
+        string.Join(", ", nodes.Select(data.Names.Of));
 
     private static string WaitingOf(long fragments, long bytes) =>
         $"{Readable.Count(fragments)} fragments, {Readable.Bytes(bytes)}";

@@ -1,5 +1,6 @@
 // Log lines as they come from the live tail, and what can be read off them.
 import { follow } from './api.js';
+import { isNested, objectOf, textOf } from './json.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 const copiesWithin = 200; // lines among which another destination's copy is looked for
@@ -8,30 +9,21 @@ const refreshEvery = 250; // milliseconds: as often as an eye follows
 
 const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', err: 'wrong', warn: 'late', warning: 'late' };
 
-/** The object that a line holds as JSON; null where it is something else. */
-export function objectOf(text) {
-  if (!text.startsWith('{')) return null;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null; // cut, or only alike
-  }
-}
-
-// What stands beside the message already.
-const told = new Set(['msg', 'message', 'level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
+// What stands beside the message already, unless it is an object.
+const told = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
 
 /** What a reader looks for first: the message, where the line has one, and then its other fields. */
 export function Message({ line, object = objectOf(line.line) }) {
-  const message = object?.msg ?? object?.message;
-  if (typeof message !== 'string') return html`<code>${line.line}</code>`;
-  const others = Object.entries(object).filter(([name]) => !told.has(name)).map(([name, value]) =>
-    `${name}=${value !== null && typeof value === 'object' ? JSON.stringify(value) : value}`);
-  return html`<code>${message} <span class="soft">${others.join(' ')}</span></code>`;
+  const key = ['msg', 'message'].find(name => typeof object?.[name] === 'string');
+  if (!key) return html`<code>${line.line}</code>`;
+  const others = Object.entries(object).filter(([name, value]) => name !== key && (!told.has(name) || isNested(value)))
+    .map(([name, value]) => `${name}=${textOf(value)}`);
+  return html`<code>${object[key]} <span class="soft">${others.join(' ')}</span></code>`;
 }
 
-export const levelOf = (line, object) =>
-  String(line.labels.level ?? line.labels.detected_level ?? object?.level ?? object?.severity ?? '').toLowerCase();
+export const levelOf = ({ labels }, object) => String(
+  [labels.level, labels.detected_level, object?.level, object?.severity]
+    .find(level => level !== undefined && level !== null && !isNested(level)) ?? '').toLowerCase();
 
 export const moodOfLevel = level => levels[level] ?? 'plain';
 

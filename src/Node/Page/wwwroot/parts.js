@@ -1,4 +1,5 @@
 // What several screens are made of.
+import { Digits, isNested } from './json.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 /** The address of a screen, or of one thing on it. */
@@ -88,8 +89,10 @@ export const Search = ({ value, set, label }) => html`
 /** JSON as a tree that opens by the click or the Enter key. */
 export function Tree({ value, name }) {
   const label = name !== undefined && html`<span class="key">${name}</span>`;
-  if (value === null || typeof value !== 'object')
-    return html`<div class="leaf">${label} <span class=${`value ${typeof value}`}>${String(value)}</span></div>`;
+  if (!isNested(value)) {
+    const kind = value instanceof Digits ? 'number' : typeof value;
+    return html`<div class="leaf">${label} <span class=${`value ${kind}`}>${String(value)}</span></div>`;
+  }
   const entries = Object.entries(value);
   if (entries.length === 0)
     return html`<div class="leaf">${label} <span class="value">${Array.isArray(value) ? '[ ]' : '{ }'}</span></div>`;
@@ -113,7 +116,8 @@ export const moodOf = lane => (lane.is_paused ? 'paused' : lane.refused_lately >
   : moods[lane.state] === 'well' && lane.lag_seconds > 60 ? 'late' : moods[lane.state] ?? 'plain');
 
 /** The endpoint without what the tenant's name repeats. */
-export const endpointOf = lane => (isOfBroker(lane) ? 'The broker' : lane.endpoint.split('#')[0]);
+export const endpointOf = lane =>
+  (lane.endpoint.startsWith('@') ? `The ${lane.endpoint.slice(1)}` : lane.endpoint.split('#')[0]);
 
 /** A lane on which an agent hands over to the cluster's writers. */
 export const isOfBroker = lane => lane.endpoint === '@broker';

@@ -59,7 +59,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
         {
             cancel.ThrowIfCancellationRequested();
             var options = Volatile.Read(ref _options);
-            Publish(_discovery.Scan(options.PathTargets, options.IgnoreOlderThan));
+            Publish(_discovery.Scan(options.PathTargets, options.IgnoreOlderThan), options);
             await _discovery.WaitAsync(options.SyncPeriod);
         }
     }
@@ -80,7 +80,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
         return ValueTask.CompletedTask;
     }
 
-    private void Publish(FileMatches matches)
+    private void Publish(FileMatches matches, LocalFileMatchOptions options)
     {
         if (_exported is not { } before || !before.HasSameTargets(matches))
         {
@@ -89,6 +89,9 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
         }
 
         if (matches.Problems is [var first, ..]) Host.Report(HealthState.Unhealthy, first);
+        else if (matches.Targets.Count == 0
+            && NoMatch.Describe(options.PathTargets, options.IgnoreOlderThan) is { } none)
+            Host.Report(HealthState.Degraded, none);
         else Host.Report(HealthState.Healthy, Amount.Of(matches.Targets.Count, "file"));
     }
 }

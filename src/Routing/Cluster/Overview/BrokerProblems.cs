@@ -8,7 +8,7 @@ internal sealed class BrokerProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) =>
         from trouble in facts.TroublesOf(TroubleKind.Broker)
-        let member = facts.Shown.First(one => one.Id == trouble.Node)
+        join member in facts.Shown on trouble.Node equals member.Id
         where member.State.Broker is not null
         let text = Describe(member.State.Broker)
         select new Problem(

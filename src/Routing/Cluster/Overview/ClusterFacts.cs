@@ -25,6 +25,10 @@ internal sealed record ComponentTrouble(
 /// <summary>What all nodes said last, looked up once for all kinds of problems.</summary>
 internal sealed class ClusterFacts
 {
+    private readonly ILookup<string, string> _endpoints; // by destination
+    private readonly ILookup<TroubleKind, ComponentTrouble> _troubles;
+    private readonly HashSet<string> _withBrokerTrouble;
+
     public ClusterFacts(IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now)
     {
         var view = new ClusterView(members, pauses);
@@ -36,7 +40,10 @@ internal sealed class ClusterFacts
         Shards = view.Shards;
         Destinations = view.Destinations;
         DeadLetters = view.DeadLetters;
-        Troubles = [.. Shown.SelectMany(ReadTroubles)];
+        _endpoints = Lanes.Select(lane => (lane.Destination, lane.Endpoint)).Distinct()
+            .ToLookup(lane => lane.Destination, lane => lane.Endpoint, StringComparer.Ordinal);
+        _troubles = Shown.SelectMany(ReadTroubles).ToLookup(KindOf);
+        _withBrokerTrouble = [.. TroublesOf(TroubleKind.Broker).Select(trouble => trouble.Node)];
     }
 
     public DateTimeOffset Now { get; }
@@ -57,13 +64,14 @@ internal sealed class ClusterFacts
 
     public DeadLettersView DeadLetters { get; }
 
-    public IReadOnlyList<ComponentTrouble> Troubles { get; }
+    public bool HasBroker => Shown.Any(member => member.State.Broker is not null) || Shards.Count > 0;
 
     /// <summary>Null where not all nodes have told.</summary>
     public RecentLines? Lines { get; init; }
 
-    public IEnumerable<ComponentTrouble> TroublesOf(TroubleKind kind) =>
-        Troubles.Where(trouble => KindOf(trouble) == kind);
+    public IEnumerable<ComponentTrouble> TroublesOf(TroubleKind kind) => _troubles[kind];
+
+    public bool HasBrokerTrouble(string node) => _withBrokerTrouble.Contains(node);
 
     /// <summary>A time that a node gave, where it gave one.</summary>
     public static DateTimeOffset? TimeOf(long milliseconds) =>
@@ -74,8 +82,8 @@ internal sealed class ClusterFacts
     {
         // Within a custom component, ids have slashes.
         var id = trouble.Component[(trouble.Component.LastIndexOf('/') + 1)..];
-        if (id.StartsWith("loki.source.file.", StringComparison.Ordinal) && !IsHeldBack(trouble))
-            return TroubleKind.File;
+        if (id.StartsWith("loki.source.file.", StringComparison.Ordinal) && !trouble.IsDegraded
+            && !IsHeldBack(trouble)) return TroubleKind.File;
         return id switch
         {
             "configuration" => TroubleKind.Configuration,
@@ -91,8 +99,8 @@ internal sealed class ClusterFacts
         trouble.Message.StartsWith("held back by", StringComparison.Ordinal);
 
     /// <summary>A destination repeats how the first of its lanes in trouble does.</summary>
-    private bool IsOfLane(ComponentTrouble trouble) => Lanes.Any(lane =>
-        lane.Destination == trouble.Component && trouble.Message.StartsWith(lane.Endpoint, StringComparison.Ordinal));
+    private bool IsOfLane(ComponentTrouble trouble) =>
+        _endpoints[trouble.Component].Any(endpoint => trouble.Message.StartsWith(endpoint, StringComparison.Ordinal));
 
     private static IEnumerable<ComponentTrouble> ReadTroubles(Member member)
     {

@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -14,12 +15,16 @@ public sealed record ClusterOverview(
     /// <summary>Further ones are counted in the sentence alone.</summary>
     public const int ProblemsMax = 200;
 
+    /// <summary>What the sentence speaks of; null where not all nodes have told.</summary>
+    public CountedLines? Lines { get; init; }
+
     // Of two problems of one level, the kind that stands first is shown first.
     private static readonly IProblemKind[] Kinds =
     [
         new LedgerProblems(), new MissedLines(), new SpoolProblems(), new FileProblems(), new LaneProblems(),
-        new ShardProblems(), new BrokerProblems(), new NodeProblems(), new ComponentProblems(),
-        new ConfigurationProblems(), new ClockProblems(), new LookupProblems(), new DeadLetterProblems(),
+        new ShardProblems(), new FormerWriterProblems(), new BrokerProblems(), new NodeProblems(),
+        new ComponentProblems(), new ConfigurationProblems(), new ClockProblems(), new LookupProblems(),
+        new DeadLetterProblems(),
     ];
 
     /// <param name="self">Id of the node that answers.</param>
@@ -35,14 +40,19 @@ public sealed record ClusterOverview(
         var bytes = facts.Destinations.Sum(one => one.WaitingBytes);
         var waiting = new WaitingAmount(
             // What the broker holds has no count of lines.
-            facts.Shards.Count > 0 ? null : CountWaiting(lines, bytes), bytes,
+            facts.HasBroker ? null : CountWaiting(lines, bytes), bytes,
             facts.Destinations.Select(one => one.LagSeconds).DefaultIfEmpty(0).Max());
         var problems = found.SelectMany(one => one.Problems).OrderByDescending(one => one.Level).ToList();
+        var name = facts.Names.Of(self);
         return new ClusterOverview(
-            facts.Names.Of(self), now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok,
+            name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok,
             found is [var (worst, its), ..]
                 ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting),
-            [.. Joined(problems).Take(ProblemsMax)], RatesOf(facts), waiting);
+            [.. Joined(problems).Take(ProblemsMax).Select(problem => RemedyCommands.Complete(problem, name))],
+            RatesOf(facts), waiting)
+        {
+            Lines = lines is null ? null : new CountedLines(lines.Since, lines.Until, lines.AddUp()),
+        };
     }
 
     /// <summary>The ledger was read some seconds before or after the bytes were counted.</summary>
@@ -78,6 +88,9 @@ public sealed record ClusterOverview(
             Math.Round(all.Select(rate).Where(one => double.IsFinite(one) && one > 0).Sum(), 1);
     }
 }
+
+/// <summary>What became of the lines of a time, on all nodes.</summary>
+public sealed record CountedLines(DateTimeOffset Since, DateTimeOffset Until, LedgerBalance Total);
 
 /// <summary>Of the whole cluster, a second.</summary>
 /// <param name="ReadBytes">As sources read them.</param>

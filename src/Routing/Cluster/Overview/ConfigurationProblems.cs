@@ -7,7 +7,7 @@ internal sealed class ConfigurationProblems : IProblemKind
         facts.TroublesOf(TroubleKind.Configuration).Select(trouble => new Problem(
             trouble.IsDegraded ? ProblemLevel.Warning : ProblemLevel.Error, facts.Names.Of(trouble.Node),
             "configuration", "configuration", trouble.Message,
-            "`weir validate` names every mistake in the file, with place and remedy; then `weir reload`",
+            "`weir doctor` names every mistake in the file, with place and remedy; then `weir reload`",
             trouble.Since));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>

@@ -12,9 +12,10 @@ internal sealed class DeadLetterProblems : IProblemKind
         yield return new Problem(
             ProblemLevel.Warning, "", "dead letters", "deadletters",
             $"{Amount.Of(kept, "dead letter")} with entries that endpoints refused for good",
-            "`weir deadletters` lists them with the reasons; send them again (resend) or remove them (discard)", null);
+            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
+            + "`weir deadletters discard --all` removes them for good", null);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(facts.DeadLetters.Kept, "dead letter")} wait for a decision";
+        $"{Amount.Of(facts.DeadLetters.Kept, "dead letter waits", "dead letters wait")} for a decision";
 }

@@ -41,8 +41,7 @@ internal sealed class LaneProblems : IProblemKind
 
     private static bool IsTroubled(ClusterFacts facts, LaneView lane)
     {
-        if (lane.Endpoint == LaneKey.Broker && facts.TroublesOf(TroubleKind.Broker).Any(one => one.Node == lane.Node))
-            return false; // the broker's
+        if (lane.Endpoint == LaneKey.Broker && facts.HasBrokerTrouble(lane.Node)) return false; // the broker's
         return lane.RefusedLately > 0 || IsLate(lane);
     }
 
@@ -72,11 +71,12 @@ internal sealed class LaneProblems : IProblemKind
     {
         if (lane.IsPaused)
             return (ProblemLevel.Warning, "an operator has paused it", $"`weir lanes resume {lane.Id}`");
-        // What is said of the broker comes from Weir itself, and has the remedy with it.
-        var (cause, remedy) = lane.Endpoint == LaneKey.Broker
-            ? Advice.Of(lane.LastError) : new Advice(lane.LastError, "");
+        var isOwn = IsSaidByWeir(lane);
+        var (cause, remedy) = isOwn ? Advice.Of(lane.LastError) : new Advice(lane.LastError, "");
         return lane.State switch
         {
+            "misconfigured" or "throttled" when isOwn && remedy.Length > 0 && refused == 0 => (
+                lane.State == "throttled" ? ProblemLevel.Warning : ProblemLevel.Error, cause, remedy),
             "misconfigured" => (
                 ProblemLevel.Error, $"it answers {Advice.Of(lane.LastError).Cause}", LaneRemedy.Of(lane)),
             "retrying" => (
@@ -96,21 +96,27 @@ internal sealed class LaneProblems : IProblemKind
         };
     }
 
+    /// <summary>What is said of the broker or of writers comes from Weir itself, and has the remedy with it.</summary>
+    private static bool IsSaidByWeir(LaneView lane) => lane.Endpoint == LaneKey.Broker
+        || lane.LastError.StartsWith("no writer", StringComparison.Ordinal)
+        || lane.LastError.StartsWith("the writer", StringComparison.Ordinal);
+
     private static string RemedyOfRefusal(LaneView lane)
     {
         var text = lane.LastError;
         if (text.Contains("260", StringComparison.Ordinal))
-            return $"{LaneRemedy.Of(lane)}; then `weir deadletters resend`";
+            return $"{LaneRemedy.Of(lane)}; then `weir deadletters resend --all`";
         if (text.Contains("timestamp too new", StringComparison.Ordinal))
             return "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)";
         return text.Contains("timestamp too old", StringComparison.Ordinal)
             ? "see whether the host's clock is behind; Loki's reject_old_samples_max_age says how old lines may be"
-            : "`weir deadletters` shows each answer; mend the cause, then `weir deadletters resend`";
+            : "`weir deadletters` shows each answer; mend the cause, then `weir deadletters resend --all`";
     }
 
     private static string NameOf(LaneView lane)
     {
-        var endpoint = lane.Endpoint == LaneKey.Broker ? "the broker" : lane.Endpoint.Split('#')[0];
+        // Weir's own names, @broker and @writers, are words.
+        var endpoint = lane.Endpoint is ['@', .. var own] ? $"the {own}" : lane.Endpoint.Split('#')[0];
         return $"lane {lane.Destination} → {endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";
     }
 }

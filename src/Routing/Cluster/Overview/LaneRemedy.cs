@@ -38,6 +38,8 @@ internal static class LaneRemedy
                 "check user, password or token of the endpoint, and whether they may write for this tenant; then "
                 + "`weir reload`",
             401 or 403 => "check user, password or token of the endpoint, then `weir reload`",
+            404 when text.Contains("--store.enabled", StringComparison.Ordinal) =>
+                "start the node at this address with --store.enabled, or give the endpoint the url of a Loki",
             260 => "ingestion is blocked for this tenant: ask who runs the endpoint",
             429 => "ask for a higher limit of this tenant, or send less (stage.drop, stage.sampling)",
             >= 200 and < 400 or 404 or 405 =>

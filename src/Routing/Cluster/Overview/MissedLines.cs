@@ -11,7 +11,8 @@ internal sealed class MissedLines : IProblemKind
     public IEnumerable<Problem> Find(ClusterFacts facts) => (facts.Lines?.Sources ?? [])
         .Where(source => source.Missed.Count > 0)
         .Select(source => new Problem(
-            ProblemLevel.Warning, source.Node ?? "", $"lines of {source.Key}", $"components/{source.Key}",
+            ProblemLevel.Warning, facts.Names.Of(source.Node ?? ""), $"lines of {source.Key}",
+            $"components/{source.Key}",
             $"{Amount.Of(source.Missed.Sum(one => one.Lines), "line")} came and found no place: "
                 + string.Join(", ", source.Missed.Select(one => one.Reason)),
             string.Join("; ", source.Missed.Select(one => RemedyFor(source.Key, one)).Distinct()),

@@ -7,13 +7,17 @@ namespace Weir.Routing.Cluster.Overview;
 /// <param name="Sources">The ledger's rows, one a source component.</param>
 public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IReadOnlyList<LedgerBalance> Sources)
 {
+    // Samples are no lines, and too many to be news.
+    private List<LedgerBalance> OfLines =>
+        [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
+
+    internal LedgerBalance AddUp() => LedgerView.Sum(OfLines) with { Key = null, Node = null };
+
     /// <summary>A sentence for when nothing is wrong.</summary>
     /// <param name="isAllDelivered">Nothing waits, neither in spools nor in the broker.</param>
     public string Describe(bool isAllDelivered)
     {
-        // Samples are no lines, and too many to be news.
-        List<LedgerBalance> lines =
-            [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
+        var lines = OfLines;
         var (read, time) = (lines.Sum(one => one.Read.Lines), Amount.Time(Until - Since));
         var sources = lines.Select(one => one.Key);
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";

@@ -284,7 +284,7 @@ public sealed class ClusterOverviewTests
     [Theory]
     [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too new: 2027-01-01T00:00:00Z", "is ahead")]
     [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "is behind")]
-    [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend`")]
+    [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend --all`")]
     public void Refused_entries_say_what_helps(string error, string remedy)
     {
         var node = NodeNamed("a");

@@ -1,4 +1,4 @@
-// The nodes, what each does and how it is; the broker between them.
+// The nodes, what each does and how it is; the broker between them, where there is one.
 import { post, useAnswer } from '../api.js';
 import { ago, bytes, count, duration, many, share } from '../format.js';
 import { Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, href } from '../parts.js';
@@ -95,17 +95,18 @@ export function Cluster({ path: [wanted] }) {
     ['Runs for', member => (member.condition === 'alive' ? duration(member.uptime_seconds) : '–'), 'number'],
     ['Components', member => html`
       <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`, 'number'],
-    ['Waiting on disk', member => html`${bytes(member.spool.bytes)}
+    ['Waiting', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'push', 'pushes') : '–'), 'number'],
+    ['Spool on disk', member => html`${bytes(member.spool.bytes)}
       <small><${Bar} part=${member.spool.bytes / member.spool.bytes_max} />
         ${share(member.spool.bytes / member.spool.bytes_max)} of ${bytes(member.spool.bytes_max)}</small>`, 'number'],
     ['Actions', member => member.condition === 'alive' && !member.is_draining && html`
       <${Act} run=${drain(member, refresh)} ask=${{
         title: `Drain ${member.name}?`, verb: 'Drain and stop',
-        text: 'It hands its shards to others, delivers what it can, and ends. A supervisor may start it again.',
+        text: 'It hands its work to others, delivers what it can, and ends. A supervisor may start it again.',
       }}>Drain<//>`, 'act'],
   ];
   return html`
-    <${Title} note=${cluster.members.length === 1 ? 'One node. More join when they share a broker.'
+    <${Title} note=${cluster.members.length === 1 ? 'One node. No other has joined it.'
       : `${many(cluster.members.length, 'node')}, as this one knows them.`}>Cluster<//>
     <${Failure} failure=${failure} />
     ${wanted ? html`<p class="tools"><a href=${href('cluster')}>Show all nodes</a></p>`

@@ -1,7 +1,7 @@
 // What endpoints refused for good: why, an example, and a second try.
 import { ask, get, post, useAnswer } from '../api.js';
 import { ago, bytes, count, many, moment, nanoseconds } from '../format.js';
-import { Act, Empty, Failure, Title, Waiting, endpointOf, tenantOf } from '../parts.js';
+import { Act, Empty, Failure, Title, Waiting, endpointOf, href, tenantOf } from '../parts.js';
 import { html, useState } from '../preact.js';
 
 const perRequest = 1000;
@@ -42,21 +42,70 @@ async function steer(letters, verb) {
   return done;
 }
 
-const contentOf = letter => get(`/api/v1/deadletters/${letter.id}?node=${encodeURIComponent(letter.node)}`);
+/**
+ * @typedef {{ id: number, node: string, entries: number, reason: string, tenant: string }} Letter
+ * @typedef {{ timestamp: string, stream: string, line: string, metadata?: string, cut_bytes?: number }} Entry
+ */
 
-/** Saves the entries as a file, an entry a line. */
+/**
+ * A page of a letter's entries. Many letters are more requests than the node takes at once.
+ * @param {Letter} letter
+ * @param {number} from entries to pass over
+ * @returns {Promise<{ entries: Entry[], omitted: number, from?: number }>}
+ */
+async function pageOf(letter, from) {
+  while (true) {
+    try {
+      return await get(`/api/v1/deadletters/${letter.id}?node=${encodeURIComponent(letter.node)}&from=${from}`);
+    } catch (failure) {
+      if (failure.status !== 429) throw failure;
+      await new Promise(resume => setTimeout(resume, 1000));
+    }
+  }
+}
+
+/**
+ * All entries of a letter that its node gives: one of an older version knows the first page alone.
+ * @param {Letter} letter
+ * @returns {Promise<Entry[]>}
+ */
+async function entriesOf(letter) {
+  let entries = [];
+  while (true) {
+    const page = await pageOf(letter, entries.length);
+    if ((page.from ?? 0) !== entries.length) return entries;
+    entries = entries.concat(page.entries);
+    if (page.omitted === 0) return entries;
+  }
+}
+
+/**
+ * Saves the entries as a file, an entry a line. It throws where the file does not have all of them whole.
+ * @param {Letter[]} letters
+ * @returns {Promise<string>} what to say of it
+ */
 async function save(letters) {
   const lines = [];
+  let [missing, cut] = [0, 0];
   for (const letter of letters) {
-    const { entries } = await contentOf(letter);
-    for (const entry of entries) lines.push(JSON.stringify({ ...entry, reason: letter.reason, tenant: letter.tenant }));
+    const entries = await entriesOf(letter);
+    missing += Math.max(0, letter.entries - entries.length);
+    cut += entries.filter(entry => entry.cut_bytes > 0).length;
+    for (const entry of entries)
+      lines.push(`${JSON.stringify({ ...entry, reason: letter.reason, tenant: letter.tenant })}\n`);
   }
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([lines.join('\n'), '\n'], { type: 'application/x-ndjson' }));
+  link.href = URL.createObjectURL(new Blob(lines, { type: 'application/x-ndjson' }));
   link.download = 'dead-letters.ndjson';
   link.click();
   URL.revokeObjectURL(link.href);
-  return `${many(lines.length, 'entry', 'entries')} saved to dead-letters.ndjson.`;
+  const saved = `${many(lines.length, 'entry', 'entries')} saved to dead-letters.ndjson.`;
+  if (missing + cut === 0) return saved;
+  throw new Error([
+    `The export is not complete. ${saved}`,
+    missing > 0 && `${count(missing)} more cannot be read: they are damaged, or their node is of an older version.`,
+    cut > 0 && `${many(cut, 'line is', 'lines are')} cut at 1 MiB.`,
+  ].filter(Boolean).join(' '));
 }
 
 function Sample({ letter }) {
@@ -64,7 +113,8 @@ function Sample({ letter }) {
   if (!data) return html`<${Waiting} failure=${failure} />`;
   return html`
     <ol class="lines">${data.entries.slice(0, sampleEntries).map((entry, index) => html`
-      <li key=${index}><time>${moment(nanoseconds(entry.timestamp))}</time><code>${entry.line}</code></li>`)}</ol>
+      <li key=${index}><time>${entry.timestamp && moment(nanoseconds(entry.timestamp))}</time>
+        <code>${entry.line}</code></li>`)}</ol>
     ${data.fault && html`<p class="why">No more can be read: ${data.fault}.</p>`}
     <p class="why"><code>${data.entries[0]?.stream}</code></p>`;
 }
@@ -112,7 +162,9 @@ export function DeadLetters() {
     ${data.letters.length >= perRequest && html`
       <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Decide on them to see the others.</p>`}
     ${groups.length === 0 ? html`
-      <${Empty} title="Nothing was refused">Endpoints took everything that Weir has sent.<//>` : html`
+      <${Empty} title="No dead letter is kept">
+        ${' '}<a href=${href('flow')}>Flow</a> shows what became of every line, also of those that were discarded.<//>`
+      : html`
       <ol class="groups">${groups.map(group => html`
         <${Group} key=${group.key} group=${group} refresh=${refresh} />`)}</ol>`}`;
 }

@@ -1,6 +1,6 @@
 // The lower part of the first screen: services, and the last lines that were read.
 import { follow, useAnswer } from '../api.js';
-import { count, hourOf, moment, nanoseconds, share } from '../format.js';
+import { count, hourOf, many, moment, nanoseconds, share } from '../format.js';
 import { Message, nameOf, prepend, tailOf } from '../lines.js';
 import { Bar, Table, href } from '../parts.js';
 import { html, useEffect, useState } from '../preact.js';
@@ -68,13 +68,20 @@ export function useLastLines() {
 const linkOf = ({ label, name }) =>
   `${href('tail')}?${new URLSearchParams({ selector: `{${label}=${JSON.stringify(name)}}` })}`;
 
-export function Services({ last }) {
+/**
+ * Services are counted less often than all lines, and after rules have dropped some. So they have shares, not totals.
+ * @param {{ last: Map<string, object>, recent?: { since: string } | null }} props
+ */
+export function Services({ last, recent }) {
   const { data } = useAnswer('/api/v1/services', 30);
   if (!data?.services.length) return null;
   const most = data.services[0].lines;
+  const all = data.services.reduce((total, { lines }) => total + lines, 0);
+  const since = new Date(recent?.since) > new Date(data.since) ? recent.since : data.since;
   const columns = [
     ['Service', service => html`<a href=${linkOf(service)}><b>${service.name}</b></a>`, 'wide'],
-    ['Lines', ({ lines }) => html`<span><${Bar} part=${lines / most} />${count(lines)}</span>`, 'number'],
+    ['Of the lines kept', ({ lines }) => html`
+      <span title=${many(lines, 'line')}><${Bar} part=${lines / most} />${share(lines / all)}</span>`, 'number'],
     ['Errors', ({ lines, errors }) => (errors === null ? '–'
       : html`<span class=${errors > 0 ? 'wrong' : ''}>${share(errors / lines)}</span>`), 'number'],
     ['Just read', ({ name }) => (last.has(name) ? html`<${Message} line=${last.get(name)} />` : '–'), 'cut'],
@@ -82,7 +89,7 @@ export function Services({ last }) {
   const hidden = data.services.length - servicesShown;
   return html`
     <section aria-labelledby="services">
-      <h2 id="services">Services since ${hourOf(data.since)}</h2>
+      <h2 id="services">Services since ${hourOf(since)}</h2>
       <${Table} label="Services" columns=${columns} rows=${data.services.slice(0, servicesShown)}
         keyOf=${({ name }) => name} />
       ${hidden + data.more > 0 && html`<p class="why">and ${count(hidden + data.more)} with fewer lines</p>`}

@@ -1,6 +1,6 @@
 // The first screen: is all well, what is wrong, and what flows where.
 import { useAnswer } from '../api.js';
-import { ago, bytes, count, duration, many, moment, rate } from '../format.js';
+import { ago, bytes, count, duration, hourOf, many, moment, rate } from '../format.js';
 import { Act, Empty, Failure, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
@@ -10,6 +10,7 @@ import { riverOf, useDetails, useRates } from './flow-model.js';
 import { LaneActions } from './lanes.js';
 
 const problemsShown = 8;
+const hour = 3_600_000; // milliseconds: the first sentence speaks of less only on a node that is new
 
 const parts = [
   ['delivered', 'Delivered', row => row.delivered.lines],
@@ -21,11 +22,20 @@ const parts = [
   ['difference', 'Unaccounted for', row => Math.abs(row.difference)],
 ];
 
-function Balance({ total }) {
+/**
+ * What became of the lines that the first sentence speaks of, from the same count. A press shows the whole day.
+ * @typedef {{ since: string, until: string, total: Record<string, any> }} CountedLines
+ * @param {{ recent: CountedLines | null | undefined, day: CountedLines }} props
+ */
+function Balance({ recent, day }) {
+  const [wantsDay, setWantsDay] = useState(false);
+  const hasRecent = recent?.total.read.lines > 0;
+  const isDay = wantsDay || !hasRecent;
+  const { total } = isDay ? day : recent;
   const shown = parts.map(([kind, text, of]) => ({ kind, text, lines: of(total) })).filter(part => part.lines > 0);
   return html`
     <section aria-labelledby="balance">
-      <h2 id="balance">Every line of the last 24 hours</h2>
+      <h2 id="balance">Every line ${isDay ? 'of the last 24 hours' : `since ${hourOf(recent.since)}`}</h2>
       <div class="balance" aria-hidden="true">${shown.map(part => html`
         <i key=${part.text} class=${part.kind} style=${{ flexGrow: part.lines }}></i>`)}</div>
       <dl class="legend">
@@ -35,6 +45,9 @@ function Balance({ total }) {
         ${shown.map(part => html`
           <div key=${part.text} class=${part.kind}><dt>${part.text}</dt><dd>${count(part.lines)}</dd></div>`)}
       </dl>
+      ${hasRecent && new Date(recent.until) - new Date(recent.since) >= hour && html`
+        <p class="tools"><button type="button" aria-pressed=${wantsDay} onClick=${() => setWantsDay(!wantsDay)}>
+          Last 24 hours</button></p>`}
     </section>`;
 }
 
@@ -128,10 +141,10 @@ export function Flow() {
       <section aria-labelledby="river"><h2 id="river">What flows where</h2>
         <${River} ...${riverOf(cluster, details, rates)} />
       </section>`}
-    ${ledger && (ledger.total.read.lines > 0 ? html`<${Balance} total=${ledger.total} />` : html`
+    ${ledger && (ledger.total.read.lines > 0 ? html`<${Balance} recent=${overview?.lines} day=${ledger} />` : html`
       <${Empty} title="No line has been read yet">
         ${' '}<a href=${href('components')}>Components</a> shows which files each source has found. A line that is
         written to one of them shows up here at once.<//>`)}
-    <${Services} last=${seen.byName} />
+    <${Services} last=${seen.byName} recent=${overview?.lines} />
     ${(seen.lines.length > 0 || ledger?.total.read.lines > 0) && html`<${LastLines} lines=${seen.lines} />`}`;
 }

@@ -109,8 +109,8 @@ export function LabelCounts() {
       <span class="tops">${[...values].sort((a, b) => b[1] - a[1]).slice(0, topValues).map(([value, seen]) => html`
         <span key=${value}><${Bar} part=${seen / lines} />${value} <small>${share(seen / lines)}</small></span>`)}
       </span>`, 'wide'],
-    ['Streams without it', row => html`
-      ${count(row.without)} <small>instead of ${count(streams.size)}</small>`, 'number'],
+    ['Streams without it', ({ without }) => html`${count(without)}
+      <small>${without < streams.size ? `instead of ${count(streams.size)}` : 'as many as with it'}</small>`, 'number'],
   ];
   return html`
     <${Title} note="Each combination of label values is a stream. Few streams make queries fast and storage cheap.">

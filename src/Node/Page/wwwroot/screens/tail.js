@@ -1,6 +1,7 @@
 // Lines of all nodes as they are read.
 import { count, many, moment, nanoseconds } from '../format.js';
-import { Message, levelOf, moodOfLevel, nameOf, objectOf, prepend, useTail } from '../lines.js';
+import { objectOf } from '../json.js';
+import { Message, levelOf, moodOfLevel, nameOf, prepend, useTail } from '../lines.js';
 import { Failure, Labels, Title, Tree, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 

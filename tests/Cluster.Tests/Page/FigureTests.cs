@@ -1,0 +1,82 @@
+using System.Text.Json;
+using Microsoft.Playwright;
+using Weir.Cluster.Tests.Support;
+using static Microsoft.Playwright.Assertions;
+
+namespace Weir.Cluster.Tests.Page;
+
+/// <summary>What the page shows and saves is what there is.</summary>
+public sealed class FigureTests : SinkTrial
+{
+    [Fact]
+    public async Task A_large_dead_letter_is_exported_whole_and_its_end_is_told_truly()
+    {
+        string[] lines = [.. Enumerable.Range(0, 15_000).Select(number => $"{number}".PadLeft(100, '.'))];
+        await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), lines);
+        Sink.Mood = () => SinkMood.Refuse;
+        await using var weir = Start(ConfigureFiles("batch_size = \"4MiB\"", Sink));
+        await using var browser = await Chromium.StartAsync();
+        var page = await OpenAsync(browser, weir, "deadletters");
+        await Expect(page.Locator(".groups h2")).ToContainTextAsync("15,000 entries");
+
+        var download = await page.RunAndWaitForDownloadAsync(() => Button(page.Locator("main"), "Export").ClickAsync());
+        await Button(page.Locator("main"), "Discard").ClickAsync();
+        await Button(page.GetByRole(AriaRole.Dialog), "Discard").ClickAsync();
+
+        var saved = await File.ReadAllLinesAsync(await download.PathAsync());
+        Assert.Equal(lines, saved.Select(line => JsonElement.Parse(line).GetProperty("line").GetString()));
+        await Expect(page.Locator(".empty h2")).ToHaveTextAsync("No dead letter is kept");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Cluster" }).ClickAsync();
+        await Expect(page.Locator("td[data-name=Waiting]")).ToHaveTextAsync("–");
+    }
+
+    [Fact]
+    public async Task Lines_and_their_numbers_are_shown_as_they_are()
+    {
+        const string line = """{"msg":"paid","id":1234567890123456789,"level":{"name":"x"},"sum":[1.10,"2"]}""";
+        var log = Configure("", "app.log");
+        await using var weir = Start(ConfigureFiles("", Sink));
+        await using var browser = await Chromium.StartAsync();
+        var page = await OpenAsync(browser, weir, "tail");
+
+        var shown = page.Locator(".line").First;
+        await WriteUntilAsync(shown);
+        await Expect(shown.Locator("code"))
+            .ToHaveTextAsync("""paid id=1234567890123456789 level={"name":"x"} sum=[1.10,"2"]""");
+        await Expect(shown.Locator(".level")).ToBeEmptyAsync();
+        await shown.Locator("summary").First.ClickAsync();
+        await Expect(page.Locator(".tree").First).ToContainTextAsync("1234567890123456789");
+
+        await page.GetByRole(AriaRole.Link, new() { Name = "Labels", Exact = true }).ClickAsync();
+        var job = page.Locator("tbody").Filter(new() { HasText = "job" });
+        await WriteUntilAsync(job);
+        await Expect(job).ToContainTextAsync("as many as with it");
+
+        // In one look: both come from one count, also while lines are written.
+        await page.GetByRole(AriaRole.Link, new() { Name = "Flow" }).ClickAsync();
+        await Expect(page.Locator("#balance")).ToContainTextAsync("Every line since");
+        var figures = await page.EvaluateAsync<string[]>(
+            "() => ['h1', '.legend dd'].map(name => document.querySelector(name).textContent)");
+        Assert.StartsWith($"All {figures[1]} lines", figures[0], StringComparison.Ordinal);
+
+        // Only lines that are read while somebody looks are shown.
+        async Task WriteUntilAsync(ILocator wanted)
+        {
+            for (var tries = 0; tries < 240 && !await wanted.IsVisibleAsync(); tries++)
+            {
+                await File.AppendAllLinesAsync(log, [line]);
+                await Task.Delay(250);
+            }
+        }
+    }
+
+    private static ILocator Button(ILocator place, string name) =>
+        place.GetByRole(AriaRole.Button, new() { Name = name });
+
+    private static async Task<IPage> OpenAsync(Chromium browser, WeirProcess weir, string screen)
+    {
+        var page = await browser.OpenAsync();
+        await page.GotoAsync(new Uri(await weir.AddressAsync(), $"/#/{screen}").ToString());
+        return page;
+    }
+}

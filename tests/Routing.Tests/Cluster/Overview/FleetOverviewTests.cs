@@ -1,0 +1,86 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Delivery.Lanes;
+using LaneState = Weir.Protocol.Cluster.LaneState;
+
+namespace Weir.Routing.Tests.Cluster.Overview;
+
+/// <summary>Problems that concern another node than the one that is asked.</summary>
+public sealed class FleetOverviewTests
+{
+    private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("agent", "upgrade it: then it delivers what waits")]
+    [InlineData("agent,writer", "upgrade it, or let the newer writers take its shards: `weir drain old`")]
+    [InlineData("writer", null)]
+    public void A_writer_that_does_not_read_the_queues_of_newer_agents_is_named(string roles, string? remedy)
+    {
+        var (newer, old) = (Node("new"), Node("old"));
+        newer.State.Roles.Add(roles.Split(','));
+        (newer.State.Broker, old.State.Broker, old.State.ClockMs) = (new(), new(), 0);
+        old.State.Shards.Add(new ShardState { Destination = "loki.write.default" });
+
+        var problems = Of(newer, old).Problems.Select(one => (one.Level, one.Node, one.Remedy));
+
+        Assert.Equal(remedy is null ? [] : [(ProblemLevel.Error, "old", remedy)], problems);
+    }
+
+    [Theory]
+    [InlineData("a", "correct its arguments, then `weir reload`; `weir nodes a` shows what it works on")]
+    [InlineData("b", "correct its arguments, then `weir reload` (on b); `weir nodes b` shows what it works on")]
+    public void A_remedy_names_its_node(string name, string remedy)
+    {
+        Member[] members = [Node("a"), Node("b")];
+        members.Single(member => member.Id == name).State.Unhealthy.Add("discovery.file.x: it is so");
+
+        Assert.Equal(remedy, Assert.Single(Of(members).Problems).Remedy);
+    }
+
+    [Fact]
+    public void What_waited_on_a_node_that_went_silent_is_told()
+    {
+        var gone = Node("b") with { Condition = MemberCondition.Gone };
+        gone.State.Lanes.Add(new LaneState { BacklogBytes = 2048 });
+
+        Assert.Matches(
+            "; at its last report 2(.0)? KiB waited in its spool$", Assert.Single(Of(Node("a"), gone).Problems).Cause);
+    }
+
+    [Theory]
+    [InlineData("retrying")]
+    [InlineData("misconfigured")]
+    public void A_host_that_reaches_no_writer_has_its_own_remedy(string state)
+    {
+        var host = Node("a");
+        host.State.Lanes.Add(new LaneState
+        {
+            Destination = "loki.write.default", Endpoint = "@writers", State = state, BacklogFragments = 1,
+            LastError = "no writer answers; start one",
+        });
+
+        var problem = Assert.Single(Of(host).Problems);
+
+        Assert.Equal(
+            ("lane loki.write.default → the writers", "no writer answers", "start one"),
+            (problem.Subject, problem.Cause, problem.Remedy));
+    }
+
+    [Fact]
+    public void A_hint_of_a_source_that_reads_its_files_is_a_warning()
+    {
+        var node = Node("a");
+        node.State.Degraded.Add("loki.source.file.a: /*.lgo matches no file; check the spelling");
+
+        var overview = Of(node);
+
+        Assert.Equal((ProblemLevel.Warning, "1 component should be looked at."), (overview.Level, overview.Sentence));
+    }
+
+    private static ClusterOverview Of(params Member[] members) =>
+        ClusterOverview.Of(members[0].Id, members, new LanePauses(new ManualTime()), Now, null);
+
+    private static Member Node(string name) => new(
+        name, Now, MemberCondition.Alive, Now, new NodeState { Name = name, ClockMs = Now.ToUnixTimeMilliseconds() });
+}
