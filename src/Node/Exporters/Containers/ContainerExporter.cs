@@ -80,16 +80,16 @@ internal sealed class ContainerExporter : IMetricsExporter
             _filesystems.AddHost(labels);
             _processes.AddNetwork(labels, id: 1);
         }
-        else if (container is { HasNetwork: true }) _processes.AddNetwork(labels, container.Details.State.Pid);
+        else if (container is { HasNetwork: true }) _processes.AddNetwork(labels, container.Pid);
 
         if (container is not null && _kinds.HasFlag(ContainerMetricKinds.DiskUse)
-            && _sizes.Find(container.Summary.Id) is { } bytes)
+            && _sizes.Find(container.Summary.ID) is { } bytes)
             _filesystems.AddLayer(labels, _engine.Info.DockerRootDir, bytes);
-        var created = isRoot ? _machine.BootTime : container?.Details.Created.ToUnixTimeSeconds()
+        var created = isRoot ? _machine.BootTime : container?.Details.Created.ToMoment().ToUnixTimeSeconds()
             ?? _cgroups.ReadCreated(path);
         _families.Add(LastSeen, _time.GetUtcNow().ToUnixTimeSeconds(), labels.With());
         _families.Add(Created, created, labels.With());
-        _families.Add(Started, container?.Details.State.StartedAt.ToUnixTimeSeconds() ?? created, labels.With());
+        _families.Add(Started, container?.Details.GetStartedAt().ToUnixTimeSeconds() ?? created, labels.With());
         _families.Add(Health, container?.Health ?? -1, labels.With());
         samples.Add(labels, usage);
         if (_kinds.HasFlag(ContainerMetricKinds.Processes))
@@ -108,7 +108,7 @@ internal sealed class ContainerExporter : IMetricsExporter
 
         if (_options.StoreLabels && container.Details.RestartCount > 0)
             yield return ("container_label_restartcount", $"{container.Details.RestartCount}");
-        foreach (var variable in container.Details.Config.Env ?? [])
+        foreach (var variable in container.Details.Config?.Env ?? [])
         {
             var equals = variable.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0) continue;

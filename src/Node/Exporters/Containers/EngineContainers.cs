@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using Weir.Node.Linux;
 using Weir.Node.Sources.Docker;
 
@@ -5,7 +6,7 @@ namespace Weir.Node.Exporters.Containers;
 
 /// <summary>A running container as the engine knows it.</summary>
 /// <param name="Details">As they were when it started.</param>
-internal sealed record EngineContainer(ContainerSummary Summary, ContainerDetails Details)
+internal sealed record EngineContainer(ContainerListResponse Summary, ContainerInspectResponse Details)
 {
     /// <summary>1 healthy, 0 not yet or not, -1 when nothing checks it.</summary>
     public int Health =>
@@ -15,8 +16,10 @@ internal sealed record EngineContainer(ContainerSummary Summary, ContainerDetail
         : -1;
 
     /// <summary>Containers that share the network of another are not counted twice.</summary>
-    public bool HasNetwork =>
-        Summary.HostConfig?.NetworkMode.StartsWith("container:", StringComparison.Ordinal) != true;
+    public bool HasNetwork => !ContainerTargets.SharesNetwork(Summary);
+
+    /// <summary>Its first process, as the engine's host numbers it; 0 when it does not run.</summary>
+    public int Pid => (int)(Details.State?.Pid ?? 0);
 }
 
 /// <summary>The running containers of an engine: one request a page, and one for each container that started
@@ -31,7 +34,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
     private byte[] _text = new byte[4096];
 
     /// <summary>Empty until the engine has answered.</summary>
-    public EngineInfo Info { get; private set; } = new();
+    public SystemInfoResponse Info { get; private set; } = new();
 
     /// <returns>By id.</returns>
     /// <exception cref="DockerException">The engine does not answer.</exception>
@@ -42,10 +45,10 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
         var running = new Dictionary<string, EngineContainer>(StringComparer.Ordinal);
         foreach (var summary in await engine.ListContainersAsync(all: false, NoFilter, cancel))
         {
-            var details = _known.TryGetValue(summary.Id, out var known) && IsRunning(known)
+            var details = _known.TryGetValue(summary.ID, out var known) && IsRunning(known)
                 ? known.Details
-                : await engine.InspectAsync(summary.Id, cancel);
-            if (details is not null) running[summary.Id] = new EngineContainer(summary, details);
+                : await engine.InspectAsync(summary.ID, cancel);
+            if (details is not null) running[summary.ID] = new EngineContainer(summary, details);
         }
 
         return _known = running;
@@ -53,8 +56,8 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
 
     // A container that was started again has another first process.
     private bool IsRunning(EngineContainer container) =>
-        KernelFolder.TryOpen($"{proc}/{container.Details.State.Pid}", out var process)
-        && IsOf(process, container.Summary.Id);
+        KernelFolder.TryOpen($"{proc}/{container.Pid}", out var process)
+        && IsOf(process, container.Summary.ID);
 
     private bool IsOf(KernelFolder process, string id)
     {

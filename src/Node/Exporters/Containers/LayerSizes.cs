@@ -36,7 +36,7 @@ internal sealed class LayerSizes(Func<DockerEngine> open, TimeProvider time)
             {
                 using var engine = open();
                 var containers = await engine.ListSizesAsync(cancel);
-                var bytes = containers.ToDictionary(container => container.Id, container => container.SizeRw);
+                var bytes = containers.ToDictionary(container => container.ID, container => container.SizeRw ?? 0);
                 Volatile.Write(ref _bytes, bytes);
             }
             catch (DockerException)

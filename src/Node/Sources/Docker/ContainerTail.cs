@@ -4,6 +4,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using ContainerDetails = Docker.DotNet.Models.ContainerInspectResponse;
 
 namespace Weir.Node.Sources.Docker;
 
@@ -135,15 +136,16 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
             try
             {
                 var details = await context.Engine.InspectAsync(id, cancel);
-                if (details is not null && IsWorthReading(details.State, lines.Place))
+                if (details is not null && IsWorthReading(details, lines.Place))
                     details = await ReadAsync(pump, details, cancel);
                 // A start is answered at once: the log of a container that removes itself goes with it.
-                while (details is { State.Running: false } && !_finishing && await IsStartedAsync(cancel))
+                while (details is not (null or { State.Running: true }) && !_finishing
+                    && await IsStartedAsync(cancel))
                     details = await ReadAsync(pump, details, cancel);
                 failures = 0;
                 if (details is null) IsGone = true;
-                if (IsGone || (_finishing && !details!.State.Running)) return;
-                if (details!.State.Running) await _wake.WaitAsync(RetryDelayMin, context.Host.Time, cancel);
+                if (IsGone || (_finishing && details is not { State.Running: true })) return;
+                if (details is { State.Running: true }) await _wake.WaitAsync(RetryDelayMin, context.Host.Time, cancel);
             }
             catch (IOException fault)
             {
@@ -161,14 +163,14 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         while (true)
         {
             var isStopped = details is not { State.Running: true };
-            var isMore = await pump.ReadAsync(known.Config.Tty, cancel) == LogPump.Ending.More;
+            var isMore = await pump.ReadAsync(known.Config is { Tty: true }, cancel) == LogPump.Ending.More;
             if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
             if (details is null) break;
             // Only a connection that was opened after the end, and brings nothing new, has brought all.
-            if (!isMore && (isStopped || details.State.Running)) break;
+            if (!isMore && (isStopped || details is { State.Running: true })) break;
         }
 
-        if (details is not { State.Running: true }) await pump.FinishAsync(FinishOf(details?.State), cancel);
+        if (details is not { State.Running: true }) await pump.FinishAsync(FinishOf(details), cancel);
         _progress.State = "waiting";
         return details;
     }
@@ -176,14 +178,14 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     private async Task<bool> IsStartedAsync(CancellationToken cancel) =>
         await _wake.WaitAsync(LookInterval, context.Host.Time, cancel) && Interlocked.Exchange(ref _started, 0) == 1;
 
-    private bool IsWorthReading(ContainerState state, ContainerPlace place) =>
-        state.Running
-        || (state.Status != "created" && place.Finished != FinishOf(state)
-            && (place != ContainerPlace.Start || state.FinishedAt >= context.WatchedSince));
+    private bool IsWorthReading(ContainerDetails details, ContainerPlace place) =>
+        details is { State.Running: true }
+        || (details.State?.Status != "created" && place.Finished != FinishOf(details)
+            && (place != ContainerPlace.Start || details.GetFinishedAt() >= context.WatchedSince));
 
     /// <returns>Unix nanoseconds; 0 when it never ended.</returns>
-    private static long FinishOf(ContainerState? state) =>
-        Math.Max(0, UnixNanoseconds.Of(state?.FinishedAt ?? DateTimeOffset.UnixEpoch));
+    private static long FinishOf(ContainerDetails? details) =>
+        Math.Max(0, UnixNanoseconds.Of(details?.GetFinishedAt() ?? DateTimeOffset.UnixEpoch));
 
     private async Task RetryAsync(IOException fault, TimeSpan delay, CancellationToken cancel)
     {

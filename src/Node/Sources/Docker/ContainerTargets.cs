@@ -1,4 +1,5 @@
 using System.Globalization;
+using Docker.DotNet.Models;
 using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Sources.Docker;
@@ -21,32 +22,33 @@ public sealed class ContainerTargets
     private const string SharedNetworkPrefix = "container:";
 
     private readonly TargetAddressing _addressing;
-    private readonly Dictionary<string, ContainerSummary> _containers;
-    private readonly Dictionary<string, NetworkSummary> _networksById = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, NetworkSummary> _networksByName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ContainerListResponse> _containers;
+    private readonly Dictionary<string, NetworkResponse> _networksById = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NetworkResponse> _networksByName = new(StringComparer.Ordinal);
 
     /// <param name="containers">All that is known: containers may share the network of another one.</param>
     public ContainerTargets(
-        TargetAddressing addressing, IEnumerable<ContainerSummary> containers, IEnumerable<NetworkSummary> networks)
+        TargetAddressing addressing, IEnumerable<ContainerListResponse> containers,
+        IEnumerable<NetworkResponse> networks)
     {
         _addressing = addressing;
-        _containers = containers.ToDictionary(container => container.Id, StringComparer.Ordinal);
+        _containers = containers.ToDictionary(container => container.ID, StringComparer.Ordinal);
         foreach (var network in networks)
         {
-            _networksById[network.Id] = network;
+            _networksById[network.ID] = network;
             _networksByName[network.Name] = network;
         }
     }
 
     /// <returns>Empty for a container without a name: it is about to vanish.</returns>
-    public IReadOnlyList<IReadOnlyDictionary<string, string>> Of(ContainerSummary container)
+    public IReadOnlyList<IReadOnlyDictionary<string, string>> Of(ContainerListResponse container)
     {
         if (container.Names is not { Count: > 0 } names) return [];
         var common = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            [Meta + "container_id"] = container.Id,
+            [Meta + "container_id"] = container.ID,
             [Meta + "container_name"] = names[0],
-            [Meta + "container_network_mode"] = ModeOf(container),
+            [Meta + "container_network_mode"] = container.GetNetworkMode(),
         };
         AddSanitised(common, Meta + "container_label_", container.Labels);
 
@@ -55,7 +57,7 @@ public sealed class ContainerTargets
         {
             var labels = new Dictionary<string, string>(common, StringComparer.Ordinal);
             AddNetwork(labels, name, network);
-            AddPorts(container, network.IpAddress, labels, targets);
+            AddPorts(container, network.GetAddress(), labels, targets);
         }
 
         if (targets.Count == 0) AddPorts(container, "", common, targets);
@@ -63,38 +65,36 @@ public sealed class ContainerTargets
     }
 
     /// <summary>Whether the container's addresses are those of another container.</summary>
-    public static bool SharesNetwork(ContainerSummary container) =>
-        ModeOf(container).StartsWith(SharedNetworkPrefix, StringComparison.Ordinal);
-
-    private static string ModeOf(ContainerSummary container) => container.HostConfig?.NetworkMode ?? "";
+    public static bool SharesNetwork(ContainerListResponse container) =>
+        container.GetNetworkMode().StartsWith(SharedNetworkPrefix, StringComparison.Ordinal);
 
     /// <summary>A container may use the network of another, which may use that of a third; a cycle ends the
     /// search.</summary>
-    private IEnumerable<KeyValuePair<string, ContainerNetwork>> NetworksOf(ContainerSummary container)
+    private IEnumerable<KeyValuePair<string, EndpointSettings>> NetworksOf(ContainerListResponse container)
     {
         var owner = container;
         var networks = owner.NetworkSettings?.Networks;
         for (var hops = 0; networks is not { Count: > 0 } && hops < _containers.Count; hops++)
         {
             if (!SharesNetwork(owner)) break;
-            if (!_containers.TryGetValue(ModeOf(owner)[SharedNetworkPrefix.Length..], out owner)) break;
+            if (!_containers.TryGetValue(owner.GetNetworkMode()[SharedNetworkPrefix.Length..], out owner)) break;
             networks = owner.NetworkSettings?.Networks;
         }
 
-        var known = (networks ?? new Dictionary<string, ContainerNetwork?>())
+        var known = (networks ?? new Dictionary<string, EndpointSettings>())
             .OrderBy(pair => pair.Key, StringComparer.Ordinal)
-            .Where(pair => pair.Value is not null)
-            .Select(pair => KeyValuePair.Create(pair.Key, pair.Value!));
+            .Where(pair => pair.Value is not null);
         return _addressing.MatchFirstNetwork ? known.Take(1) : known;
     }
 
-    private void AddNetwork(Dictionary<string, string> labels, string name, ContainerNetwork network)
+    private void AddNetwork(Dictionary<string, string> labels, string name, EndpointSettings network)
     {
-        labels[Meta + "network_ip"] = network.IpAddress;
+        labels[Meta + "network_ip"] = network.GetAddress();
         // A container that does not run yet, or no more, names its network without the id.
-        if (!_networksById.TryGetValue(network.NetworkId, out var details)
-            && !(network.NetworkId.Length == 0 && _networksByName.TryGetValue(name, out details))) return;
-        labels[Meta + "network_id"] = details.Id;
+        var details = network.NetworkID is { Length: > 0 } id
+            ? _networksById.GetValueOrDefault(id) : _networksByName.GetValueOrDefault(name);
+        if (details is null) return;
+        labels[Meta + "network_id"] = details.ID;
         labels[Meta + "network_name"] = details.Name;
         labels[Meta + "network_scope"] = details.Scope;
         labels[Meta + "network_internal"] = details.Internal ? "true" : "false";
@@ -103,7 +103,7 @@ public sealed class ContainerTargets
     }
 
     private void AddPorts(
-        ContainerSummary container, string ip, Dictionary<string, string> labels,
+        ContainerListResponse container, string ip, Dictionary<string, string> labels,
         List<IReadOnlyDictionary<string, string>> targets)
     {
         var added = false;
@@ -117,8 +117,8 @@ public sealed class ContainerTargets
             };
             if (port.PublicPort > 0)
             {
-                target[Meta + "port_public"] = Text(port.PublicPort);
-                target[Meta + "port_public_ip"] = port.Ip ?? "";
+                target[Meta + "port_public"] = Text(port.PublicPort.Value);
+                target[Meta + "port_public_ip"] = port.IP ?? "";
             }
 
             targets.Add(target);
@@ -128,7 +128,8 @@ public sealed class ContainerTargets
         if (added) return;
         targets.Add(new Dictionary<string, string>(labels, StringComparer.Ordinal)
         {
-            ["__address__"] = ModeOf(container) == "host" ? _addressing.HostNetworkingHost : Join(ip, _addressing.Port),
+            ["__address__"] = container.GetNetworkMode() == "host"
+                ? _addressing.HostNetworkingHost : Join(ip, _addressing.Port),
         });
     }
 
@@ -138,7 +139,7 @@ public sealed class ContainerTargets
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private static void AddSanitised(
-        Dictionary<string, string> labels, string prefix, IReadOnlyDictionary<string, string>? foreign)
+        Dictionary<string, string> labels, string prefix, IDictionary<string, string>? foreign)
     {
         if (foreign is null) return;
         // In order: of two names that are sanitised to the same one, the same one wins every time.

@@ -1,3 +1,5 @@
+using Docker.DotNet.Models;
+
 namespace Weir.Node.Sources.Docker;
 
 /// <summary>Which containers are targets, and until when. Decisions only; not for use from two threads at
@@ -36,14 +38,15 @@ public sealed class DiscoveredContainers
     /// are gone.</param>
     /// <param name="targetsOf">The targets of a container.</param>
     public void Refresh(
-        IReadOnlySet<string>? asked, IReadOnlyList<ContainerSummary> listed,
-        Func<ContainerSummary, IReadOnlyList<IReadOnlyDictionary<string, string>>> targetsOf, DateTimeOffset now)
+        IReadOnlySet<string>? asked, IReadOnlyList<ContainerListResponse> listed,
+        Func<ContainerListResponse, IReadOnlyList<IReadOnlyDictionary<string, string>>> targetsOf,
+        DateTimeOffset now)
     {
         var changed = false;
         var present = new HashSet<string>(StringComparer.Ordinal);
         foreach (var container in listed)
         {
-            present.Add(container.Id);
+            present.Add(container.ID);
             changed |= Take(container, targetsOf, now);
         }
 
@@ -75,12 +78,12 @@ public sealed class DiscoveredContainers
     public void Expire(DateTimeOffset now) => Refresh(new HashSet<string>(), [], _ => [], now);
 
     private bool Take(
-        ContainerSummary container,
-        Func<ContainerSummary, IReadOnlyList<IReadOnlyDictionary<string, string>>> targetsOf,
+        ContainerListResponse container,
+        Func<ContainerListResponse, IReadOnlyList<IReadOnlyDictionary<string, string>>> targetsOf,
         DateTimeOffset now)
     {
-        var before = _known.GetValueOrDefault(container.Id);
-        if (!container.IsRunning && before is { Ran: true })
+        var before = _known.GetValueOrDefault(container.ID);
+        if (!container.IsRunning() && before is { Ran: true })
         {
             // Its labels stay as they were while it ran: without its addresses it would look like another target.
             before.Until ??= now + StoppedHold;
@@ -88,11 +91,11 @@ public sealed class DiscoveredContainers
         }
 
         var targets = targetsOf(container);
-        DateTimeOffset? until = container.IsRunning ? null
-            : container.State == "created" ? DateTimeOffset.FromUnixTimeSeconds(container.Created) + CreatedHold
+        DateTimeOffset? until = container.IsRunning() ? null
+            : container.State == "created" ? container.Created.ToMoment() + CreatedHold
             : before?.Until ?? now + StoppedHold;
         var same = before is { Expired: false } && Same(before.Targets, targets);
-        _known[container.Id] = new Known
+        _known[container.ID] = new Known
         {
             Targets = same ? before!.Targets : targets,
             Ran = container.State != "created",

@@ -1,16 +1,17 @@
 using System.Globalization;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using Docker.DotNet;
+using Docker.DotNet.Models;
 using Weir.Node.Http.Clients;
 using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Sources.Docker;
 
-/// <summary>The part of the Docker Engine API that sources need, over the caller's HTTP client.</summary>
+/// <summary>What sources ask a Docker engine, through Docker.DotNet and over the caller's HTTP client.</summary>
 /// <remarks>Every failure is a <see cref="DockerException"/>; a container that does not exist is null.</remarks>
 /// <param name="http">Owned; its base address is the engine.</param>
+/// <seealso href="docs/decisions/0032-docker-client.md"/>
 public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposable
 {
     /// <summary>The longest answer that is read whole: some 20,000 containers with fifty labels each.</summary>
@@ -19,11 +20,14 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     /// <summary>A request that is no stream must be answered within this.</summary>
     public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
-    private const string Events =
-        """
-        {"type":["container","network"],
-        "event":["create","start","die","destroy","rename","update","connect","disconnect"]}
-        """;
+    private static readonly Dictionary<string, IReadOnlyList<string>> Events = new()
+    {
+        ["type"] = ["container", "network"],
+        // What Docker calls destroy, Podman calls remove.
+        ["event"] = ["create", "start", "die", "destroy", "remove", "rename", "update", "connect", "disconnect"],
+    };
+
+    private readonly EngineTransport _transport = new(http);
 
     /// <summary>Opens an engine.</summary>
     /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
@@ -48,153 +52,132 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     /// <param name="all">Also those that do not run.</param>
     /// <param name="filters">As the API takes them: every name must match, by any of its values.</param>
-    public async Task<IReadOnlyList<ContainerSummary>> ListContainersAsync(
-        bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel)
-    {
-        var query = all ? "all=1" : "all=0";
-        if (filters.Count > 0)
-        {
-            var ordered = new SortedDictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal);
-            foreach (var (name, values) in filters) ordered[name] = values;
-            var json = JsonSerializer.Serialize(ordered, DockerJson.Default.SortedDictionaryStringIReadOnlyListString);
-            query += "&filters=" + Uri.EscapeDataString(json);
-        }
-
-        return await AskAsync($"containers/json?{query}", DockerJson.Default.ListContainerSummary, cancel) ?? [];
-    }
-
-    public async Task<IReadOnlyList<NetworkSummary>> ListNetworksAsync(CancellationToken cancel) =>
-        await AskAsync("networks", DockerJson.Default.ListNetworkSummary, cancel) ?? [];
+    public Task<IReadOnlyList<ContainerListResponse>> ListContainersAsync(
+        bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel) =>
+        ListAsync(new() { All = all, Filters = filters.Count > 0 ? ToFilters(filters) : null }, cancel);
 
     /// <summary>Lists the running containers with the size of their layers: the engine walks through all of their
     /// files.</summary>
-    public async Task<IReadOnlyList<ContainerSummary>> ListSizesAsync(CancellationToken cancel) =>
-        await AskAsync("containers/json?size=1", DockerJson.Default.ListContainerSummary, cancel) ?? [];
+    public Task<IReadOnlyList<ContainerListResponse>> ListSizesAsync(CancellationToken cancel) =>
+        ListAsync(new() { Size = true }, cancel);
 
-    public async Task<EngineInfo> ReadInfoAsync(CancellationToken cancel) =>
-        await AskAsync("info", DockerJson.Default.EngineInfo, cancel) ?? new EngineInfo();
+    /// <returns>Empty where the request is not known: networks only add labels.</returns>
+    public async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
+    {
+        var listed = await FindAsync(
+            AskAsync("networks", (docker, stop) => docker.Networks.ListNetworksAsync(null, stop), cancel));
+        return [.. listed?.Where(network => network is { ID: not null, Name: not null }) ?? []];
+    }
+
+    public async Task<SystemInfoResponse> ReadInfoAsync(CancellationToken cancel) =>
+        await FindAsync(AskAsync("info", (docker, stop) => docker.System.GetSystemInfoAsync(stop), cancel)) ?? new();
 
     /// <returns>Null: there is no such container (any more).</returns>
-    public Task<ContainerDetails?> InspectAsync(string id, CancellationToken cancel) =>
-        AskAsync($"containers/{Uri.EscapeDataString(id)}/json", DockerJson.Default.ContainerDetails, cancel);
-
-    /// <summary>Follows what happens to containers and their networks, from now on, without end.</summary>
-    /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
-    public async IAsyncEnumerable<EngineEvent> FollowEventsAsync(
-        Action opened, [EnumeratorCancellation] CancellationToken cancel)
+    public Task<ContainerInspectResponse?> InspectAsync(string id, CancellationToken cancel)
     {
-        using var answer = await OpenAsync($"events?filters={Uri.EscapeDataString(Events)}", cancel)
-            ?? throw new DockerException("there is no event stream: this address is not that of a Docker engine");
-        await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
-        var events = JsonSerializer.DeserializeAsyncEnumerable(
-            stream, DockerJson.Default.EngineEvent, topLevelValues: true, cancel);
-        opened();
-        await using var enumerator = events.GetAsyncEnumerator(cancel);
-        while (true)
-        {
-            EngineEvent? current;
-            try
-            {
-                if (!await enumerator.MoveNextAsync()) yield break;
-                current = enumerator.Current;
-            }
-            catch (JsonException fault)
-            {
-                throw new DockerException($"the engine's event stream is not readable: {fault.Message}", cause: fault);
-            }
+        var name = Uri.EscapeDataString(id);
+        return FindContainerAsync(AskAsync(
+            $"containers/{name}/json", (docker, stop) => docker.Containers.InspectContainerAsync(name, stop), cancel));
+    }
 
-            if (current is not null) yield return current;
+    /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
+    /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
+    /// <param name="take">Gets each event. While it waits, the engine does.</param>
+    public async Task FollowEventsAsync(
+        Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel)
+    {
+        var pace = new EventPace(take);
+        using var transport = new EngineTransport(http, body =>
+        {
+            opened();
+            return pace.Wrap(body);
+        });
+        using var docker = transport.CreateClient();
+        try
+        {
+            await docker.System.MonitorEventsAsync(new() { Filters = ToFilters(Events) }, pace, cancel);
+            await pace.HandOnAsync(cancel);
+        }
+        catch (JsonException fault)
+        {
+            throw new DockerException($"the engine's event stream is not readable: {fault.Message}", cause: fault);
         }
     }
 
     /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and while it runs what
-    /// comes.</summary>
+    /// comes. Its bytes do not pass the library.</summary>
     /// <param name="since">Unix nanoseconds, included; 0 for all.</param>
     /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
     public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel)
     {
         // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
         var from = string.Create(CultureInfo.InvariantCulture, $"{since / 1_000_000_000}.{since % 1_000_000_000:d9}");
-        return OpenAsync(
-            $"containers/{Uri.EscapeDataString(id)}/logs?follow=1&stdout=1&stderr=1&timestamps=1&since={from}", cancel);
+        var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow=1&stdout=1&stderr=1&timestamps=1&since={from}";
+        return FindContainerAsync(
+            _transport.GetAsync(new Uri(http.BaseAddress!, path), HttpCompletionOption.ResponseHeadersRead, cancel));
     }
 
-    public void Dispose() => http.Dispose();
+    public void Dispose()
+    {
+        _transport.Dispose();
+        http.Dispose();
+    }
 
-    private async Task<T?> AskAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
-        where T : class
+    private async Task<IReadOnlyList<ContainerListResponse>> ListAsync(
+        ContainersListParameters which, CancellationToken cancel)
+    {
+        var listed = await AskAsync(
+            "containers/json", (docker, stop) => docker.Containers.ListContainersAsync(which, stop), cancel);
+        return [.. listed?.Where(container => container?.ID is not null) ?? []];
+    }
+
+    /// <param name="path">For messages.</param>
+    private async Task<T> AskAsync<T>(
+        string path, Func<DockerClient, CancellationToken, Task<T>> ask, CancellationToken cancel)
     {
         using var timeout = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        using var docker = _transport.CreateClient(); // it holds no connection
         try
         {
-            using var answer = await http.GetAsync(path, HttpCompletionOption.ResponseContentRead, either.Token);
-            if (answer.StatusCode == HttpStatusCode.NotFound) return null;
-            await RequireSuccessAsync(path, answer, either.Token);
-            await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            return await JsonSerializer.DeserializeAsync(body, type, either.Token);
+            return await ask(docker, either.Token);
         }
-        catch (HttpRequestException fault)
+        // All but the first come from the library's readers of times and spans.
+        catch (Exception odd) when (odd is JsonException or NotImplementedException or OverflowException
+            or ArgumentException or InvalidOperationException)
         {
-            throw Unreadable(path, fault);
-        }
-        catch (JsonException fault)
-        {
-            throw Unreadable(path, fault);
+            throw new DockerException($"GET /{path}: the answer is not readable: {odd.Message}", cause: odd);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new DockerException($"{Asked(path)}: no answer within {AnswerTimeout.TotalSeconds} s");
+            throw new DockerException($"GET /{path}: no answer within {AnswerTimeout.TotalSeconds} s");
         }
     }
 
-    private async Task<HttpResponseMessage?> OpenAsync(string path, CancellationToken cancel)
+    /// <summary>Only the engine can say that a container is gone: the 404 of a proxy is a failure.</summary>
+    private static Task<T?> FindContainerAsync<T>(Task<T> asking)
+        where T : class => FindAsync(asking, needsEngine: true);
+
+    /// <returns>Null: the answer was 404.</returns>
+    private static async Task<T?> FindAsync<T>(Task<T> asking, bool needsEngine = false)
+        where T : class
     {
-        HttpResponseMessage? answer = null;
         try
         {
-            answer = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel);
-            if (answer.StatusCode != HttpStatusCode.NotFound)
-            {
-                await RequireSuccessAsync(path, answer, cancel);
-                var opened = answer;
-                answer = null; // the caller's now
-                return opened;
-            }
-
+            return await asking;
+        }
+        catch (DockerException refusal)
+            when (refusal.Status == HttpStatusCode.NotFound && (refusal.IsOfEngine || !needsEngine))
+        {
             return null;
         }
-        catch (HttpRequestException fault)
-        {
-            throw Unreadable(path, fault);
-        }
-        catch (JsonException fault)
-        {
-            throw Unreadable(path, fault);
-        }
-        finally
-        {
-            answer?.Dispose();
-        }
     }
 
-    private static async Task RequireSuccessAsync(string path, HttpResponseMessage answer, CancellationToken cancel)
+    private static SortedDictionary<string, IDictionary<string, bool>> ToFilters(
+        IReadOnlyDictionary<string, IReadOnlyList<string>> filters)
     {
-        if (answer.IsSuccessStatusCode) return;
-        var reason = answer.ReasonPhrase;
-        if (answer.Content.Headers.ContentType?.MediaType == "application/json")
-        {
-            await using var body = await answer.Content.ReadAsStreamAsync(cancel);
-            var refusal = await JsonSerializer.DeserializeAsync(body, DockerJson.Default.EngineRefusal, cancel);
-            reason = refusal?.Message ?? reason;
-        }
-
-        throw new DockerException($"{Asked(path)}: {(int)answer.StatusCode} {reason}", answer.StatusCode);
+        var sets = new SortedDictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal);
+        foreach (var (name, values) in filters) sets[name] = values.Distinct().ToDictionary(value => value, _ => true);
+        return sets;
     }
-
-    private static DockerException Unreadable(string path, Exception fault) =>
-        new($"{Asked(path)}: {(fault.InnerException ?? fault).Message}", cause: fault);
-
-    // The query is long, and always the same.
-    private static string Asked(string path) => $"GET /{path.Split('?')[0]}";
 }

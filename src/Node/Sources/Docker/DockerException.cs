@@ -8,4 +8,7 @@ public sealed class DockerException(string message, HttpStatusCode? status = nul
     : IOException(message, cause)
 {
     public HttpStatusCode? Status { get; } = status;
+
+    /// <summary>The answer has the form of an engine's, and is no page of a proxy before it.</summary>
+    internal bool IsOfEngine { get; init; }
 }

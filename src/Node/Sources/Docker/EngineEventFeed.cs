@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Docker.DotNet.Models;
 using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Node.Sources.Docker;
@@ -31,7 +32,7 @@ public sealed class EngineEventFeed(
             _opened = false;
             try
             {
-                await FollowAsync(cancel);
+                await engine.FollowEventsAsync(Opened, TakeAsync, cancel);
                 report(new DockerException("the engine ended the event stream"));
             }
             catch (IOException fault)
@@ -44,14 +45,10 @@ public sealed class EngineEventFeed(
         }
     }
 
-    private async Task FollowAsync(CancellationToken cancel)
-    {
-        await foreach (var change in engine.FollowEventsAsync(Opened, cancel))
-        {
-            if (change.ContainerId is { Length: > 0 } id)
-                await changed.WriteAsync(new ContainerChange(id, change.Action), cancel);
-        }
-    }
+    private ValueTask TakeAsync(Message change, CancellationToken cancel) =>
+        change.GetContainerId() is { Length: > 0 } id
+            ? changed.WriteAsync(new ContainerChange(id, change.Action), cancel)
+            : ValueTask.CompletedTask;
 
     private void Opened()
     {

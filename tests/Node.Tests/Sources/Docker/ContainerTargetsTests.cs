@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using Weir.Node.Sources.Docker;
 using Weir.Routing.Pipeline.Discovery;
 
@@ -7,9 +8,9 @@ public sealed class ContainerTargetsTests
 {
     private static readonly TargetAddressing Addressing = new(80, "localhost", MatchFirstNetwork: true);
 
-    private static readonly NetworkSummary Backend = new()
+    private static readonly NetworkResponse Backend = new()
     {
-        Id = "n1",
+        ID = "n1",
         Name = "backend",
         Scope = "local",
         Internal = true,
@@ -43,15 +44,13 @@ public sealed class ContainerTargetsTests
     [Fact]
     public void Each_exposed_tcp_port_is_a_target()
     {
-        var container = Container(("backend", "n1", "10.0.0.2")) with
-        {
-            Ports =
-            [
-                new ContainerPort { PrivatePort = 8080, PublicPort = 18080, Ip = "0.0.0.0", Type = "tcp" },
-                new ContainerPort { PrivatePort = 9090, Type = "tcp" },
-                new ContainerPort { PrivatePort = 53, Type = "udp" },
-            ],
-        };
+        var container = Container(("backend", "n1", "10.0.0.2"));
+        container.Ports =
+        [
+            new PortSummary { PrivatePort = 8080, PublicPort = 18080, IP = "0.0.0.0", Type = "tcp" },
+            new PortSummary { PrivatePort = 9090, Type = "tcp" },
+            new PortSummary { PrivatePort = 53, Type = "udp" },
+        ];
 
         var targets = Of(container);
 
@@ -85,11 +84,7 @@ public sealed class ContainerTargetsTests
     public void A_shared_network_is_that_of_its_owner()
     {
         var owner = Container(("backend", "n1", "10.0.0.2"));
-        var sharer = Container() with
-        {
-            Id = "c2",
-            HostConfig = new ContainerHostConfig { NetworkMode = "container:c1" },
-        };
+        var sharer = Sharer("c2", owner: "c1");
 
         var targets = new ContainerTargets(Addressing, [owner, sharer], [Backend]).Of(sharer);
 
@@ -99,8 +94,8 @@ public sealed class ContainerTargetsTests
     [Fact]
     public void Containers_that_share_networks_in_a_circle_have_a_target_all_the_same()
     {
-        var one = Container() with { HostConfig = new ContainerHostConfig { NetworkMode = "container:c2" } };
-        var two = one with { Id = "c2", HostConfig = new ContainerHostConfig { NetworkMode = "container:c1" } };
+        var one = Sharer("c1", owner: "c2");
+        var two = Sharer("c2", owner: "c1");
 
         var target = Assert.Single(new ContainerTargets(Addressing, [one, two], []).Of(one));
 
@@ -115,10 +110,17 @@ public sealed class ContainerTargetsTests
         Assert.Equal("n1", target["__meta_docker_network_id"]);
     }
 
-    [Fact]
-    public void An_address_of_version_six_is_bracketed()
+    [Theory]
+    [InlineData("", "fd00::2", "[fd00::2]:80")]
+    [InlineData("10.0.0.2", "10.0.0.2", "10.0.0.2:80")]
+    public void The_address_of_version_six_counts_where_there_is_no_other(string four, string ip, string address)
     {
-        Assert.Equal("[fd00::2]:80", Assert.Single(Of(Container(("backend", "n1", "fd00::2"))))["__address__"]);
+        var container = Container(("backend", "n1", four));
+        container.NetworkSettings!.Networks!["backend"].GlobalIPv6Address = "fd00::2";
+
+        var target = Assert.Single(Of(container));
+
+        Assert.Equal((ip, address), (target["__meta_docker_network_ip"], target["__address__"]));
     }
 
     [Theory]
@@ -131,21 +133,24 @@ public sealed class ContainerTargetsTests
     }
 
     private static IReadOnlyList<IReadOnlyDictionary<string, string>> Of(
-        ContainerSummary container, TargetAddressing? addressing = null) =>
+        ContainerListResponse container, TargetAddressing? addressing = null) =>
         new ContainerTargets(addressing ?? Addressing, [container], [Backend]).Of(container);
 
-    private static ContainerSummary Container(params (string Name, string Id, string Ip)[] networks) => new()
+    private static ContainerListResponse Sharer(string id, string owner) =>
+        new() { ID = id, Names = ["/web"], HostConfig = new SummaryHostConfig { NetworkMode = $"container:{owner}" } };
+
+    private static ContainerListResponse Container(params (string Name, string Id, string Ip)[] networks) => new()
     {
-        Id = "c1",
+        ID = "c1",
         Names = ["/web", "/alias/web"],
         State = "running",
         Labels = new Dictionary<string, string> { ["com.docker.compose.project"] = "shop" },
-        HostConfig = new ContainerHostConfig { NetworkMode = networks.Length > 0 ? networks[0].Name : "" },
-        NetworkSettings = new ContainerNetworks
+        HostConfig = new SummaryHostConfig { NetworkMode = networks.Length > 0 ? networks[0].Name : "" },
+        NetworkSettings = new NetworkSettingsSummary
         {
             Networks = networks.ToDictionary(
                 network => network.Name,
-                network => (ContainerNetwork?)new ContainerNetwork { NetworkId = network.Id, IpAddress = network.Ip }),
+                network => new EndpointSettings { NetworkID = network.Id, IPAddress = network.Ip }),
         },
     };
 }

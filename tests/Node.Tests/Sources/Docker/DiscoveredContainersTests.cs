@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using Weir.Node.Sources.Docker;
 
 namespace Weir.Node.Tests.Sources.Docker;
@@ -28,7 +29,7 @@ public sealed class DiscoveredContainersTests
         Refresh(Start, Container("a", "running"));
         var before = _containers.Targets;
 
-        Refresh(Start, Container("a", "exited") with { Names = ["/other"] });
+        Refresh(Start, Container("a", "exited", name: "other"));
 
         Assert.Same(before, _containers.Targets);
     }
@@ -110,13 +111,13 @@ public sealed class DiscoveredContainersTests
         Assert.Same(before, _containers.Targets);
     }
 
-    private static ContainerSummary Container(string id, string state) =>
-        new() { Id = id, Names = ["/" + id], State = state, Created = Start.ToUnixTimeSeconds() };
+    private static ContainerListResponse Container(string id, string state, string? name = null) =>
+        new() { ID = id, Names = ["/" + (name ?? id)], State = state, Created = Start.UtcDateTime };
 
-    private static IReadOnlyList<IReadOnlyDictionary<string, string>> Targets(ContainerSummary container) =>
-        [new Dictionary<string, string> { ["id"] = container.Id, ["name"] = container.Names![0] }];
+    private static IReadOnlyList<IReadOnlyDictionary<string, string>> Targets(ContainerListResponse container) =>
+        [new Dictionary<string, string> { ["id"] = container.ID, ["name"] = container.Names![0] }];
 
-    private void Refresh(DateTimeOffset now, params ContainerSummary[] listed) =>
+    private void Refresh(DateTimeOffset now, params ContainerListResponse[] listed) =>
         _containers.Refresh(null, listed, Targets, now);
 
     private string[] Ids() => [.. _containers.Targets.Select(target => target["id"])];

@@ -57,14 +57,16 @@ public sealed class DockerDiscoveryTests
             exports.Targets.Any(target => target["__address__"] == "172.17.0.9:80"));
     }
 
-    [Fact]
-    public async Task Targets_are_kept_and_the_health_says_why_while_the_engine_fails()
+    [Theory]
+    [InlineData(500)]
+    [InlineData(404)]
+    public async Task Targets_are_kept_and_the_health_says_why_while_the_engine_fails(int status)
     {
         await using var run = await Run.StartAsync(engine => engine.Put("web"));
         await run.TargetsAsync("web");
         await run.Engine.ListenedAsync();
 
-        run.Engine.FailWith = 500;
+        run.Engine.FailWith = status;
         await run.Engine.EventAsync("start", "web");
         var health = await run.Host.ReportedAsync(HealthState.Unhealthy, "scripted failure");
 
@@ -98,8 +100,8 @@ public sealed class DockerDiscoveryTests
 
         await run.Engine.EventAsync("start", "web");
 
-        await run.Engine.RequestedAsync("""{"id":["web"],"label":["a=b"]}""");
-        Assert.Contains("""/containers/json?all=1&filters={"label":["a=b"]}""", run.Engine.Requests);
+        await run.Engine.RequestedAsync("""{"id":{"web":true},"label":{"a=b":true}}""");
+        Assert.Contains("""/containers/json?all=1&filters={"label":{"a=b":true}}""", run.Engine.Requests);
     }
 
     [Fact]

@@ -112,6 +112,7 @@ internal sealed class FakeEngine : IAsyncDisposable
         lock (_listeners) listeners = [.. _listeners];
         foreach (var listener in listeners)
         {
+            if (FilterOf(listener.HttpContext.Request, "event")?.ContainsKey(action) == false) continue;
             await listener.WriteAsync(text);
             await listener.Body.FlushAsync();
         }
@@ -184,13 +185,14 @@ internal sealed class FakeEngine : IAsyncDisposable
 
     private async Task ListAsync(HttpContext context)
     {
-        var wanted = context.Request.Query["filters"].FirstOrDefault() is { } filters
-            ? JsonSerializer.Deserialize<Dictionary<string, string[]>>(filters)!.GetValueOrDefault("id")
-            : null;
-        var listed = _containers.Where(pair => wanted is null || wanted.Contains(pair.Key))
+        var wanted = FilterOf(context.Request, "id");
+        var listed = _containers.Where(pair => wanted is null || wanted.ContainsKey(pair.Key))
             .Select(JsonNode? (pair) => pair.Value.DeepClone());
         await WriteAsync(context.Response, new JsonArray([.. listed]));
     }
+
+    private static JsonObject? FilterOf(HttpRequest request, string name) =>
+        request.Query["filters"].FirstOrDefault() is { } filters ? JsonNode.Parse(filters)![name]?.AsObject() : null;
 
     private async Task ListenAsync(HttpResponse answer, CancellationToken closed)
     {
