@@ -8,7 +8,8 @@ namespace Weir.Protocol.Docker;
 /// Not thread-safe; one owner, who disposes it. Allocates nothing once its buffers have grown to the longest line.
 /// <para>Docker splits a long line into messages of 16 KiB (its copy buffer), each with a timestamp and all but the
 /// last without a line break. They are joined here: a piece continues the one before on the same stream when that
-/// filled the buffer, or when both carry the same timestamp, which the daemon gives to all pieces of a line.</para>
+/// filled the buffer, or when both carry the same timestamp, which the daemon gives to all pieces of a line. Other
+/// servers cut elsewhere: see <see cref="Origin"/>.</para>
 /// </remarks>
 /// <param name="isTerminal">The container has a terminal: a raw stream without frames.</param>
 /// <param name="lineBytesMax">Longest line handed out, in bytes; what is longer comes in parts, flagged.</param>
@@ -26,6 +27,9 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     private int _end;
     private int _pieceTaken;
     private RawState _raw;
+
+    /// <summary>Who serves the log, and what is known of the container's runs.</summary>
+    public LogOrigin Origin { get; set; } = new(LogServer.Docker);
 
     /// <summary>Why the stream cannot be read any further, "" while it can: reconnect after the last line.</summary>
     public string Fault { get; private set; } = "";
@@ -137,7 +141,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     private bool TryPeekPiece(bool ends, out DockerPiece piece)
     {
         var bytes = _buffer.AsSpan(_start, _end - _start);
-        if (isTerminal) return DockerRawStream.TryRead(bytes, ref _raw, lineBytesMax, ends, out piece);
+        if (isTerminal) return DockerRawStream.TryRead(bytes, ref _raw, Origin, lineBytesMax, ends, out piece);
 
         if (DockerFrames.TryRead(bytes, FrameBytesMax, out piece, out var isFrame)) return true;
         if (!isFrame) Fault = "the body is no multiplexed log stream";
@@ -149,7 +153,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
     private bool TryTake(scoped in DockerPiece piece, out DockerLine line)
     {
         var partial = _partials[(int)piece.Stream];
-        if (partial.Length > 0 && _pieceTaken == 0 && !partial.IsContinuedBy(piece))
+        if (partial.Length > 0 && _pieceTaken == 0 && !partial.IsContinuedBy(piece, Origin))
         {
             line = partial.Take(piece.Stream, DockerLineFlags.Unterminated);
             return true;

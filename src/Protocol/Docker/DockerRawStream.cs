@@ -21,12 +21,13 @@ internal struct RawState
 /// <summary>The stream of a container with a terminal: messages in a row, a timestamp before each.</summary>
 /// <remarks>
 /// Nothing frames a message. One ends behind its line break; behind 16 KiB when the same timestamp follows; and
-/// before a later timestamp, which follows the last words of a container that ended in mid-line and was started
-/// again. A timestamp that the container itself prints is earlier than the daemon's for that line, so it stays.
+/// before a later timestamp, where the server can have put one (<see cref="LogOrigin"/>). Every other time is text that
+/// the container has printed, and stays.
 /// </remarks>
 internal static class DockerRawStream
 {
     private const int TimestampBytes = 30; // 2024-01-02T03:04:05.123456789Z
+    private const int FractionAt = 19;
 
     // With an offset in place of the Z, and a space: the longest prefix.
     private const int PrefixBytesMax = 36;
@@ -34,7 +35,8 @@ internal static class DockerRawStream
     /// <param name="ends">Nothing follows: what is there is the last piece.</param>
     /// <returns>False when more bytes are needed.</returns>
     public static bool TryRead(
-        ReadOnlySpan<byte> bytes, ref RawState state, int lineBytesMax, bool ends, out DockerPiece piece)
+        ReadOnlySpan<byte> bytes, ref RawState state, LogOrigin origin, int lineBytesMax, bool ends,
+        out DockerPiece piece)
     {
         piece = default;
         if (bytes.IsEmpty) return false;
@@ -48,8 +50,8 @@ internal static class DockerRawStream
         }
 
         var content = bytes[prefix..];
-        if (!TryFindEnd(content, isTimed, timestamp, lineBytesMax, ends, out var length, out var endsMessage))
-            return false;
+        if (!TryFindEnd(
+            content, isTimed, timestamp, origin, lineBytesMax, ends, out var length, out var endsMessage)) return false;
 
         var lineBreak = DockerPiece.LineBreakBytes(content[..length]);
         piece = new DockerPiece
@@ -67,15 +69,15 @@ internal static class DockerRawStream
 
     /// <param name="length">Bytes of the piece's content, its line break included.</param>
     private static bool TryFindEnd(
-        ReadOnlySpan<byte> content, bool isTimed, long timestamp, int lineBytesMax, bool ends,
+        ReadOnlySpan<byte> content, bool isTimed, long timestamp, in LogOrigin origin, int lineBytesMax, bool ends,
         out int length, out bool endsMessage)
     {
         endsMessage = true;
         var lineBreak = content.IndexOf((byte)'\n');
         length = lineBreak < 0 ? content.Length : lineBreak + 1;
-        if (isTimed)
+        if (isTimed && origin.Server != LogServer.Kubelet)
         {
-            var later = FindLater(content[..Math.Min(length, DockerPiece.FullBytes + TimestampBytes)], timestamp);
+            var later = origin.MayBeCut(timestamp) ? FindLater(content, length, timestamp, origin) : -1;
             if (later >= 0)
             {
                 length = later;
@@ -100,18 +102,25 @@ internal static class DockerRawStream
     private static bool IsFull(ReadOnlySpan<byte> content, long timestamp) =>
         DockerPiece.ReadTimestamp(content[DockerPiece.FullBytes..], out var next) > 0 && next == timestamp;
 
-    /// <returns>Where a timestamp later than this one begins; -1 when there is none.</returns>
-    private static int FindLater(ReadOnlySpan<byte> content, long timestamp)
+    /// <param name="length">Bytes of the line; the next line may follow.</param>
+    /// <returns>Where the timestamp of a later message begins; -1 when there is none.</returns>
+    private static int FindLater(ReadOnlySpan<byte> content, int length, long timestamp, in LogOrigin origin)
     {
-        for (var from = 0; ;)
+        var after = origin.GetCutAfter(timestamp);
+        var latest = DockerPiece.ReadTimestamp(content[length..], out var following) > 0 && following >= timestamp
+            ? Math.Min(following, origin.Now) : origin.Now;
+        var line = content[..Math.Min(length, DockerPiece.FullBytes + PrefixBytesMax)];
+        for (var start = 0; start + TimestampBytes < line.Length; start++)
         {
-            var found = content[from..].IndexOf("Z "u8);
-            if (found < 0) return -1;
+            var skipped = line[(start + FractionAt)..].IndexOf((byte)'.');
+            if (skipped < 0) break;
 
-            from += found + 1;
-            var start = from - TimestampBytes;
-            if (start >= 0 && DockerPiece.ReadTimestamp(content[start..], out var next) > 0 && next > timestamp)
-                return start;
+            start += skipped;
+            // Servers write nine digits, and their zone.
+            if (DockerPiece.ReadTimestamp(line[start..], out var next) is TimestampBytes + 1 or PrefixBytesMax
+                && next > after && next <= latest) return start;
         }
+
+        return -1;
     }
 }

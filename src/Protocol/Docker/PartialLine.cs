@@ -15,9 +15,11 @@ internal sealed class PartialLine : IDisposable
     /// <summary>The timestamp of its first piece; 0 when that had none.</summary>
     public long Timestamp => _timestamp;
 
-    /// <summary>The pieces before filled the daemon's buffer, or were noted at the same nanosecond.</summary>
-    public bool IsContinuedBy(scoped in DockerPiece piece) =>
-        piece.IsTimed == _isTimed && (piece.Timestamp == _timestamp || _lastPiece == DockerPiece.FullBytes);
+    /// <summary>The pieces before filled the daemon's buffer, or were noted at the same nanosecond, or the server cuts
+    /// lines anywhere.</summary>
+    public bool IsContinuedBy(scoped in DockerPiece piece, in LogOrigin origin) =>
+        piece.IsTimed == _isTimed && (piece.Timestamp == _timestamp || _lastPiece == DockerPiece.FullBytes
+            || origin.Continues(_timestamp, piece.Timestamp));
 
     public void Append(scoped in DockerPiece piece, ReadOnlySpan<byte> content)
     {

@@ -123,6 +123,69 @@ public sealed class DockerLogReaderTests
         Assert.Equal([$"Stdout 2 at {Early} it rained"], Read(body, isTerminal: true));
     }
 
+    [Theory]
+    [InlineData("a kubelet stamps the start of a line alone", LogServer.Kubelet, 9, 0, 9)]
+    [InlineData("no run began after the line", LogServer.Docker, 1, 0, 9)]
+    [InlineData("the next run began after that time", LogServer.Docker, 9, 2, 9)]
+    [InlineData("that time has not come", LogServer.Docker, 9, 0, 1)]
+    [InlineData("that time has not come", LogServer.Podman, 9, 0, 1)]
+    public void A_later_time_stays_in_its_line_where_the_server_cannot_have_written_it(
+        string because, LogServer server, long started, long finished, long now)
+    {
+        const long Zero = EarlyTimestamp - 1;
+        var body = Encoding.UTF8.GetBytes($"{Early} valid until {Late} or so\n");
+
+        var lines = Read(body, isTerminal: true, origin: new(server, Zero + started, Zero + finished, Zero + now));
+
+        Assert.True(lines.SequenceEqual([$"Stdout 1 valid until {Late} or so"]), because);
+    }
+
+    [Fact]
+    public void A_time_that_is_later_than_the_next_line_stays_in_its_line()
+    {
+        var body = Encoding.UTF8.GetBytes($"{Early} valid until {Late} or so\n{Early} next\n");
+
+        Assert.Equal([$"Stdout 1 valid until {Late} or so", "Stdout 1 next"], Read(body, isTerminal: true));
+    }
+
+    [Fact]
+    public void Podmans_pieces_of_any_length_are_joined()
+    {
+        Fuzz.Run(60, random =>
+        {
+            var isTerminal = random.Next(2) == 0;
+            var zone = random.Next(2) == 0 ? "03:04:05.{0:d9}Z" : "04:04:05.{0:d9}+01:00";
+            List<byte> body = [];
+            List<string> expected = [];
+            for (var stamp = 1; expected.Count < 5;)
+            {
+                var line = string.Concat(Enumerable.Repeat("v1.2 ", random.Next(6_000)));
+                expected.Add($"Stdout {stamp} {line}");
+                for (var rest = line + "\n"; rest.Length > 0; stamp++)
+                {
+                    var piece = rest[..Math.Min(rest.Length, random.Next(2) == 0 ? 8192 : 1 + random.Next(8192))];
+                    var message = $"2024-01-02T{string.Format(null, zone, stamp)} {piece}";
+                    body.AddRange(isTerminal ? Encoding.UTF8.GetBytes(message) : Frame(1, message));
+                    rest = rest[piece.Length..];
+                }
+            }
+
+            Assert.Equal(expected, Read([.. body], LineBytesMax, isTerminal, random, new LogOrigin(LogServer.Podman)));
+        });
+    }
+
+    [Theory]
+    [InlineData(EarlyTimestamp + 500_000_000, 0)]
+    [InlineData(long.MaxValue, EarlyTimestamp - 1)]
+    public void Podmans_last_words_are_not_joined_with_the_next_run(long started, long finished)
+    {
+        byte[] body = [.. Frame(1, $"{Early} bye"), .. Frame(1, "2024-01-02T03:04:06.000000000Z hello\n")];
+
+        var lines = Read(body, origin: new LogOrigin(LogServer.Podman, started, finished));
+
+        Assert.Equal(["Stdout 1 bye Unterminated", "Stdout 1000000000 hello"], lines);
+    }
+
     [Fact]
     public void A_terminals_line_above_the_limit_comes_in_parts()
     {
@@ -237,10 +300,12 @@ public sealed class DockerLogReaderTests
     }
 
     private static List<string> Read(
-        byte[] body, int lineBytesMax = LineBytesMax, bool isTerminal = false, Random? chunks = null)
+        byte[] body, int lineBytesMax = LineBytesMax, bool isTerminal = false, Random? chunks = null,
+        LogOrigin? origin = null)
     {
         var lines = new List<string>();
         using var reader = new DockerLogReader(isTerminal, lineBytesMax);
+        if (origin is not null) reader.Origin = origin.Value;
         var chunkMax = chunks?.Next(3) switch { null => body.Length, 0 => 20_000, 1 => 1_000, _ => 50_000 };
         for (var at = 0; at < body.Length;)
         {

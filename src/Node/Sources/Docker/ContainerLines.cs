@@ -68,7 +68,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
 
     /// <summary>A new connection: it brings lines from <see cref="ContainerPlace.Since"/> on, known ones
     /// first.</summary>
-    public void Begin(bool isTerminal)
+    public void Begin(bool isTerminal, LogOrigin? origin = null)
     {
         var resumed = Place;
         if (_reader is not null && _isTerminal == isTerminal) _reader.Reset();
@@ -79,18 +79,26 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
             _isTerminal = isTerminal;
         }
 
-        _resume = resumed.Resume;
-        _stdout = new Stream(resumed.Stdout);
-        _stderr = new Stream(resumed.Stderr);
+        _reader.Origin = (origin ?? new LogOrigin(LogServer.Docker)) with { Finished = _finished };
+        MoveTo(resumed);
         HasNew = false;
+    }
+
+    /// <summary>Before the first connection to a terminal's log: see
+    /// <see cref="ContainerPlace.WithoutFuture"/>.</summary>
+    public void DropFuture(long now)
+    {
+        if (_reader is null) MoveTo(Place.WithoutFuture(now));
     }
 
     /// <summary>Free memory to read into; give back what was read by <see cref="Advance"/>.</summary>
     public Memory<byte> Reserve() => _reader!.Reserve();
 
-    public void Advance(int bytes)
+    /// <param name="now">The server's clock is not further than this, in Unix nanoseconds.</param>
+    public void Advance(int bytes, long now = long.MaxValue)
     {
         _reader!.Advance(bytes);
+        _reader.Origin = _reader.Origin with { Now = now };
         SocketBytes += bytes;
     }
 
@@ -132,6 +140,12 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     }
 
     public void Dispose() => _reader?.Dispose();
+
+    private void MoveTo(ContainerPlace place)
+    {
+        (_resume, _finished) = (place.Resume, place.Finished);
+        (_stdout, _stderr) = (new Stream(place.Stdout), new Stream(place.Stderr));
+    }
 
     private void Take(in DockerLine line, LogBatch batch, TailLabels labels)
     {

@@ -41,6 +41,9 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// one that line was given.</summary>
     public static readonly TimeSpan TerminalOverlap = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>Clocks of two hosts differ by less, and are set back by less.</summary>
+    private static readonly TimeSpan FutureMax = TimeSpan.FromHours(1);
+
     private const string Version = "1";
     private const int Fields = 8;
 
@@ -56,6 +59,14 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// </param>
     public long Since(bool isTerminal, long now) =>
         Resume > now ? 0 : Math.Max(0, Resume - UnixNanoseconds.Of(isTerminal ? TerminalOverlap : Disorder));
+
+    /// <summary>For a terminal's stream: this place without what lies far in the future.</summary>
+    /// <remarks>Weir 0.1.0 stored times from the text of lines. No line has such a stamp, so all would be skipped until
+    /// that time has come. Where it was the last line, the true place is unknown, and the log is read again.</remarks>
+    public ContainerPlace WithoutFuture(long now) =>
+        Stdout.Latest <= now + UnixNanoseconds.Of(FutureMax) ? this
+        : Stdout.Timestamp > now ? Start
+        : this with { Stdout = Stdout with { Latest = Stdout.Timestamp } };
 
     public SourcePosition ToPosition(SourceKey source) => new(source, Resume, string.Create(
         CultureInfo.InvariantCulture, $"{Version} {Resume} {Text(Stdout)} {Text(Stderr)} {Finished}"));

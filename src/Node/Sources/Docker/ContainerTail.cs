@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -21,6 +22,12 @@ public abstract record LogContext(IComponentHost Host, ISourcePositions Position
     /// <exception cref="IOException">It cannot be had now.</exception>
     public abstract Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel);
 
+    /// <summary>Who serves the log that was just opened. Unless it is an engine, it is a kubelet.</summary>
+    /// <exception cref="IOException">It cannot be known now.</exception>
+    internal virtual ValueTask<LogOrigin> ReadOriginAsync(
+        string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel) =>
+        new(new LogOrigin(LogServer.Kubelet));
+
     internal abstract void Count(in LineCounts counts);
 }
 
@@ -37,6 +44,17 @@ public sealed record TailContext(
     /// <inheritdoc/>
     public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
         Engine.OpenLogAsync(id, since, cancel);
+
+    internal override async ValueTask<LogOrigin> ReadOriginAsync(
+        string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel)
+    {
+        var origin = new LogOrigin(log.Headers.Contains("Libpod-API-Version") ? LogServer.Podman : LogServer.Docker);
+        if (origin.Server == LogServer.Docker && !isTerminal) return origin; // its frames say all
+        // Asked now that the log is open: no run in it is later than the one that the engine names.
+        var started = (await Engine.InspectAsync(id, cancel))?.GetStartedAt();
+        return started > DateTimeOffset.UnixEpoch
+            ? origin with { Started = UnixNanoseconds.Of(started.Value) } : origin;
+    }
 
     internal override void Count(in LineCounts counts) => Metrics.Add(counts);
 }

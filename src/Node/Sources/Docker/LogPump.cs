@@ -18,6 +18,7 @@ internal sealed class LogPump(
     private const int ShortReadBytes = 2048;
 
     private IOException? _fault;
+    private long _serverAhead;
 
     /// <summary>How a connection ended.</summary>
     public enum Ending : byte
@@ -37,10 +38,14 @@ internal sealed class LogPump(
     public async Task<Ending> ReadAsync(bool isTerminal, CancellationToken cancel)
     {
         var now = UnixNanoseconds.Of(context.Host.Time.GetUtcNow());
+        if (isTerminal) lines.DropFuture(now);
         using var answer = await context.OpenLogAsync(progress.Id, lines.Place.Since(isTerminal, now), cancel);
         if (answer is null) return Ending.Gone;
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
-        lines.Begin(isTerminal);
+        // The header has whole seconds.
+        _serverAhead = answer.Headers.Date is { } date
+            ? Math.Max(0, UnixNanoseconds.Of(date) + UnixNanoseconds.PerSecond - now) : 0;
+        lines.Begin(isTerminal, await context.ReadOriginAsync(progress.Id, answer, isTerminal, cancel));
         await DrainAsync(stream, cancel);
         return lines.HasNew ? Ending.More : Ending.Nothing;
     }
@@ -92,7 +97,7 @@ internal sealed class LogPump(
                     read = await ReadAsync(stream, ready, cancel);
                     ready = null;
                     if (read <= 0) break;
-                    lines.Advance(read);
+                    lines.Advance(read, UnixNanoseconds.Of(context.Host.Time.GetUtcNow()) + _serverAhead);
                     batch ??= new LogBatch();
                     while (!lines.Fill(batch, progress.Labels, ended: false))
                     {

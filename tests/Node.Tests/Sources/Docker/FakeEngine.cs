@@ -50,6 +50,9 @@ internal sealed class FakeEngine : IAsyncDisposable
     /// <summary>Answers everything so, if not 0.</summary>
     public int FailWith { get; set; }
 
+    /// <summary>Names itself as Podman does.</summary>
+    public bool IsPodman { get; set; }
+
     public int Listeners
     {
         get
@@ -160,6 +163,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     private async Task AnswerAsync(string path, HttpContext context, CancellationToken closed)
     {
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (IsPodman) context.Response.Headers["Libpod-API-Version"] = "5.4.2";
         if (FailWith != 0) await RefuseAsync(context.Response, FailWith, "scripted failure");
         else if (path == "/events") await ListenAsync(context.Response, closed);
         else if (path == "/info")
@@ -225,6 +229,7 @@ internal sealed class FakeEngine : IAsyncDisposable
             {
                 ["Status"] = state,
                 ["Running"] = state == "running",
+                ["StartedAt"] = (string?)container["StartedAt"] ?? "0001-01-01T00:00:00Z",
                 ["FinishedAt"] = (string?)container["FinishedAt"] ?? "0001-01-01T00:00:00Z",
             },
             ["Config"] = new JsonObject { ["Tty"] = (bool)container["Tty"]! },
