@@ -3,6 +3,7 @@
 #   deploy/package/publish.sh DIR [--portable] [amd64|arm64]
 # --portable: for hosts with a glibc before 2.34 (RHEL 8, Ubuntu 20.04). Starts slower and takes 30 MB more. The other
 # processor's is always so. Needs the .NET SDK, gcc and zlib1g-dev.
+# The version names the commit: WEIR_COMMIT, or else that of the source's own repository, or else none.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
 host=$(dpkg --print-architecture)
@@ -18,6 +19,10 @@ case $arch in
   *) echo "publish.sh: there is no build for $arch" >&2; exit 2 ;;
 esac
 
+commit=${WEIR_COMMIT:-}
+if [ -z "$commit" ] && [ -e "$source/.git" ]; then commit=$(git -C "$source" rev-parse --verify -q HEAD 2> /dev/null) || true; fi
+[[ $commit =~ ^([0-9a-f]{7,64})?$ ]] || { echo "publish.sh: WEIR_COMMIT must be a commit's id, as git rev-parse HEAD prints it" >&2; exit 2; }
+
 # A copy of the source: the restore for one runtime would change the lock files. Its own obj and a fixed path in the
 # symbols: what one machine built does not get into the package of another.
 work=$(mktemp -d /tmp/weir-build.XXXXXX) # the SDK finds no linker where a folder's name has a space
@@ -28,6 +33,6 @@ tar -C "$source" --exclude=bin --exclude=obj --exclude=.git --exclude=artifacts 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 dotnet publish "$work/src/Node" -c Release -r "$runtime" -v q "${kind[@]}" \
   -p:DebugType=none -p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true -p:RestoreLockedMode=false \
-  -p:PathMap="$work=/weir" -o "$output"
+  -p:EnableSourceControlManagerQueries=false -p:SourceRevisionId="$commit" -p:PathMap="$work=/weir" -o "$output"
 [ -e "$output/libclrjit.so" ] || strip "$output/weir"
 rm -f "$output"/*.pdb "$output"/*.xml "$output"/*.staticwebassets.endpoints.json "$output/createdump"

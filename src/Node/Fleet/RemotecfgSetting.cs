@@ -141,7 +141,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         {
             [RemotecfgOptions.Reserved + "hostname"] = Environment.MachineName,
             [RemotecfgOptions.Reserved + "os"] = "linux",
-            [RemotecfgOptions.Reserved + "version"] = NodeVersion.Text,
+            [RemotecfgOptions.Reserved + "version"] = NodeVersion.Number,
         };
         if (!_isRegistered)
         {
