@@ -5,11 +5,14 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Http.Clients;
 
 /// <summary>Holds the connections of a client, and takes new ones when they are in doubt: a file of
-/// <c>tls_config</c> has changed, or a request got no answer.</summary>
+/// <c>tls_config</c> has changed, or a request to their server got no answer.</summary>
 /// <remarks>HTTP/2 keeps a connection when a request on it times out, so a silent one would be used again and again.
 /// Pings find that too, but servers of gRPC send a client away that pings more often than every five minutes.</remarks>
 internal sealed class ConnectionsHandler : HttpMessageHandler
 {
+    /// <summary>Servers with a pool of their own. With one more, all pools begin anew.</summary>
+    private const int ServersApartMax = 256;
+
     /// <summary>How long a connection serves before a new one asks DNS again.</summary>
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(15);
 
@@ -26,8 +29,12 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     private readonly bool _pings;
     private readonly ConfiguredProxy? _proxy;
     private readonly WatchedFiles _files;
+
+    // The runtime cannot close the connections to one server of a pool. So that server moves to a pool of its own,
+    // and the others, such as the targets of a scrape, keep their connections. Null: made at its next request.
+    private readonly Dictionary<(string Host, int Port), Pool?> _apart = [];
+    private Pool? _shared;
     private TlsMaterial? _material;
-    private Pool? _current;
     private bool _isDisposed;
 
     /// <param name="pings">Whether connections of HTTP/2 are pinged while they carry streams.</param>
@@ -45,21 +52,25 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         if (!DialsItself) _proxy?.Authorize(request);
-        var pool = Enter();
-        var isAnswered = false;
+        var server = (request.RequestUri!.IdnHost, request.RequestUri.Port);
+        var pool = Enter(server);
         try
         {
-            var response = await pool.Connections.SendAsync(request, cancel);
-            isAnswered = true;
-            return response;
+            return await pool.Connections.SendAsync(request, cancel);
+        }
+        catch (OperationCanceledException) when (!_pings && MayBeHttp2(request))
+        {
+            SetApart(server, pool); // HTTP/1.1 closes its connection with the request
+            throw;
+        }
+        catch (HttpRequestException refused) when (refused.HttpRequestError == HttpRequestError.ProxyTunnelError)
+        {
+            SetApart(server, pool); // the runtime would ask again on that connection, without the password
+            throw;
         }
         finally
         {
-            lock (_gate)
-            {
-                if (!isAnswered && !_pings && pool == _current) Retire();
-                pool.Leave();
-            }
+            lock (_gate) pool.Leave();
         }
     }
 
@@ -68,14 +79,18 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         lock (_gate)
         {
             _isDisposed = true;
-            Retire();
+            LeaveAll();
         }
 
         base.Dispose(disposing);
     }
 
+    private static bool MayBeHttp2(HttpRequestMessage request) =>
+        request.Version.Major >= 2 && (request.RequestUri!.Scheme == Uri.UriSchemeHttps
+            || request.VersionPolicy != HttpVersionPolicy.RequestVersionOrLower);
+
     /// <exception cref="CredentialException">The files have changed, and cannot be used.</exception>
-    private Pool Enter()
+    private Pool Enter((string Host, int Port) server)
     {
         lock (_gate)
         {
@@ -83,7 +98,7 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
             if (_files.HaveChanged())
             {
                 _material = null;
-                Retire();
+                LeaveAll();
             }
 
             try
@@ -95,16 +110,33 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
                 throw new CredentialException(unusable.Message);
             }
 
-            _current ??= new Pool(CreateSockets(_material.ToClientOptions()));
-            _current.Enter();
-            return _current;
+            var pool = _apart.ContainsKey(server)
+                ? _apart[server] ??= new Pool(CreateSockets(_material.ToClientOptions()))
+                : _shared ??= new Pool(CreateSockets(_material.ToClientOptions()));
+            pool.Enter();
+            return pool;
         }
     }
 
-    private void Retire()
+    /// <param name="doubted">The pool that the failed request was in.</param>
+    private void SetApart((string Host, int Port) server, Pool doubted)
     {
-        _current?.Leave();
-        _current = null;
+        lock (_gate)
+        {
+            var isApart = _apart.TryGetValue(server, out var own);
+            if (doubted != (isApart ? own : _shared)) return; // another request has failed before
+            own?.Leave();
+            _apart[server] = null;
+            if (_apart.Count > ServersApartMax) LeaveAll();
+        }
+    }
+
+    private void LeaveAll()
+    {
+        foreach (var pool in _apart.Values) pool?.Leave();
+        _apart.Clear();
+        _shared?.Leave();
+        _shared = null;
     }
 
     private SocketsHttpHandler CreateSockets(SslClientAuthenticationOptions tls) => new()

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Weir.Node.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
@@ -12,45 +13,57 @@ public sealed class ConnectionTests
     private static readonly HttpClientOptions Trusting = new() { Tls = new() { InsecureSkipVerify = true } };
 
     [Fact]
-    public async Task A_connection_of_HTTP_2_that_left_a_request_unanswered_is_not_used_again()
+    public async Task A_connection_of_HTTP_2_that_left_a_request_unanswered_is_not_used_again_and_others_are()
     {
-        using var late = new CancellationTokenSource();
-        string? silent = null;
-        await using var server = await LoopbackServer.StartAsync(async context =>
+        Func<Task> giveUp = null!;
+        Task AnswerAsync(HttpContext context)
         {
-            if ((silent ??= context.Connection.Id) != context.Connection.Id) return;
-            if (late.IsCancellationRequested) context.Response.StatusCode = 504;
-            else await Task.WhenAll(late.CancelAsync(), Task.Delay(Timeout.Infinite, context.RequestAborted));
-        }, https => https.ServerCertificate = TlsTests.SelfSigned());
+            context.Response.Headers["X-Connection"] = context.Connection.Id;
+            return context.Request.Path == "/silent"
+                ? Task.WhenAll(giveUp(), Task.Delay(Timeout.Infinite, context.RequestAborted)) : Task.CompletedTask;
+        }
+
+        await using var server = await StartSecureAsync(AnswerAsync);
+        await using var other = await StartSecureAsync(AnswerAsync);
         using var client = HttpClients.Create(Trusting, TimeProvider.System);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.GetAsync(server.Url, late.Token));
+        var (used, usedByOther) = (new HashSet<string>(), new HashSet<string>());
 
-        using var answer = await client.GetAsync(server.Url);
+        for (var i = 0; i < 3; i++)
+        {
+            using var late = new CancellationTokenSource();
+            giveUp = late.CancelAsync;
+            used.Add(await ConnectionOfAsync(client, server));
+            usedByOther.Add(await ConnectionOfAsync(client, other));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(
+                () => client.GetAsync(new Uri(server.Url, "/silent"), late.Token));
+        }
 
-        Assert.Equal((HttpStatusCode.NoContent, HttpVersion.Version20), (answer.StatusCode, answer.Version));
+        Assert.Equal((3, 1), (used.Count, usedByOther.Count));
     }
 
     [Fact]
-    public async Task Requests_and_streams_under_way_outlive_one_that_is_given_up()
+    public async Task Requests_and_streams_under_way_outlive_a_renewal()
     {
         var (signals, goOn) = (new Signals(), new TaskCompletionSource());
-        await using var server = await LoopbackServer.StartAsync(async context =>
+        await using var server = await StartSecureAsync(async context =>
         {
+            if (context.Request.Path == "/quick") return;
             context.Response.StatusCode = 200;
             if (context.Request.Path == "/stream") await context.Response.Body.FlushAsync();
             signals.Raise();
             await goOn.Task;
             await context.Response.Body.WriteAsync("whole"u8.ToArray());
-        }, https => https.ServerCertificate = TlsTests.SelfSigned());
-        using var client = HttpClients.Create(Trusting, TimeProvider.System);
-        using var late = new CancellationTokenSource();
+        });
+        using var secret = new SecretVolume("spring");
+        using var client = HttpClients.Create(
+            new() { Tls = secret.Options with { InsecureSkipVerify = true } }, TimeProvider.System);
         using var stream = await client.GetAsync(
             new Uri(server.Url, "/stream"), HttpCompletionOption.ResponseHeadersRead);
-        var (slow, givenUp) = (client.GetStringAsync(server.Url), client.GetAsync(server.Url, late.Token));
-        await signals.UntilAsync("three requests", () => server.Seen.Count == 3);
+        var slow = client.GetStringAsync(server.Url);
+        await signals.UntilAsync("two requests", () => server.Seen.Count == 2);
 
-        await late.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => givenUp);
+        secret.Renew("summer");
+        await client.GetStringAsync(new Uri(server.Url, "/quick"));
         goOn.SetResult();
 
         Assert.Equal(("whole", "whole"), (await slow, await stream.Content.ReadAsStringAsync()));
@@ -76,8 +89,7 @@ public sealed class ConnectionTests
     [InlineData("127.0.0.1", "")]
     public async Task A_redirect_to_https_keeps_the_credentials_on_the_same_host_only(string host, string expected)
     {
-        await using var secure = await LoopbackServer.StartAsync(
-            https: https => https.ServerCertificate = TlsTests.SelfSigned());
+        await using var secure = await StartSecureAsync();
         await using var plain = await LoopbackServer.StartAsync(context =>
         {
             context.Response.StatusCode = 308;
@@ -90,5 +102,15 @@ public sealed class ConnectionTests
         using var answer = await client.PostAsync(plain.Url, null);
 
         Assert.Equal(expected, Assert.Single(secure.Seen).Headers.Authorization.ToString());
+    }
+
+    private static Task<LoopbackServer> StartSecureAsync(Func<HttpContext, Task>? answer = null) =>
+        LoopbackServer.StartAsync(answer, https => https.ServerCertificate = TlsTests.SelfSigned());
+
+    private static async Task<string> ConnectionOfAsync(HttpClient client, LoopbackServer server)
+    {
+        using var answer = await client.GetAsync(server.Url);
+        Assert.Equal(HttpVersion.Version20, answer.Version);
+        return answer.Headers.GetValues("X-Connection").Single();
     }
 }
