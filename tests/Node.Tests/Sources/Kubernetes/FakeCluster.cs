@@ -94,6 +94,13 @@ internal sealed class FakeCluster : IAsyncDisposable
         lock (_gate) (_forgotten, _forgottenCode) = (++_version, code);
     }
 
+    /// <summary>The container runs anew: its log is empty, and all connections end.</summary>
+    public void Restart(string container)
+    {
+        _logs[container] = [];
+        Break();
+    }
+
     /// <summary>Open logs stay open and bring nothing more, as with a kubelet before 1.29.</summary>
     public void RotateLogs() => Interlocked.Increment(ref _rotations);
 

@@ -66,6 +66,23 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_time_of_tomorrow_in_a_line_is_text_and_the_lines_of_the_next_run_arrive()
+    {
+        var tomorrow = _host.Time.GetUtcNow().AddDays(1).ToString("yyyy-MM-dd", null);
+        var line = $"the lease ends {tomorrow}T03:04:05.123456789Z or later";
+        _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
+        _cluster.Write("web", Start.AddSeconds(-1), line);
+        await StartAsync(Target("web"));
+        Assert.Equal([line], await _receiver.LinesAsync(1));
+
+        _cluster.Restart("web");
+        Write(0, 10);
+
+        Assert.Equal(
+            Enumerable.Range(0, 10).Select(number => $"line {number}").Prepend(line), await _receiver.LinesAsync(11));
+    }
+
+    [Fact]
     public async Task Lines_that_come_between_the_end_of_a_connection_and_that_of_the_container_are_read()
     {
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p", phase: "Succeeded"));
