@@ -67,6 +67,17 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>Somebody waits until it is durable. Fragments with its lines are sealed early.</summary>
     public bool IsAwaited { get; set; }
 
+    /// <summary>The <see cref="Entry.Resume"/> of offset 0. Above 0 where stages went on from one file to the next:
+    /// lines of the file before have less.</summary>
+    public long ResumeBase { get; set; }
+
+    /// <summary>Of the file before, while stages keep lines of it. It is held back, completed and given up with this
+    /// one.</summary>
+    public Checkpoint? Earlier { get; set; }
+
+    /// <summary>A stage keeps lines from before its end.</summary>
+    public bool IsHeldBack => Volatile.Read(ref _offset) < position.Offset;
+
     /// <summary>Notes for the ledger. They are committed with the position. Complete when the checkpoint is.</summary>
     public IReadOnlyList<LedgerNote> Notes => _notes ?? [];
 
@@ -89,22 +100,30 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     {
         var left = Interlocked.Decrement(ref _holders);
         Debug.Assert(left >= 0, "released more often than held: its position may have gone before its lines");
-        if (left == 0) ledger.Complete(this);
+        if (left != 0) return;
+        ledger.Complete(this);
+        Earlier?.Release();
     }
 
     /// <summary>Gives up its lines. It never completes, and its source starts again from the last durable
     /// position.</summary>
-    public void Abandon() => ledger.Abandon(this);
+    public void Abandon()
+    {
+        ledger.Abandon(this);
+        Earlier?.Abandon();
+    }
 
     /// <summary>Moves the position back to <paramref name="offset"/>, because a stage keeps the lines from there
     /// on.</summary>
     /// <remarks>Each stage calls it once, from the loop of the source. The lowest offset wins. The checkpoint of a
     /// later batch replaces this one; without a later batch, <see cref="NextReleased"/> does. A source whose offsets
-    /// start again (another file) first has all kept lines released.</remarks>
+    /// start again (another file) sets <see cref="Earlier"/>, or first has all kept lines released.</remarks>
     /// <returns>This checkpoint.</returns>
     public Checkpoint HeldBackTo(long offset)
     {
         _keepers++;
+        Earlier?.HeldBackTo(offset);
+        if (ResumeBase > 0) offset = Math.Max(0, offset - ResumeBase);
         if (offset < _offset) Volatile.Write(ref _offset, offset);
         return this;
     }
@@ -112,17 +131,18 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>Creates the next checkpoint, for a stage that releases some lines and keeps others. Its position is
     /// not after this one.</summary>
     /// <remarks>Only the loop of the source calls it.</remarks>
-    public Checkpoint NextHeld() => Next(Position);
+    public Checkpoint NextHeld() => Next(Position, Earlier is { IsHeldBack: true } ? Earlier.NextHeld() : null);
 
     /// <summary>Creates the next checkpoint, for a stage that releases all its lines. Its position is the end of this
     /// one, unless another stage still keeps lines.</summary>
     /// <remarks>Only the loop of the source calls it.</remarks>
-    public Checkpoint NextReleased() => Next(--_keepers == 0 ? position : Position);
+    public Checkpoint NextReleased() =>
+        Next(--_keepers == 0 ? position : Position, Earlier is { IsHeldBack: true } ? Earlier.NextReleased() : null);
 
-    private Checkpoint Next(SourcePosition next)
+    private Checkpoint Next(SourcePosition next, Checkpoint? earlier)
     {
         var checkpoint = ledger.Begin(next);
-        checkpoint.IsAwaited = IsAwaited;
+        (checkpoint.IsAwaited, checkpoint.ResumeBase, checkpoint.Earlier) = (IsAwaited, ResumeBase, earlier);
         return checkpoint;
     }
 }

@@ -2,6 +2,7 @@ using Weir.Node.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
@@ -14,6 +15,14 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
 {
     private const string FileNameLabel = "filename";
 
+    // Each takes a window of 1 MiB and a decoder while it is read.
+    private const int ArchivesAtOnceMax = 4;
+
+    // For tail_from_end: a file is found at most so long after it was made, and the first targets come at most so long
+    // after the start. The slowest discovery by default, discovery.file, looks every 5 minutes.
+    private static readonly TimeSpan DiscoveryDelayMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FirstTargetsDelayMax = TimeSpan.FromMinutes(1);
+
     // Without file_match there is nothing to look for: tails that ended are swept.
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(10);
 
@@ -24,13 +33,14 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     private readonly WakeSignal _wake;
     private readonly FileDiscovery _discovery;
     private readonly FileOwners _owners = new();
+    private readonly SemaphoreSlim _archiveTurns = new(ArchivesAtOnceMax);
+    private readonly DateTimeOffset _started;
     private readonly TargetPaths _targets;
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
     private FileSourceOptions? _applied;
     private LegacyPositions? _legacy;
-    private bool _synced;
 
     public FileSource(
         IComponentHost host, ISourcePositions positions, FileWatches watches, FileTimings? timings = null)
@@ -40,6 +50,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         _watches = watches;
         _timings = timings ?? new FileTimings();
         _metrics = new FileMetrics(Events.Metrics, Id);
+        _started = Time.GetUtcNow();
         _targets = new TargetPaths(positions, Id);
         _wake = new WakeSignal(Time);
         _discovery = new FileDiscovery(watches, Time, _wake);
@@ -107,7 +118,6 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         await RetireUnwantedAsync(wanted);
         StartMissing(wanted, options);
         _shown = [.. _tails.Values];
-        _synced = true;
         ReportHealth(matches.Problems);
     }
 
@@ -201,14 +211,18 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         if (_legacy!.Find(path) is { } offset)
         {
             _metrics.LegacyPositions.Increment();
-            return new StartAt(FromEnd: false, offset);
+            return new StartAt(offset);
         }
 
         var damaged = _legacy.Damage is not null;
         if (damaged && options.OnPositionsFileError == PositionsFileError.Skip) return null;
         var fromEnd = options.TailFromEnd
             || (damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd);
-        return new StartAt(fromEnd && !_synced, Offset: null);
+        if (!fromEnd) return default(StartAt);
+        // The file's age decides, not when its target comes: a new file loses no line, an old one sends no past.
+        var running = Time.GetUtcNow() - _started;
+        var oldBefore = running > DiscoveryDelayMax ? _started + running - DiscoveryDelayMax : _started;
+        return new StartAt(Offset: null, UnixNanoseconds.Of(oldBefore), running < FirstTargetsDelayMax);
     }
 
     private ILookup<(string, int), SourcePosition> KnownByPath() =>
@@ -233,15 +247,20 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
             ?? throw new ComponentException($"encoding \"{options.Encoding}\" is unknown; use an IANA name"),
         Polling = options.FileWatch,
         Decompression = options.Decompression is { Enabled: true } compressed ? compressed : null,
+        ArchiveTurns = _archiveTurns,
     };
 
     private void ReportHealth(List<string> problems)
     {
         problems.AddRange(_tails.Values.Select(tail => tail.State).Where(state => state.Problem is not null)
             .Select(state => $"{state.Path}: {state.Problem}"));
-        if (problems is [var first, .. var others])
-            Host.Report(HealthState.Unhealthy, others.Count == 0 ? first : $"{first} (and {others.Count} more)");
+        var hints = _tails.Values.Select(tail => tail.State).Where(state => state.Hint is not null)
+            .Select(state => $"{state.Path}: {state.Hint}").ToList();
+        if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
+        else if (hints.Count > 0) Host.Report(HealthState.Degraded, FirstOf(hints));
         else Host.Report(HealthState.Healthy, Amount.Of(_tails.Count, "file"));
+
+        static string FirstOf(List<string> all) => all.Count == 1 ? all[0] : $"{all[0]} (and {all.Count - 1} more)";
     }
 
     private async ValueTask StopTailsAsync()

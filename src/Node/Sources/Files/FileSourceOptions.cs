@@ -30,7 +30,8 @@ public sealed record FileSourceOptions : IValidated
     [Argument("on_positions_file_error")]
     public PositionsFileError OnPositionsFileError { get; init; } = PositionsFileError.RestartFromBeginning;
 
-    /// <summary>Whether files without a position that exist at the start are read from their end.</summary>
+    /// <summary>Whether old files without a position are read from their end. New files are read from their
+    /// start.</summary>
     [Argument("tail_from_end")]
     public bool TailFromEnd { get; init; }
 

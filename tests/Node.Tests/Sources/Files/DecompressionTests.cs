@@ -69,6 +69,97 @@ public sealed class DecompressionTests
         Assert.Equal(["one", "two", "half"], files.Receiver.Texts);
     }
 
+    [Theory]
+    [InlineData(CompressionFormat.Gzip)]
+    [InlineData(CompressionFormat.Zlib)]
+    [InlineData(CompressionFormat.Bzip2)]
+    public async Task An_archive_is_complete_only_with_all_its_text_wherever_it_is_cut(CompressionFormat format)
+    {
+        await using var files = new FileSourceFixture();
+        var text = format == CompressionFormat.Bzip2 ? "one\ntwo\nhalf" : Parcels(20);
+        var whole = Compress(text, format);
+        var read = new byte[text.Length + 1];
+
+        for (var length = 0; length <= whole.Length; length++)
+        {
+            File.WriteAllBytes(files.PathOf("a"), whole[..length]);
+            using var handle = File.OpenHandle(files.PathOf("a"));
+            using var content = new CompressedContent(handle, format);
+            var got = Encoding.UTF8.GetString(read, 0, content.Read(read, 0));
+
+            Assert.StartsWith(got, text, StringComparison.Ordinal);
+            // The last byte of gzip is a zero, and the padding stands in for it.
+            if (length != whole.Length - 1) Assert.Equal(length == whole.Length, content.IsComplete);
+            if (content.IsComplete) Assert.Equal(text, got);
+            Assert.Equal(content.IsComplete, content.Damage is null);
+        }
+    }
+
+    [Fact]
+    public async Task An_unfinished_archive_gives_whole_lines_and_an_error_until_its_rest_comes()
+    {
+        await using var files = new FileSourceFixture();
+        files.Options = With(files, CompressionFormat.Gzip);
+        var whole = Compress(Parcels(400), CompressionFormat.Gzip);
+        File.WriteAllBytes(files.PathOf("a.gz"), whole[..(whole.Length / 2)]);
+        await files.StartAsync("a.gz");
+        await files.UntilShownAsync("the error", state => state.Problem?.Contains("ends too early") == true);
+
+        File.AppendAllBytes(files.PathOf("a.gz"), whole[(whole.Length / 2)..]);
+        await files.UntilDurableAsync("a.gz", Parcels(400).Length);
+        await files.UntilShownAsync("no error", state => state.Problem is null);
+
+        Assert.Equal(Parcels(400), string.Concat(files.Receiver.Texts.Select(line => line + "\n")));
+        Assert.Equal(1, files.Counter("weir_source_file_decompression_errors_total", "a.gz"));
+    }
+
+    [Fact]
+    public async Task An_archive_that_was_read_is_closed_and_not_read_again_under_its_next_name()
+    {
+        await using var files = await ReadAndCloseAsync();
+        await files.KillAsync();
+
+        files.Move("a.1.gz", "a.2.gz");
+        File.WriteAllBytes(files.PathOf("a.1.gz"), Compress("next\n", CompressionFormat.Gzip));
+        await files.StartAsync("a.1.gz", "a.2.gz");
+        await files.UntilDurableAsync("a.1.gz", 5);
+        await files.UntilDurableAsync("a.2.gz", 4);
+
+        Assert.Equal(["next"], files.Receiver.Texts);
+    }
+
+    [Fact]
+    public async Task A_closed_archive_goes_on_when_it_grows_and_is_read_again_when_an_operator_asks()
+    {
+        await using var files = await ReadAndCloseAsync();
+
+        Assert.True(files.TryRestart("a.1.gz", atEnd: false));
+        await files.Receiver.UntilCountAsync(2);
+        await UntilClosedAsync(files);
+        File.AppendAllBytes(files.PathOf("a.1.gz"), Compress("two\n", CompressionFormat.Gzip));
+        await files.Receiver.UntilLineAsync("two");
+
+        Assert.Equal(["one", "one", "two"], files.Receiver.Texts);
+    }
+
+    private static async Task<FileSourceFixture> ReadAndCloseAsync()
+    {
+        var files = new FileSourceFixture(inotify: false);
+        files.Options = With(files, CompressionFormat.Gzip);
+        File.WriteAllBytes(files.PathOf("a.1.gz"), Compress("one\n", CompressionFormat.Gzip));
+        await files.StartAsync("a.1.gz");
+        await files.UntilDurableAsync("a.1.gz", 4);
+        await UntilClosedAsync(files);
+        return files;
+    }
+
+    private static Task UntilClosedAsync(FileSourceFixture files) => files.UntilShownAsync(
+        "the archive closed", state => state.Position == 4
+            && Directory.GetFiles("/proc/self/fd").All(link => new FileInfo(link).LinkTarget != state.Path));
+
+    private static string Parcels(int count) =>
+        string.Concat(Enumerable.Range(0, count).Select(i => $"parcel {i} {i * 2654435761L:x} sent\n"));
+
     private static FileSourceOptions With(FileSourceFixture files, CompressionFormat format) =>
         files.Options with { Decompression = new DecompressionOptions { Enabled = true, Format = format } };
 

@@ -2,6 +2,9 @@ using System.Globalization;
 using Weir.Node.Linux;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Tailing;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
+using Weir.Routing.Pipeline.Stages;
 using Weir.Support;
 using Weir.Support.Sources;
 
@@ -46,6 +49,9 @@ public sealed class FileSourceFixture : IAsyncDisposable
         },
     };
 
+    /// <summary>Of a <c>loki.process</c> between the source and the receiver; none: there is none.</summary>
+    public IReadOnlyList<IStageOptions> Stages { get; set; } = [];
+
     public IReadOnlyList<FileTailState> States => (IReadOnlyList<FileTailState>)_source!.Status;
 
     public bool TryRestart(string name, bool atEnd) => _source!.TryRestart(PathOf(name), atEnd);
@@ -61,6 +67,25 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     public void Write(string name, string text) => File.AppendAllText(PathOf(name), text);
 
+    /// <summary>Waits until the time that files get has moved on, at most some milliseconds.</summary>
+    public void AwaitTick()
+    {
+        var (probe, now) = (PathOf("tick"), DateTime.UtcNow);
+        do File.WriteAllText(probe, "");
+        while (File.GetLastWriteTimeUtc(probe) <= now);
+    }
+
+    /// <summary>As the shell's <c>&gt;</c> does, in the same inode; later than all that was written before.</summary>
+    public void Rewrite(string name, string text)
+    {
+        AwaitTick();
+        File.WriteAllText(PathOf(name), text);
+    }
+
+    public void Move(string name, string to) => File.Move(PathOf(name), PathOf(to));
+
+    public string Read(string name) => File.ReadAllText(PathOf(name));
+
     public async Task StartAsync(params string[] names) =>
         await StartAsync([.. names.Select(name => Target(PathOf(name), ("job", "test")))]);
 
@@ -75,7 +100,7 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     public async Task ApplyAsync(IReadOnlyList<IReadOnlyDictionary<string, string>> targets)
     {
-        Options = Options with { Targets = targets, ForwardTo = [Receiver] };
+        Options = Options with { Targets = targets, ForwardTo = [await CreatePipelineAsync()] };
         await _source!.ApplyAsync((object)Options, default);
     }
 
@@ -131,5 +156,13 @@ public sealed class FileSourceFixture : IAsyncDisposable
         _watches.Dispose();
         _stop.Dispose();
         Directory.Delete(Folder, recursive: true);
+    }
+
+    private async Task<ILogsReceiver> CreatePipelineAsync()
+    {
+        if (Stages.Count == 0) return Receiver;
+        var process = new ProcessComponent(new SourceHost("loki.process.test"), new(File.ReadAllBytes, _ => null));
+        await process.ApplyAsync((object)new ProcessOptions { Stages = Stages, ForwardTo = [Receiver] }, default);
+        return process;
     }
 }

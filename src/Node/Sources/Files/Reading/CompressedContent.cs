@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Compression;
 using Microsoft.Win32.SafeHandles;
 using Weir.Protocol.Compression;
@@ -8,25 +9,34 @@ namespace Weir.Node.Sources.Files.Reading;
 /// bytes.</summary>
 /// <remarks>
 /// Holds the last <see cref="WindowBytes"/>, so that a line is found again with the bytes before it, and the first
-/// bytes,
-/// by which a file is recognised. Memory is bounded whatever the file expands to.
+/// bytes, by which a file is recognised. Memory is bounded whatever the file expands to.
 /// </remarks>
-internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat format, FileCounters counters)
-    : IFileContent
+internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat format) : IFileContent
 {
     private const int WindowBytes = 1024 * 1024;
     private const long LengthUnknown = long.MaxValue / 2;
 
+    private const string EndsEarly =
+        "the compressed file ends too early; let its writer finish, or replace it with a whole one";
+
+    private const string Damaged =
+        "the compressed file is damaged, unfinished or of another format; check decompression.format, or replace it";
+
     private readonly byte[] _head = new byte[FilePlace.HeadBytesMax];
     private byte[] _window = [];
     private Stream? _stream;
+    private HandleStream? _source;
     private long _end;
-    private bool _complete;
-    private bool _failed;
 
-    public bool IsComplete => _complete;
+    public bool IsComplete { get; private set; }
+
+    public string? Damage { get; private set; }
+
+    public bool IsResting => HasEnded && _stream is null;
 
     public bool IsSeekable => false;
+
+    private bool HasEnded => IsComplete || Damage is not null;
 
     public int Read(Span<byte> destination, long offset)
     {
@@ -51,38 +61,46 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
                 total += length;
             }
 
-            if (_end >= wanted || _complete || _failed) return total;
+            if (_end >= wanted || HasEnded) return total;
             Decompress();
         }
     }
 
-    public long Length(long fileSize) => _complete || _failed ? _end : LengthUnknown;
+    public long Length(long fileSize) => HasEnded ? _end : LengthUnknown;
 
     public long NextData(long offset) => offset;
 
     public void FileChanged()
     {
-        if (!_complete && !_failed) return;
-        _stream?.Dispose();
-        _stream = null;
-        _complete = _failed = false;
+        if (!HasEnded) return;
+        Dispose();
+        (_end, IsComplete, Damage) = (0, false, null);
     }
 
-    public void Dispose() => _stream?.Dispose();
+    public void Rest()
+    {
+        if (HasEnded) Dispose();
+    }
+
+    public void Dispose()
+    {
+        _stream?.Dispose();
+        if (_window.Length > 0) ArrayPool<byte>.Shared.Return(_window);
+        (_stream, _source, _window) = (null, null, []);
+    }
 
     private void Reopen()
     {
-        _stream?.Dispose();
-        if (_window.Length == 0) _window = new byte[WindowBytes];
-        var source = new HandleStream(file);
+        Dispose();
+        _window = ArrayPool<byte>.Shared.Rent(WindowBytes);
+        _source = new HandleStream(file, isPadded: format != CompressionFormat.Bzip2);
         _stream = format switch
         {
-            CompressionFormat.Gzip => new GZipStream(source, CompressionMode.Decompress),
-            CompressionFormat.Zlib => new ZLibStream(source, CompressionMode.Decompress),
-            _ => new Bzip2Stream(source),
+            CompressionFormat.Gzip => new GZipStream(_source, CompressionMode.Decompress),
+            CompressionFormat.Zlib => new ZLibStream(_source, CompressionMode.Decompress),
+            _ => new Bzip2Stream(_source),
         };
-        _end = 0;
-        _complete = _failed = false;
+        (_end, IsComplete, Damage) = (0, false, null);
     }
 
     private void Decompress()
@@ -92,23 +110,36 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         var length = Math.Min(_window.Length - at, WindowBytes / 4);
         try
         {
-            var read = _stream!.Read(_window.AsSpan(at, length));
+            var read = ReadStream(_window.AsSpan(at, length));
             if (_end < _head.Length)
                 _window.AsSpan(at, (int)Math.Min(read, _head.Length - _end)).CopyTo(_head.AsSpan((int)_end));
             _end += read;
-            _complete = read == 0;
         }
         catch (InvalidDataException)
         {
-            _failed = true; // tried again when the file changes: perhaps it is still being written
-            counters.DecompressionErrors.Increment();
+            Damage = _source!.PaddingReads > 0 ? EndsEarly : Damaged; // tried again when the file changes
         }
     }
 
+    /// <remarks>The framework's streams end in silence where their input does. So they get one zero byte after the
+    /// file's last. One that is whole leaves it alone; one that is not makes text of it, or asks for more.</remarks>
+    private int ReadStream(Span<byte> destination)
+    {
+        var read = _stream!.Read(destination);
+        if (read > 0 && _source!.PaddingReads == 0) return read;
+        if (read > 0 || _source!.PaddingReads > 1 || _source.Position == 0) Damage = EndsEarly;
+        else IsComplete = true;
+        return 0;
+    }
+
     /// <summary>A file from its start, by offset: the descriptor is the generation's.</summary>
-    private sealed class HandleStream(SafeFileHandle file) : Stream
+    /// <param name="isPadded">One zero byte follows the file's last.</param>
+    private sealed class HandleStream(SafeFileHandle file, bool isPadded) : Stream
     {
         private long _offset;
+
+        /// <summary>Reads behind the file's end.</summary>
+        public int PaddingReads { get; private set; }
 
         public override bool CanRead => true;
         public override bool CanSeek => false;
@@ -125,9 +156,11 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
 
         public override int Read(Span<byte> buffer)
         {
-            var read = RandomAccess.Read(file, buffer, _offset);
+            var read = PaddingReads > 0 ? 0 : RandomAccess.Read(file, buffer, _offset);
             _offset += read;
-            return read;
+            if (read > 0 || !isPadded || ++PaddingReads > 1) return read;
+            buffer[0] = 0;
+            return 1;
         }
 
         public override void Flush()

@@ -52,6 +52,9 @@ internal readonly record struct FilePlace(
     /// <summary>The last one is at 2 EiB.</summary>
     public const int MarksMax = 56;
 
+    /// <summary>How far the tail is looked for behind an offset: twice what <c>stage.multiline</c> keeps.</summary>
+    private const long HeldBytesMax = 16 * 1024 * 1024;
+
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
 
     private const string Version = "3";
@@ -70,33 +73,25 @@ internal readonly record struct FilePlace(
     /// <summary>Byte before which a mark was taken.</summary>
     public static long MarkEnd(int mark) => (long)MarkBytes << mark;
 
-    /// <summary>Whether a file has what was read up to the offset.</summary>
+    /// <summary>Whether a file has what was read up to a stored offset.</summary>
+    /// <remarks>While a stage keeps lines, the offset is that of the first of them, and the sums are those of all that
+    /// was read.</remarks>
     /// <param name="size">The file's.</param>
     public bool IsIn(IFileContent content, long size, long offset)
     {
-        if (content.Length(size) < offset) return false;
-        Span<byte> bytes = stackalloc byte[HeadBytesMax];
-        return Same(content, bytes[..Head.Length], 0, Head)
-            && Same(content, bytes[..Tail.Length], offset - Tail.Length, Tail);
+        var length = content.Length(size);
+        return length >= Math.Max(offset, Head.Length) && HasStart(content, length)
+            && (HasTailAt(content, offset) || HasTailBehind(content, offset));
     }
 
-    /// <summary>Whether a file begins as what was read, and ends before the offset: its end was lost, as happens when
-    /// the power fails.</summary>
+    /// <summary>The same, where the sums were taken at the offset.</summary>
+    public bool EndsAt(IFileContent content, long size, long offset) =>
+        content.Length(size) >= offset && HasStart(content, offset) && HasTailAt(content, offset);
+
+    /// <summary>Whether a file ends before the offset, and begins as what was read as far as the sums tell.</summary>
     /// <param name="size">The file's.</param>
-    public bool IsCutShort(IFileContent content, long size, long offset)
-    {
-        if (!content.IsSeekable || size >= offset || size < MarkBytes) return false;
-        Span<byte> bytes = stackalloc byte[HeadBytesMax];
-        if (size >= Head.Length && !Same(content, bytes[..Head.Length], 0, Head)) return false;
-        var last = Math.Min(BitOperations.Log2((ulong)size / MarkBytes), Marks.Length - 1);
-        for (var mark = 0; mark <= last; mark++)
-        {
-            var print = new Fingerprint(MarkBytes, Marks.Span[mark]);
-            if (!Same(content, bytes[..MarkBytes], MarkEnd(mark) - MarkBytes, print)) return false;
-        }
-
-        return last >= 0;
-    }
+    public bool BeginsAs(IFileContent content, long size, long offset) =>
+        content.IsSeekable && size < offset && size >= MarkBytes && !Marks.IsEmpty && HasStart(content, size);
 
     public static bool TryParse(string context, out FilePlace place)
     {
@@ -118,6 +113,45 @@ internal readonly record struct FilePlace(
         if (!TryParse(hasMarks ? text[fields[10]] : MarksPrefix, out var marks)) return false;
         place = new FilePlace(new FileIdentity(device, inode), born, modified, head, tail, started, isDone, marks);
         return true;
+    }
+
+    /// <summary>Compares the head and the marks that lie within a length.</summary>
+    private bool HasStart(IFileContent content, long length)
+    {
+        Span<byte> bytes = stackalloc byte[HeadBytesMax];
+        if (length >= Head.Length && !Same(content, bytes[..Head.Length], 0, Head)) return false;
+        for (var mark = 0; mark < Marks.Length && MarkEnd(mark) <= length; mark++)
+        {
+            var print = new Fingerprint(MarkBytes, Marks.Span[mark]);
+            if (!Same(content, bytes[..MarkBytes], MarkEnd(mark) - MarkBytes, print)) return false;
+        }
+
+        return true;
+    }
+
+    private bool HasTailAt(IFileContent content, long offset) =>
+        Same(content, stackalloc byte[Tail.Length], offset - Tail.Length, Tail);
+
+    /// <summary>Looks for the tail behind a line's start. Where it was taken is not stored, but it is after the last
+    /// mark and before the next.</summary>
+    private bool HasTailBehind(IFileContent content, long offset)
+    {
+        if (Head.Length < HeadBytesMax) return Head.Length > offset; // the head is all that was read
+        Span<byte> bytes = stackalloc byte[HeadBytesMax];
+        // A line feed of UTF-16 may end with a zero byte.
+        if (offset > TextFormat.MarkBytesMax
+            && (content.Read(bytes[..1], offset - 1) == 0 || bytes[0] is not ((byte)'\n' or 0))) return false;
+        var first = Math.Max(offset, Marks.IsEmpty ? HeadBytesMax : MarkEnd(Marks.Length - 1)) - Tail.Length;
+        var last = Math.Min(first + HeldBytesMax, Marks.IsEmpty ? long.MaxValue : MarkEnd(Marks.Length));
+        for (var from = Math.Max(0, first); from < last; from += bytes.Length - Tail.Length)
+        {
+            var read = content.Read(bytes, from);
+            for (var at = 0; at + Tail.Length <= read; at++)
+                if (Fingerprint.Of(bytes.Slice(at, Tail.Length)) == Tail) return true;
+            if (read < bytes.Length) break;
+        }
+
+        return false;
     }
 
     private static bool TryParse(ReadOnlySpan<char> text, out uint[] marks)

@@ -17,6 +17,17 @@ internal interface IFileContent : IDisposable
     /// feed.</summary>
     bool IsComplete { get; }
 
+    /// <summary>Why the bytes end before their end, and what to do; null: they do not, as far as they were
+    /// read.</summary>
+    string? Damage { get; }
+
+    /// <summary>All there is was read, and <see cref="Rest"/> was called: until the file changes, there is nothing to
+    /// look for.</summary>
+    bool IsResting { get; }
+
+    /// <summary>All lines were read: gives back the memory that reading took, if no more can come.</summary>
+    void Rest();
+
     /// <summary>Any byte is as near as the next one.</summary>
     bool IsSeekable { get; }
 
@@ -45,7 +56,16 @@ internal sealed class PlainContent(SafeFileHandle handle) : IFileContent
 
     public bool IsComplete => false;
 
+    public string? Damage => null;
+
+    public bool IsResting => false;
+
     public bool IsSeekable => true;
+
+    public void Rest()
+    {
+        // It holds no memory.
+    }
 
     public long Length(long fileSize) => fileSize;
 

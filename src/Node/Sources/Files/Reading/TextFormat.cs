@@ -61,6 +61,13 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         return this;
     }
 
+    /// <inheritdoc cref="For(ReadOnlySpan{byte})"/>
+    public TextFormat For(IFileContent content)
+    {
+        Span<byte> head = stackalloc byte[MarkBytesMax];
+        return For(head[..content.Read(head, 0)]);
+    }
+
     /// <returns>Bytes before the line feed, or -1.</returns>
     public int IndexOfLineFeed(ReadOnlySpan<byte> bytes)
     {

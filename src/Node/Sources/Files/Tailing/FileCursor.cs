@@ -1,6 +1,7 @@
 using System.Buffers;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -8,6 +9,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class FileCursor(OpenedFile file)
 {
     private const int ZerosBytes = 64 * 1024;
+
+    /// <summary>Nanoseconds without a write after which a program may have begun its log anew.</summary>
+    private const long PauseMin = 5 * UnixNanoseconds.PerSecond;
 
     private readonly byte[] _tail = new byte[FilePlace.TailBytesMax];
     private int _tailLength;
@@ -24,6 +28,12 @@ internal sealed class FileCursor(OpenedFile file)
 
     /// <summary>After the last line that was read.</summary>
     public long Offset { get; private set; }
+
+    /// <summary>As in <see cref="Checkpoint.ResumeBase"/>.</summary>
+    public long ResumeBase { get; set; }
+
+    /// <summary>What stages know the next line by.</summary>
+    public long Resume => ResumeBase + Offset;
 
     /// <summary>Bytes that are not read yet; negative: the file is shorter than what was read.</summary>
     public long Available => Content.Length(File.Facts.Size) - Offset;
@@ -54,20 +64,23 @@ internal sealed class FileCursor(OpenedFile file)
 
     /// <summary>Goes on at the position, if the file has what was read up to there.</summary>
     /// <returns>False when it has not: the caller decides where it goes on.</returns>
-    public bool TrySeek(SourcePosition position, in FilePlace place)
+    public bool TrySeek(in ReadPart read)
     {
-        if (!place.IsIn(Content, File.Refresh().Size, position.Offset)) return false;
-        Seek(position.Offset);
-        return place.IsIn(Content, File.Refresh().Size, position.Offset); // not emptied in between
+        File.Refresh();
+        if (!read.IsIn(File)) return false;
+        Seek(read.Offset);
+        File.Refresh();
+        return read.IsIn(File); // not emptied in between
     }
 
     /// <summary>Goes on in a copy of the file, if the copy has what was read.</summary>
-    public bool TryMoveTo(OpenedFile copy, SourcePosition position, in FilePlace place)
+    public bool TryMoveTo(OpenedFile copy, in ReadPart read)
     {
-        if (!place.IsIn(copy.Content, copy.Refresh().Size, position.Offset)) return false;
+        copy.Refresh();
+        if (!read.IsIn(copy)) return false;
         File = copy;
         _zerosEnd = 0;
-        Seek(position.Offset);
+        Seek(read.Offset);
         return true;
     }
 
@@ -105,7 +118,7 @@ internal sealed class FileCursor(OpenedFile file)
     }
 
     /// <summary>Whether the file still has what was read.</summary>
-    public bool IsIntact() => GetPlace(0, isDone: false).IsIn(Content, File.Refresh().Size, Offset);
+    public bool IsIntact() => GetPlace(0, isDone: false).EndsAt(Content, File.Refresh().Size, Offset);
 
     /// <summary>The same, of a file that is as long as it was read: looked at only if it was written since.</summary>
     public bool IsStillIntact()
@@ -115,6 +128,10 @@ internal sealed class FileCursor(OpenedFile file)
         _modified = File.Facts.Modified;
         return true;
     }
+
+    /// <summary>Whether the file begins differently after a pause. The bytes before the offset, which each read
+    /// compares, may be the same in every run of a job.</summary>
+    public bool IsBegunAnew() => File.Facts.Modified - _modified >= PauseMin && !HasSameHead();
 
     /// <summary>Looks for a byte order mark, and goes on after it.</summary>
     /// <param name="flush">No more bytes will come.</param>
@@ -155,6 +172,12 @@ internal sealed class FileCursor(OpenedFile file)
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
+    }
+
+    private bool HasSameHead()
+    {
+        Span<byte> head = stackalloc byte[_head.Length];
+        return Fingerprint.Of(head[..Content.Read(head, 0)]) == _head;
     }
 
     private bool IsMarkDue(long offset) =>

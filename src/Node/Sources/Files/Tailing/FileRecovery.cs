@@ -1,5 +1,4 @@
 using Weir.Node.Linux;
-using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
@@ -9,29 +8,28 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class FileRecovery(TailedPath path, Generations files, PathFolder folder)
 {
     private readonly TargetPaths _targets = path.Setting.Targets;
+    private readonly List<Known> _known = [];
 
     /// <summary>Opens what the positions were taken in, oldest first.</summary>
     public void Run(IReadOnlyList<SourcePosition> positions)
     {
-        var known = new List<Known>();
         foreach (var position in positions)
         {
-            if (!FilePlace.TryParse(position.Context, out var place)
+            if (ReadPart.Of(position) is not { } read
                 || !FileKeys.TryParse(position.Source.Key, out _, out _, out var sequence)) continue;
-            known.Add(new Known(position, place, sequence));
-            files.AddRecovered(place, sequence);
+            _known.Add(new Known(read, sequence));
+            files.AddRecovered(read.Place, sequence);
         }
 
-        known.Sort((a, b) => a.Sequence.CompareTo(b.Sequence));
+        _known.Sort((a, b) => a.Sequence.CompareTo(b.Sequence));
         List<Sibling>? siblings = null;
-        for (var i = 0; i < known.Count; i++)
+        foreach (var one in _known)
         {
-            var one = known[i];
             // Emptied since, if a later one is in the same file.
-            var isLatest = known.FindLastIndex(other => other.IsInSameFile(one)) == i;
-            if (one.Place.IsDone && isLatest) files.Finished.Add(one.Position.Source, one.Sequence, one.Place);
-            else if (one.Place.IsDone || (!isLatest && one.Position.Offset == 0))
-                files.Finished.AddGone(one.Position.Source, one.Sequence);
+            var isLatest = _known.FindLast(other => other.IsInSameFile(one)) == one;
+            if (one.Read.Place.IsDone) files.Finished.Add(one.Read, one.Sequence, isGone: !isLatest);
+            else if (one.Read.Offset == 0 && (!isLatest || files.IsOpen(one.Read.Place.Identity)))
+                files.Finished.Add(one.Read, one.Sequence, isGone: true);
             else if (!TryFind(one, isLatest, ref siblings) && !(isLatest && TryFindCut(one, siblings))) ReportLost(one);
         }
     }
@@ -40,21 +38,20 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
     /// meanwhile.</summary>
     private bool TryFind(Known known, bool isLatest, ref List<Sibling>? siblings)
     {
-        if (isLatest && FileFacts.TryRead(path.Name, out var now, out _) && known.IsIn(now)
+        if (isLatest && FileFacts.TryRead(path.Name, out var now, out _) && known.Read.IsFrom(now)
             && TryGoOn(new Sibling(path.Name, now), known)) return true;
-        if (path.Setting.Decompression is not null) return false;
+        if (path.IsArchive) return false;
         for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
         {
-            siblings ??= Siblings.Of(path.Name, anyName: true);
-            if (isLatest && siblings.Exists(file => known.IsIn(file.Facts) && TryGoOn(file, known))) return true;
-            var strangers = siblings.FindAll(file => !files.WasRecovered(file.Facts));
-            if (folder.TryOpenCopy(strangers, known.Position, known.Place) is { } copy)
+            siblings ??= folder.List(anyName: true);
+            if (isLatest && siblings.Exists(file => known.Read.IsFrom(file.Facts) && TryGoOn(file, known))) return true;
+            if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is { } copy)
             {
                 GoOn(copy, known);
                 return true;
             }
 
-            var again = Siblings.Of(path.Name, anyName: true);
+            var again = folder.List(anyName: true);
             if (Siblings.AreSame(again, siblings)) return false;
             siblings = again;
         }
@@ -62,17 +59,23 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
         return false;
     }
 
+    /// <summary>Whether a file is that of a position whose turn has not come.</summary>
+    private bool IsAnothers(Sibling file, Known known) =>
+        _known.FindLast(other => other.Read.IsFrom(file.Facts)) is { } last
+        && (file.Path == path.Name || (last.Sequence > known.Sequence && last.Read.Offset > 0
+            && folder.StillHas(file, last.Read)));
+
     /// <returns>False when the file does not have what was read, or its name is another's by now.</returns>
     private bool TryGoOn(Sibling file, Known known)
     {
-        if (file.Path != path.Name && _targets.Contains(file.Path) && _targets.Knows(file.Path, file.Facts.Identity))
+        if (file.Path != path.Name && _targets.Contains(file.Path) && _targets.Knows(file.Path, file.Facts))
         {
-            files.Finished.Add(known.Position.Source, known.Sequence, known.Place); // that target goes on with it
+            files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target goes on with it
             return true;
         }
 
         if (folder.TryOpen(file, out _) is not { } opened) return false;
-        if (known.Place.IsIn(opened.Content, opened.Facts.Size, known.Position.Offset))
+        if (known.Read.IsIn(opened))
         {
             GoOn(opened, known);
             return true;
@@ -88,9 +91,9 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
     {
         foreach (var file in siblings ?? [])
         {
-            if (!known.IsIn(file.Facts) || (file.Path != path.Name && _targets.Contains(file.Path))) continue;
+            if (!known.Read.IsFrom(file.Facts) || (file.Path != path.Name && _targets.Contains(file.Path))) continue;
             if (folder.TryOpen(file, out _) is not { } opened) continue;
-            if (known.Place.IsCutShort(opened.Content, opened.Facts.Size, known.Position.Offset))
+            if (known.Read.FindCut(opened, path.Setting.Format) > 0)
             {
                 GoOn(opened, known);
                 return true;
@@ -105,14 +108,14 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
     private void GoOn(OpenedFile opened, Known known)
     {
         var file = files.Create(opened);
-        file.Recover(known.Position, known.Place, known.Sequence);
+        file.Recover(known.Read, known.Sequence);
         files.Add(file);
     }
 
     private void ReportLost(Known known)
     {
-        files.Finished.AddGone(known.Position.Source, known.Sequence);
-        if (FileFacts.TryRead(path.Name, out var now, out _) && known.IsIn(now))
+        files.Finished.Add(known.Read, known.Sequence, isGone: true);
+        if (FileFacts.TryRead(path.Name, out var now, out _) && known.Read.IsFrom(now))
         {
             path.Counters.Truncations.Increment(); // emptied by who did not want it
             return;
@@ -120,15 +123,13 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
 
         path.Counters.FilesLost.Increment();
         path.Warn("a file that was read before is gone; what was written to it after that is not read",
-            new LogField("read_to", known.Position.Offset));
+            new LogField("read_to", known.Read.Offset));
     }
 
     /// <summary>A position from before this start.</summary>
-    private readonly record struct Known(SourcePosition Position, FilePlace Place, long Sequence)
+    private sealed record Known(ReadPart Read, long Sequence)
     {
-        public bool IsIn(in FileFacts file) => file.Identity == Place.Identity && file.Born == Place.Born;
-
-        public bool IsInSameFile(in Known other) =>
-            other.Place.Identity == Place.Identity && other.Place.Born == Place.Born;
+        public bool IsInSameFile(Known other) =>
+            other.Read.Place.Identity == Read.Place.Identity && other.Read.Place.Born == Read.Place.Born;
     }
 }

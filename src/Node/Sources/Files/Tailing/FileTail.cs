@@ -18,6 +18,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly PathFolder _folder;
     private readonly PathFollower _follower;
     private readonly GenerationReader _reader;
+    private readonly FileHints _hints;
     private readonly CancellationTokenSource _stop = new();
     private Task _run = Task.CompletedTask;
 
@@ -31,6 +32,7 @@ internal sealed class FileTail : IAsyncDisposable
         _folder = new PathFolder(_path, _watch, _files);
         _follower = new PathFollower(_path, _watch, _files, _folder, new StartPoint(_path, _files, startAt));
         _reader = new GenerationReader(_path, _watch, _files, _follower);
+        _hints = new FileHints(_path, _files);
     }
 
     /// <summary>For the admin endpoint; replaced whole.</summary>
@@ -117,6 +119,7 @@ internal sealed class FileTail : IAsyncDisposable
 
             foreach (var file in _files)
                 if (file.Inlet.HoldsLines) await file.Inlet.ReleaseAsync(ending: false, cancel);
+            _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             if (_path.IsRetiring && !_files.HasReplaced)
             {
@@ -142,7 +145,8 @@ internal sealed class FileTail : IAsyncDisposable
         foreach (var file in _files)
         {
             if (file.Inlet.HoldsLines) wait = Shorter(wait, _setting.Timings.Release);
-            if (file.IsReplaced) wait = Shorter(wait, _setting.Timings.PartialQuiet);
+            if (file.IsReplaced || (_path.IsArchive && !file.IsDamageCounted))
+                wait = Shorter(wait, _setting.Timings.PartialQuiet);
             if (_reader.GetDelay(file) is var delay && delay > TimeSpan.Zero) wait = Shorter(wait, delay);
         }
 

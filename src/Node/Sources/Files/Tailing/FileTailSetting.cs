@@ -34,4 +34,7 @@ internal sealed record FileTailSetting
 
     /// <summary>Null: files are read as they are.</summary>
     public required DecompressionOptions? Decompression { get; init; }
+
+    /// <summary>Taken while a compressed file is read.</summary>
+    public required SemaphoreSlim ArchiveTurns { get; init; }
 }

@@ -13,9 +13,15 @@ public sealed record FileTimings
     /// <summary>An unlinked file stays open for so long after the last write; it takes disk space meanwhile.</summary>
     public TimeSpan UnlinkedQuiet { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A last line without a line feed is sent when its file was replaced and not written for so
-    /// long.</summary>
+    /// <summary>A last line without a line feed is sent when its file was replaced and not written for so long. A
+    /// compressed file is closed then, or counts as damaged.</summary>
     public TimeSpan PartialQuiet { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Bytes that have waited so long for a line feed get a hint.</summary>
+    public TimeSpan LineEndPatience { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The hint that a file is no UTF-8 stays so long after the last such byte.</summary>
+    public TimeSpan EncodingHint { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>Stages that hold lines are asked to release them this often while nothing is read.</summary>
     public TimeSpan Release { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -1,45 +1,50 @@
 using Weir.Node.Linux;
 using Weir.Node.Sources.Files.Reading;
-using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Remembers files that were read to their end, as long as they could be taken for new ones.</summary>
+/// <summary>Remembers files that were read to their end, as long as they or their copies could be taken for new
+/// ones.</summary>
 internal sealed class FinishedFiles(ISourcePositions positions)
 {
     private readonly List<Finished> _files = [];
 
     public bool IsEmpty => _files.Count == 0;
 
-    public void Add(SourceKey key, long sequence, in FilePlace place) =>
-        _files.Add(new Finished(key, sequence, place.Identity, place.Born, place.Modified));
+    /// <summary>The one that was finished last; null: none, or its bytes are gone.</summary>
+    public ReadPart? Last => _files is [.., { IsGone: false } last] ? last.Read : null;
 
-    /// <summary>Of what is in no file any more, the position alone stays: the newest one of all tells what was
-    /// seen.</summary>
-    public void AddGone(SourceKey key, long sequence) => _files.Add(new Finished(key, sequence, default, 0, 0));
+    /// <param name="isGone">Its file holds something else by now, or is no more.</param>
+    public void Add(in ReadPart read, long sequence, bool isGone) => _files.Add(new Finished(read, sequence, isGone));
 
-    public bool Contains(FileFacts file) => _files.Exists(one => one.IsOf(file));
+    /// <summary>What was read of an inode, and may still be in it.</summary>
+    public IEnumerable<ReadPart> PartsOf(FileFacts file) =>
+        _files.Where(one => !one.IsGone && one.Read.IsFrom(file)).Select(one => one.Read);
 
-    public IEnumerable<SourcePosition?> PositionsOf(FileFacts file) =>
-        _files.Where(one => one.IsOf(file)).Select(one => positions.Find(one.Key));
+    public bool HasHeld(FileFacts file) => _files.Exists(one => one.Read.IsFrom(file));
+
+    public bool HasOriginalOf(OpenedFile copy) => _files.Exists(one => one.Read.IsCopiedTo(copy));
 
     /// <summary>Forgets the files whose times alone tell that they were read.</summary>
     /// <param name="newest">The newest generation that a restart would know of.</param>
-    public void Prune(Generation newest)
+    public void Prune(Generation newest) => Forget(one =>
+        one.Sequence < newest.Sequence && one.Read.Place.Modified < newest.Started - FilePlace.TimesMargin);
+
+    /// <summary>Forgets all but the newest few.</summary>
+    public void PruneTo(int count)
+    {
+        if (_files.Count <= count) return;
+        var oldest = _files.Select(one => one.Sequence).OrderDescending().ElementAt(count - 1);
+        Forget(one => one.Sequence < oldest);
+    }
+
+    private void Forget(Predicate<Finished> isOld)
     {
         foreach (var one in _files)
-            if (one.IsOlderThan(newest)) positions.Forget(one.Key);
-        _files.RemoveAll(one => one.IsOlderThan(newest));
+            if (isOld(one)) positions.Forget(one.Read.Position.Source);
+        _files.RemoveAll(isOld);
     }
 
-    /// <param name="Modified">When its last byte was written, ns since the epoch.</param>
-    private readonly record struct Finished(
-        SourceKey Key, long Sequence, FileIdentity Identity, long Born, long Modified)
-    {
-        public bool IsOf(in FileFacts file) => file.Identity == Identity && file.Born == Born;
-
-        public bool IsOlderThan(Generation newest) =>
-            Sequence < newest.Sequence && Modified < newest.Started - FilePlace.TimesMargin;
-    }
+    private readonly record struct Finished(ReadPart Read, long Sequence, bool IsGone);
 }

@@ -25,9 +25,13 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 {
     private readonly List<SourceKey> _superseded = []; // forgotten once this one's position is durable
     private FileFacts _surveyed = file.Facts;
+    private FileFacts _refreshed = file.Facts;
+    private long _firstModified = file.Facts.Modified;
     private long _keptAt = -1; // the offset of the last checkpoint that was made without lines
     private bool _isDone;
     private (IFileSuccessor Tail, SourcePosition Position)? _successor;
+    private Generation? _heir; // it has taken over the stages
+    private Generation? _before; // the stages were taken over from it, and may keep lines of it
 
     public FileCursor Cursor { get; } = new(file);
 
@@ -49,7 +53,25 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public bool IsReplaced { get; private set; }
 
     /// <summary>Its bytes are nowhere any more; the file is another generation's.</summary>
-    public bool IsGone { get; private set; }
+    public bool IsGone => Lost is not null || IsDiscarded;
+
+    /// <summary>What was read of it before its file was emptied; null: it was not.</summary>
+    public ReadPart? Lost { get; private set; }
+
+    /// <summary>It has turned out to be a copy of another generation. Nothing of it is read or remembered.</summary>
+    public bool IsDiscarded { get; private set; }
+
+    /// <summary>That its compressed file is damaged was counted, and the file has not changed since.</summary>
+    public bool IsDamageCounted { get; set; }
+
+    /// <summary>The next generation has taken over its stages in this run.</summary>
+    public bool HasHeir => _heir is not null;
+
+    /// <summary>Its stages keep lines of the generation before.</summary>
+    public bool HoldsEarlierLines => _before is not null && Inlet.HoldsLines;
+
+    /// <summary>Stages keep lines of it: no position may pass them.</summary>
+    public bool HoldsLines => Inlet.HoldsLines || _heir is { HoldsEarlierLines: true };
 
     /// <summary>Of its position; set before anything is read.</summary>
     public SourceKey Key { get; private set; }
@@ -68,11 +90,13 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public SourcePosition Position => new(Key, DurableTo, Place.Format());
 
+    public ReadPart Read => new(Position, Place with { Marks = Place.Marks.ToArray() });
+
     /// <summary>After the last line that no other file can go before.</summary>
     private long DurableTo => IsBegun ? Cursor.Offset : 0;
 
-    private FilePlace Place => IsBegun
-        ? Cursor.GetPlace(Started, _isDone)
+    private FilePlace Place => Lost is { } lost ? lost.Place with { Started = Started, IsDone = _isDone }
+        : IsBegun ? Cursor.GetPlace(Started, _isDone)
         : new(Identity, File.Facts.Born, File.Facts.Modified, default, default, Started, _isDone, default);
 
     /// <summary>Gives it a key; the one that it had is forgotten later.</summary>
@@ -86,20 +110,22 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Supersede(SourceKey key) => _superseded.Add(key);
 
     /// <summary>Found again after a restart, under whatever name; the first run resumes it.</summary>
-    public void Recover(SourcePosition position, in FilePlace place, long sequence)
+    public void Recover(in ReadPart read, long sequence)
     {
-        Enlist(position.Source, sequence, place.Started);
-        Cursor.Seek(position.Offset);
+        Enlist(read.Position.Source, sequence, read.Place.Started);
+        Cursor.Seek(read.Offset);
+        File.Renew(); // a compressed file takes no memory until its turn comes
         Phase = ReadPhase.Resuming;
         IsReplaced = true; // until the path is found to name it
-        ForgetSurvey();
+        NoteRewritten();
     }
 
     /// <summary>A new run: what stages held in the old one is read again, from where it is durable.</summary>
     public void BeginRun(ILogsInlet next)
     {
         Inlet.Dispose();
-        Inlet = next;
+        (Inlet, _heir, _before) = (next, null, null);
+        if (!IsGone) File.Content.FileChanged();
         if (Phase == ReadPhase.Found) Rewind();
         Phase = ReadPhase.Resuming;
     }
@@ -111,12 +137,38 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         Phase = ReadPhase.Reading;
         if (position is not { Offset: > 0 }) Rewind();
         else if (IsGone) Cursor.StopAt(position.Offset);
-        else return FilePlace.TryParse(position.Context, out var place) && Cursor.TrySeek(position, place);
+        else return ReadPart.Of(position) is { } read && Cursor.TrySeek(read);
         return true;
     }
 
     /// <summary>From here on no other file can go before it.</summary>
     public void BeginReading() => Phase = ReadPhase.Reading;
+
+    /// <summary>Takes over the stages of the generation before, with the lines that they keep: a line or a block may
+    /// go on in this file. Before any line of this one is sent.</summary>
+    /// <param name="first">Its first lines, which are read already.</param>
+    public void Continue(Generation before, LogBatch first)
+    {
+        (Inlet, before.Inlet) = (before.Inlet, Inlet);
+        (_before, before._heir) = (before, this);
+        foreach (ref var entry in first.Entries) entry.Resume += before.Cursor.Resume - Cursor.ResumeBase;
+        Cursor.ResumeBase = before.Cursor.Resume;
+    }
+
+    /// <summary>Has all lines of it that stages keep sent on as they are.</summary>
+    public async ValueTask ReleaseAsync(CancellationToken cancel)
+    {
+        if (_heir is { HoldsEarlierLines: true }) await _heir.Inlet.ReleaseAsync(ending: true, cancel);
+        if (Inlet.HoldsLines) await Inlet.ReleaseAsync(ending: true, cancel);
+    }
+
+    /// <summary>Late lines have come after the next generation took over the stages. They are read again, when all
+    /// before them is durable: its position must not wait for checkpoints of two files.</summary>
+    public async ValueTask LeaveHeirAsync(CancellationToken cancel)
+    {
+        await ReleaseAsync(cancel);
+        (_heir!._before, _heir, Phase) = (null, null, ReadPhase.Resuming);
+    }
 
     /// <summary>What was read of it is read again.</summary>
     public void Rewind()
@@ -131,13 +183,23 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public void ForgetSurvey() => _surveyed = default;
 
+    /// <summary>Its file held something else before, or may have.</summary>
+    public void NoteRewritten()
+    {
+        _firstModified = 0;
+        ForgetSurvey(); // there may be copies of what it held in between
+    }
+
+    /// <summary>Whether it is an unread old file that was written to since it was found: <c>cp</c> writes each copy
+    /// into the file of the last one.</summary>
+    public bool MayBeCopy() => IsReplaced && !IsBegun && !IsGone && File.Refresh().Modified != _firstModified;
+
     /// <summary>Asks the file system whether the file has changed.</summary>
     public void Refresh(long time)
     {
-        var before = File.Facts;
         var facts = File.Refresh();
-        if (facts.Size == before.Size && facts.Modified == before.Modified) return;
-        ChangedAt = time;
+        if (facts.Size == _refreshed.Size && facts.Modified == _refreshed.Modified) return;
+        (_refreshed, ChangedAt, IsDamageCounted) = (facts, time, false);
         File.Content.FileChanged();
     }
 
@@ -148,19 +210,31 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Restore() => IsReplaced = false;
 
     /// <summary>The file was emptied, and there is no copy of what it held.</summary>
-    /// <param name="read">After the last line of it that comes through all the same.</param>
-    public void Lose(long read)
+    /// <param name="read">Up to the last line of it that comes through all the same.</param>
+    public void Lose(in ReadPart read)
     {
-        IsGone = true;
-        Cursor.StopAt(read);
+        Lost = read;
+        Cursor.StopAt(read.Offset);
     }
+
+    public void Discard() => IsDiscarded = true;
 
     /// <summary>For the next batch.</summary>
     /// <exception cref="PositionLostException">As <see cref="ISourcePositions.Begin"/>.</exception>
     public Checkpoint CreateCheckpoint()
     {
         _isDone = false;
-        return positions.Begin(Position);
+        if (!HoldsEarlierLines) _before = null;
+        var earlier = _before?.Begin();
+        var checkpoint = Begin();
+        checkpoint.Earlier = earlier;
+        return checkpoint;
+    }
+
+    /// <summary>The stages have seen the batch of this checkpoint.</summary>
+    public void NoteSent(Checkpoint checkpoint)
+    {
+        if (checkpoint.Earlier is { IsHeldBack: false }) _before = null;
     }
 
     /// <summary>Makes the position durable without lines.</summary>
@@ -186,7 +260,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     /// <summary>Marks the position as done: the file is read to its end and let go.</summary>
     /// <returns>False until that is durable.</returns>
-    public bool TryFinish(out FilePlace place)
+    public bool TryFinish(out ReadPart read)
     {
         if (!_isDone)
         {
@@ -194,8 +268,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
             Keep();
         }
 
-        place = default;
-        return positions.Find(Key) is { } position && FilePlace.TryParse(position.Context, out place) && place.IsDone;
+        read = ReadPart.Of(positions.Find(Key)) ?? default;
+        return read.Place.IsDone;
     }
 
     /// <summary>Where the file's new name is a target of its own, the tail of that name goes on from here. Its position
@@ -224,6 +298,13 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Dispose()
     {
         Inlet.Dispose();
-        if (!IsGone) File.Dispose();
+        if (Lost is null) File.Dispose();
+    }
+
+    private Checkpoint Begin()
+    {
+        var checkpoint = positions.Begin(Position);
+        checkpoint.ResumeBase = Cursor.ResumeBase;
+        return checkpoint;
     }
 }

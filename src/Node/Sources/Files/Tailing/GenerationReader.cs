@@ -11,7 +11,32 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
 
     /// <summary>Reads all there is, oldest first, and again from there when anything was found.</summary>
     /// <returns>True when there may be more at once. Of a file that is watched, a notice tells that.</returns>
-    public async ValueTask<bool> ReadAllAsync(CancellationToken cancel)
+    public ValueTask<bool> ReadAllAsync(CancellationToken cancel) =>
+        path.IsArchive && files.Count > 0 ? ReadInTurnAsync(cancel) : ReadEachAsync(cancel);
+
+    /// <summary>How long the file is left alone yet, as its component asks for compressed ones.</summary>
+    public TimeSpan GetDelay(Generation file) => _setting.Decompression is { } compressed
+        ? compressed.InitialDelay - _setting.Time.GetElapsedTime(file.OpenedAt)
+        : TimeSpan.Zero;
+
+    private async ValueTask<bool> ReadInTurnAsync(CancellationToken cancel)
+    {
+        var turn = _setting.ArchiveTurns.WaitAsync(cancel);
+        try
+        {
+            if (!turn.IsCompletedSuccessfully) await follower.FollowUntilAsync(turn);
+            return await ReadEachAsync(cancel);
+        }
+        finally
+        {
+            // After a fault the turn may be still to come.
+            _ = turn.ContinueWith(_ => _setting.ArchiveTurns.Release(), CancellationToken.None,
+                TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default);
+        }
+    }
+
+    private async ValueTask<bool> ReadEachAsync(CancellationToken cancel)
     {
         foreach (var file in files.ToArray())
         {
@@ -24,11 +49,6 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         return false;
     }
 
-    /// <summary>How long the file is left alone yet, as its component asks for compressed ones.</summary>
-    public TimeSpan GetDelay(Generation file) => _setting.Decompression is { } compressed
-        ? compressed.InitialDelay - _setting.Time.GetElapsedTime(file.OpenedAt)
-        : TimeSpan.Zero;
-
     /// <summary>Before the first read of a run: waits until what was sent before is durable, and goes on
     /// there.</summary>
     private async ValueTask<bool> IsReadyAsync(Generation file, CancellationToken cancel)
@@ -38,7 +58,7 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         var resuming = _setting.Positions.ResumeAsync(file.Key, cancel).AsTask();
         if (!resuming.IsCompleted) await follower.FollowUntilAsync(resuming);
         var position = await resuming;
-        if (!file.TryResume(position)) follower.Truncate(file, position!);
+        if (!file.TryResume(position)) follower.Truncate(file, ReadPart.Of(position) ?? file.Read);
         return true;
     }
 
@@ -49,19 +69,26 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         for (var progressed = false; !file.IsGone;)
         {
             file.Refresh(_setting.Time.GetTimestamp());
-            var isComplete = file.File.Content.IsComplete;
-            var flush = isComplete || (file.IsReplaced && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt));
+            var content = file.File.Content;
+            if (content.IsResting) return progressed;
+            // The last line of a damaged archive is cut, however long it has waited.
+            var flush = content.IsComplete
+                || (file.IsReplaced && !path.IsArchive && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt));
             var from = file.Cursor.Offset;
             switch (_lines.Read(file.Cursor, path.Labels, flush, out var batch))
             {
                 case ReadOutcome.Truncated when file.IsBegun:
-                    follower.Truncate(file, file.Position);
+                    follower.Truncate(file, file.Read);
                     return true;
                 case ReadOutcome.Truncated:
                     file.Rewind();
                     break;
+                case ReadOutcome.Lines when file.HasHeir:
+                    batch!.Dispose();
+                    await file.LeaveHeirAsync(cancel);
+                    return true;
                 case ReadOutcome.Lines:
-                    if (file.Phase == ReadPhase.Found && !await TryBeginAsync(file, cancel))
+                    if (file.Phase == ReadPhase.Found && !await TryBeginAsync(file, batch!, cancel))
                     {
                         batch!.Dispose();
                         file.Rewind();
@@ -74,10 +101,12 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
                     if (files.Count > 1 && files.Newest == file) return true;
                     if (path.IsRestartAsked) return true;
                     if (watch.MayHaveChanged) follower.Follow();
-                    else if (files.Count == 1 && file.File.IsWatched && file.Cursor.Available == 0) return false;
+                    else if (files.Count == 1 && file.File.IsWatched && file.Cursor.Available == 0 && !path.IsArchive)
+                        return false;
                     break;
                 default:
-                    if (file.File.Content.IsComplete && !flush) break; // its end was just found: now the last line
+                    if (content.IsComplete && !flush) break; // its end was just found: now the last line
+                    content.Rest();
                     // Nothing now: what it held since the last survey may be in copies.
                     if (file.Phase == ReadPhase.Found && !file.IsSurveyed) return !follower.Survey() || progressed;
                     return progressed;
@@ -91,21 +120,22 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     /// <remarks>Now, not before the read: a file that was copied and emptied in between would be missed. A copy that is
     /// made from here on has these lines.</remarks>
     /// <returns>False: there are some, or may be; the lines have to wait.</returns>
-    private async ValueTask<bool> TryBeginAsync(Generation file, CancellationToken cancel)
+    private async ValueTask<bool> TryBeginAsync(Generation file, LogBatch first, CancellationToken cancel)
     {
         file.File.Refresh();
         if (!file.IsSurveyed)
         {
             var before = files.ToArray();
-            if (!follower.Survey() || !files.ToArray().SequenceEqual(before)) return false;
+            if (!follower.Survey() || !files.ToArray().SequenceEqual(before) || file.IsGone) return false;
         }
 
-        foreach (var older in files)
-        {
-            if (older == file) break;
-            if (older.Inlet.HoldsLines) await older.Inlet.ReleaseAsync(ending: true, cancel);
-        }
-
+        // What stages keep of the file just before may go on in this one; not so where lines between them are gone.
+        var older = files.ToArray().TakeWhile(one => one != file).Where(one => one.IsBegun).ToList();
+        var last = older is [.., { IsGone: false, HasHeir: false, HoldsEarlierLines: false }] ? older[^1] : null;
+        foreach (var one in older)
+            if (one != last) await one.ReleaseAsync(cancel);
+        if (last is { Inlet.HoldsLines: true } && !path.IsArchive) file.Continue(last, first);
+        else if (last is not null) await last.ReleaseAsync(cancel);
         file.BeginReading();
         return true;
     }
@@ -116,9 +146,10 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         path.Counters.Lines.Add(batch.Count);
         watch.NoteRead(batch.BytesUsed);
+        Checkpoint checkpoint;
         try
         {
-            batch.Checkpoint = file.CreateCheckpoint();
+            batch.Checkpoint = checkpoint = file.CreateCheckpoint();
         }
         catch (PositionLostException)
         {
@@ -129,5 +160,6 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         var sending = file.Inlet.SendAsync(batch, cancel);
         if (sending.IsCompleted) await sending;
         else await follower.FollowUntilAsync(sending.AsTask(), file, from);
+        file.NoteSent(checkpoint);
     }
 }

@@ -7,6 +7,10 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>What a path names and has named, oldest first, until it is read to its end and durable.</summary>
 internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSuccessor, IDisposable
 {
+    /// <summary>Of a path. A renamed one is looked up by the tail of its new name, which may start much
+    /// later.</summary>
+    private const int ArchivesRemembered = 4;
+
     private readonly List<Generation> _files = [];
 
     /// <summary>Inodes of files that were read before this start, whatever they hold by now.</summary>
@@ -37,12 +41,12 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
     public Generation[] ToArray() => [.. _files];
 
-    public bool IsOpen(FileIdentity file) => _files.Exists(one => !one.IsGone && one.Identity == file);
+    public bool IsOpen(FileIdentity file) => Find(file) is not null;
 
-    /// <summary>Whether a file is being read, or was read to its end.</summary>
-    public bool IsKnown(FileFacts file) => IsOpen(file.Identity) || Finished.Contains(file);
-
-    public bool WasRecovered(in FileFacts file) => _recovered.Contains((file.Identity, file.Born));
+    /// <summary>Whether an inode has held a generation, whatever it holds now.</summary>
+    public bool HasHeld(FileFacts file) =>
+        _recovered.Contains((file.Identity, file.Born)) || Finished.HasHeld(file)
+        || _files.Exists(one => one.Identity == file.Identity);
 
     /// <summary>Whether a file is as young as what the path named lately; the times of older ones tell that they were
     /// read.</summary>
@@ -50,8 +54,21 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     {
         var since = _started - FilePlace.TimesMargin;
         if (_started == 0 || file.Modified < since) return false;
-        return file.Born == 0 || file.Born >= since || WasRecovered(file);
+        return file.Born == 0 || file.Born >= since || HasHeld(file);
     }
+
+    /// <summary>Whether a file holds nothing but the first bytes of a generation in another file.</summary>
+    public bool HasOpenOriginalOf(OpenedFile copy) =>
+        _files.Exists(one => !one.IsGone && one.Identity != copy.Identity && copy.IsCopyOf(one.File));
+
+    /// <summary>The same, or of one that was emptied or let go.</summary>
+    public bool HasOriginalOf(OpenedFile copy) => HasOpenOriginalOf(copy)
+        || _files.Exists(one => one.Lost?.IsCopiedTo(copy) == true) || Finished.HasOriginalOf(copy);
+
+    public bool IsBefore(Generation file, Generation other) => _files.IndexOf(file) < _files.IndexOf(other);
+
+    /// <summary>The generation in a file; null: there is none.</summary>
+    public Generation? Find(FileIdentity file) => _files.Find(one => !one.IsGone && one.Identity == file);
 
     public Generation Create(OpenedFile file) =>
         new(file, path.Setting.OpenInlet(), path.Setting.Positions, Now);
@@ -138,27 +155,27 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         }
     }
 
-    /// <summary>Closes replaced files that are read to their end, quiet, and whose last line is durable.</summary>
+    /// <summary>Closes replaced and compressed files that are read to their end, quiet, and whose last line is
+    /// durable.</summary>
     public async ValueTask CloseFinishedAsync(CancellationToken cancel)
     {
         for (var i = _files.Count - 1; i >= 0; i--)
         {
             var file = _files[i];
             file.ForgetSuperseded();
-            if (!file.IsReplaced || file.Phase == ReadPhase.Resuming || !IsQuiet(file)) continue;
-            if (file.Inlet.HoldsLines) await file.Inlet.ReleaseAsync(ending: true, cancel);
-            else if (file.IsDurable() && file.TryHandOver(path.Setting.Owners) && file.TryFinish(out var place))
+            if (file.Phase == ReadPhase.Resuming || !IsOver(file)) continue;
+            if (file.HoldsLines) await file.ReleaseAsync(cancel);
+            else if (file.IsDurable() && TryFinish(file))
             {
-                if (file.IsGone) Finished.AddGone(file.Key, file.Sequence);
-                else Finished.Add(file.Key, file.Sequence, place);
                 _files.RemoveAt(i);
                 file.Close();
             }
         }
 
-        if (Finished.IsEmpty) return;
+        if (path.IsArchive) Finished.PruneTo(ArchivesRemembered);
+        if (path.IsArchive || Finished.IsEmpty) return;
         // Of those that a restart would know of.
-        var newest = _files.Where(file => path.Setting.Positions.Find(file.Key) is not null)
+        var newest = _files.Where(file => !file.IsDiscarded && path.Setting.Positions.Find(file.Key) is not null)
             .MaxBy(file => file.Sequence);
         if (newest is not null) Finished.Prune(newest);
     }
@@ -180,10 +197,23 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _files.Clear();
     }
 
-    private bool IsQuiet(Generation file)
+    private bool TryFinish(Generation file)
+    {
+        if (file.IsDiscarded) path.Setting.Positions.Forget(file.Key);
+        else if (file.TryHandOver(path.Setting.Owners) && file.TryFinish(out var read))
+            Finished.Add(read, file.Sequence, file.IsGone);
+        else return false;
+        return true;
+    }
+
+    /// <summary>Whether no more lines are waited for.</summary>
+    private bool IsOver(Generation file)
     {
         var timings = path.Setting.Timings;
-        return file.IsGone
-            || path.IsOver(file.File.Facts.Links == 0 ? timings.UnlinkedQuiet : timings.RenamedQuiet, file.ChangedAt);
+        if (file.IsGone) return true;
+        var quiet = file.File.Facts.Links == 0 ? timings.UnlinkedQuiet : timings.RenamedQuiet;
+        if (file.IsReplaced) return path.IsOver(quiet, file.ChangedAt);
+        return file.File.Content is { IsComplete: true, IsResting: true }
+            && path.IsOver(timings.PartialQuiet, file.ChangedAt);
     }
 }

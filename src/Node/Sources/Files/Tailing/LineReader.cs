@@ -49,6 +49,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             var available = file.Available;
             if (available < 0) return ReadOutcome.Truncated;
             if (available == 0) return file.IsStillIntact() ? ReadOutcome.Nothing : ReadOutcome.Truncated;
+            if (file.IsBegunAnew()) return ReadOutcome.Truncated;
             if (file.Format is null)
             {
                 if (!file.TryFindFormat(format, flush)) return ReadOutcome.Nothing;
@@ -103,8 +104,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         // Only a long window can hold a line over the limit together with its line feed.
         var isLong = plain && window.Length > LineBytesMax + overlap && LineLength(window[overlap..]) > LineBytesMax;
         var consumed = isLong ? 0 : plain
-            ? Split(batch, overlap, window.Length - overlap, file.Offset, labels, timestamp)
-            : DecodedLines.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Offset);
+            ? Split(batch, overlap, window.Length - overlap, file.Resume, labels, timestamp)
+            : DecodedLines.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Resume);
         if (consumed == 0)
         {
             if (full && window.Length == WindowBytes) return Step.Longer;
@@ -176,8 +177,8 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         else if (!zeros && !flush) return Step.Nothing;
 
         consumed = line.Length;
-        if (plain) batch.Add(timestamp, labels, file.Tail.Length, consumed, file.Offset);
-        else DecodedLines.Add(batch, format, line, labels, timestamp, file.Offset);
+        if (plain) batch.Add(timestamp, labels, file.Tail.Length, consumed, file.Resume);
+        else DecodedLines.Add(batch, format, line, labels, timestamp, file.Resume);
         return Step.Lines;
     }
 

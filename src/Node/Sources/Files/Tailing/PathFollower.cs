@@ -1,6 +1,4 @@
 using Weir.Node.Linux;
-using Weir.Node.Sources.Files.Reading;
-using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -78,7 +76,7 @@ internal sealed class PathFollower(
                 return true;
             }
 
-            if (emptied is not null) Truncate(emptied, emptied.Position);
+            if (emptied is not null) Truncate(emptied, emptied.Read);
         }
 
         foreach (var file in files) file.ForgetSurvey();
@@ -88,21 +86,24 @@ internal sealed class PathFollower(
 
     /// <summary>The file no longer has what was read: that is read on in a copy, and what it holds now is another
     /// generation.</summary>
-    public void Truncate(Generation file, SourcePosition read)
+    public void Truncate(Generation file, in ReadPart read)
     {
+        // The copy may have been written into the file of an older generation.
+        while (_survey.FindEmptied() is { } older && files.IsBefore(older, file)) Truncate(older, older.Read);
         var emptied = file.File;
         if (folder.TryMoveToCopy(file, read))
         {
             path.Counters.CopiesFound.Increment();
-            file.Keep();
+            // Not past lines that are still to be sent.
+            if (!file.HoldsLines && file.Phase != ReadPhase.Resuming) file.Keep();
         }
-        else file.Lose(read.Offset);
+        else file.Lose(read);
 
         emptied.Renew();
         var next = files.Create(emptied);
-        next.ForgetSurvey(); // there may be copies of what it held in between
-        if (!file.IsGone || !FilePlace.TryParse(read.Context, out var place) || !start.TryGoOnCut(next, read, place))
-            path.Counters.Truncations.Increment();
+        next.NoteRewritten();
+        var mayBeCut = file.IsGone && !(file.IsReplaced && files.HasOpenOriginalOf(emptied));
+        if (!(mayBeCut && start.TryGoOnCut(next, read)) && !file.IsReplaced) path.Counters.Truncations.Increment();
         files.AddNext(next, file);
     }
 
@@ -110,14 +111,15 @@ internal sealed class PathFollower(
     /// on, as if the file had been emptied and written again.</summary>
     public void RestartIfAsked()
     {
+        if (!path.IsRestartAsked) return;
+        if (path.IsArchive) Survey(); // one that was read is closed
         var where = path.TakeRestart();
-        if (where == FileRestart.None || files.Newest is not { IsGone: false } before) return;
+        if (files.Newest is not { IsGone: false } before) return;
         var (file, read) = (before.File, before.Cursor.Offset);
-        before.Lose(read);
+        before.Lose(before.Read);
         file.Renew();
         var next = files.Create(file);
-        if (where == FileRestart.AtEnd)
-            next.Cursor.Seek(path.Setting.Format.LastLineStart(file.Content, file.Content.Length(file.Facts.Size)));
+        if (where == FileRestart.AtEnd) start.SetAtEnd(next);
         next.BeginReading();
         files.AddNext(next, before);
         path.Warn("an operator has moved the position in a file", new LogField("from", read),
@@ -128,6 +130,12 @@ internal sealed class PathFollower(
     public void ShowState(Generation? sending = null, long from = 0)
     {
         var newest = files.Newest;
+        if (newest is null && path.IsArchive && files.Finished.Last is { } read)
+        {
+            path.ShowFinished(read);
+            return;
+        }
+
         // While lines wait to be taken, nobody else looks at how the file grows.
         var size = sending is null ? newest?.File.Facts.Size : newest?.File.Size;
         path.Show(newest?.File, size ?? 0, newest is not null && newest == sending ? from : newest?.Cursor.Offset ?? 0,

@@ -21,16 +21,34 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         var siblings = folder.List();
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
+        var named = siblings.Find(file => file.Path == path.Name).Facts.Identity;
+        DiscardCopies(named);
         var found = new List<OpenedFile>();
         if (TryOpenNew(siblings, found, out var error))
         {
             emptied = FindEmptied();
             if (emptied is null && Siblings.AreSame(siblings, folder.List()))
-                return new SurveyResult(siblings.Find(file => file.Path == path.Name).Facts.Identity, found, error);
+                return new SurveyResult(named, found, error);
         }
 
         foreach (var file in found) file.Dispose();
         return null;
+    }
+
+    /// <summary>The oldest generation whose file no longer has what was read.</summary>
+    public Generation? FindEmptied()
+    {
+        if (path.IsArchive) return null;
+        foreach (var file in files)
+            if (file.IsBegun && !file.IsGone && !file.Cursor.IsIntact()) return file;
+        return null;
+    }
+
+    private void DiscardCopies(FileIdentity named)
+    {
+        if (path.IsArchive) return;
+        foreach (var file in files)
+            if (file.Identity != named && file.MayBeCopy() && files.HasOriginalOf(file.File)) file.Discard();
     }
 
     /// <returns>False when a name is another file's by now.</returns>
@@ -41,7 +59,7 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         foreach (var file in siblings)
         {
             var isNamed = file.Path == path.Name;
-            if (isNamed ? !IsToOpen(file.Facts) : !IsNew(file)) continue;
+            if (isNamed ? !IsToOpen(file.Facts) : !IsNew(file, siblings)) continue;
             var opened = folder.TryOpen(file, out var error);
             if (opened is not null) found.Add(opened);
             else if (error is 0 or LibC.ErrorNotFound) return false;
@@ -62,30 +80,18 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
     private bool IsToOpen(FileFacts named)
     {
         if (path.IsRetiring || files.IsOpen(named.Identity)) return false;
+        if (path.IsArchive && !path.IsRestartAsked && files.Finished.PartsOf(named).Any(read => read.IsAllOf(named)))
+            return false;
         if (path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name) is null) return true;
         path.Setting.Owners.Await(named.Identity, files);
         return false;
     }
 
     /// <summary>Whether a file is of this path, and was never seen.</summary>
-    private bool IsNew(Sibling file) =>
-        file.Facts.Size > 0 && files.IsRecent(file.Facts)
-        && Siblings.LooksRotated(Path.GetFileName(file.Path), Path.GetFileName(path.Name))
-        && !files.IsKnown(file.Facts) && !path.Setting.Targets.Contains(file.Path);
+    private bool IsNew(Sibling file, List<Sibling> siblings) =>
+        file.Facts.Size > 0 && files.IsRecent(file.Facts) && folder.IsRotated(file, siblings)
+        && !files.IsOpen(file.Facts.Identity) && !path.Setting.Targets.Contains(file.Path) && !folder.IsFinished(file);
 
-    private bool IsCopy(OpenedFile file, OpenedFile? named)
-    {
-        if (named is not null && file.IsCopyOf(named)) return true;
-        foreach (var other in files)
-            if (!other.IsGone && file.IsCopyOf(other.File)) return true;
-        return false;
-    }
-
-    private Generation? FindEmptied()
-    {
-        if (path.Setting.Decompression is not null) return null;
-        foreach (var file in files)
-            if (file.IsBegun && !file.IsGone && !file.Cursor.IsIntact()) return file;
-        return null;
-    }
+    private bool IsCopy(OpenedFile file, OpenedFile? named) =>
+        (named is not null && file.IsCopyOf(named)) || files.HasOriginalOf(file);
 }

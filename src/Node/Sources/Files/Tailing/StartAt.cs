@@ -1,6 +1,14 @@
+using Weir.Node.Linux;
+
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>Where a path without positions is read from: what it names at the start of its tail.</summary>
-/// <param name="FromEnd">From the end.</param>
-/// <param name="Offset">From here; null: from the start.</param>
-internal readonly record struct StartAt(bool FromEnd, long? Offset);
+/// <summary>Where a path without positions is read from: the first file that it names.</summary>
+/// <param name="Offset">From here; null: from the start, or from the end.</param>
+/// <param name="OldBefore">A file that was made before is read from its end. Ns since the epoch; 0: none is.</param>
+/// <param name="IsStarting">The component has just started. That decides where the file system does not tell when a
+/// file was made.</param>
+internal readonly record struct StartAt(long? Offset, long OldBefore = 0, bool IsStarting = false)
+{
+    public bool IsAtEndOf(in FileFacts file) =>
+        OldBefore > 0 && (file.Born != 0 ? file.Born < OldBefore : IsStarting || file.Modified < OldBefore);
+}

@@ -1,5 +1,3 @@
-using Weir.Node.Sources.Files.Reading;
-using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -11,44 +9,52 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
 
     public void Set(Generation file)
     {
-        var (first, handedOver, cursor) = (_first, files.TakeHandedOver(), file.Cursor);
+        var (first, cursor, facts) = (_first, file.Cursor, file.File.Facts);
         _first = default; // only what was there at first
-        var size = file.File.Facts.Size;
-        var known = files.Finished.PositionsOf(file.File.Facts)
-            .Append(handedOver).Append(path.Setting.Targets.FindMoved(file.Identity));
-        if (known.Any(position => TryGoOn(file, position)))
+        var known = files.Finished.PartsOf(facts).Concat(path.Setting.Targets.FindMoved(facts)).ToList();
+        if (ReadPart.Of(files.TakeHandedOver()) is { } handedOver) known.Add(handedOver);
+        if (known.OrderByDescending(read => read.Offset).Any(read => TryGoOn(file, read)))
         {
             // Under a key of its own all the same: of two in one file, the later key is what it holds.
         }
-        else if (first.Offset is { } offset && offset <= file.File.Content.Length(size)) cursor.Seek(offset);
-        else if (first.FromEnd) cursor.Seek(path.Setting.Format.LastLineStart(file.File.Content, size));
+        else if (first.Offset is { } offset && offset <= file.File.Content.Length(facts.Size)) cursor.Seek(offset);
+        else if (first.IsAtEndOf(facts)) SetAtEnd(file);
         if (cursor.Offset > 0) file.BeginReading();
+        if (path.IsArchive) file.File.Renew(); // it takes no memory until its turn comes
+    }
+
+    /// <summary>Leaves out all but a last line that is not finished.</summary>
+    public void SetAtEnd(Generation file)
+    {
+        var content = file.File.Content;
+        file.Cursor.Seek(path.Setting.Format.For(content).LastLineStart(content, content.Length(file.File.Facts.Size)));
     }
 
     /// <summary>Reads a file that lost its end on at its end: what it holds was read.</summary>
     /// <returns>False: it did not lose its end, or is another file.</returns>
-    public bool TryGoOnCut(Generation file, SourcePosition read, FilePlace place)
+    public bool TryGoOnCut(Generation file, in ReadPart read)
     {
-        var size = file.File.Refresh().Size;
-        if (!place.IsCutShort(file.File.Content, size, read.Offset)) return false;
-        file.Cursor.Seek(size);
+        var from = read.FindCut(file.File, path.Setting.Format);
+        if (from == 0) return false;
+        file.Cursor.Seek(from);
         file.BeginReading();
         path.Counters.CutShort.Increment();
         path.Warn("a file is shorter than what was read and begins as before: it lost its end; reading goes on there",
-            new LogField("read_to", read.Offset), new LogField("size", size));
+            new LogField("read_to", read.Offset), new LogField("size", file.File.Facts.Size),
+            new LogField("from", from));
         return true;
     }
 
-    private bool TryGoOn(Generation file, SourcePosition? read)
+    private bool TryGoOn(Generation file, in ReadPart read)
     {
-        if (read is not { Offset: > 0 } || !FilePlace.TryParse(read.Context, out var place)) return false;
-        if (!file.Cursor.TrySeek(read, place) && !TryGoOnCut(file, read, place))
+        if (read.Offset == 0) return false;
+        if (!file.Cursor.TrySeek(read) && !TryGoOnCut(file, read))
         {
             file.Rewind();
             return false;
         }
 
-        file.Supersede(read.Source);
+        file.Supersede(read.Position.Source);
         return true;
     }
 }

@@ -10,6 +10,7 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
     private readonly WakeSignal _wake = new(setting.Time);
     private readonly ReadGap _gap = new(setting.Time);
     private IDisposable? _folderWatch;
+    private IDisposable? _targetWatch;
     private readonly Backoff _polls = new(setting.Polling.MinPollFrequency, setting.Polling.MaxPollFrequency);
     private int _quietPolls = 1; // in a row, and the next one
     private long _checkedAt;
@@ -69,12 +70,23 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
         return mayHaveChanged;
     }
 
+    /// <summary>Watches the name that the path links to: a new file appears there, and the link stays.</summary>
+    /// <param name="target">Null: the path is no link.</param>
+    public void WatchTarget(string? target)
+    {
+        var before = _targetWatch;
+        _targetWatch = target is null ? null : setting.Watches.TryWatch(
+            Path.GetDirectoryName(target) ?? "/", Path.GetFileName(target), change => OnChange(change));
+        before?.Dispose();
+    }
+
     /// <summary>Something was read: begins with the shortest period again.</summary>
     public void PollOften() => _quietPolls = 1;
 
     public void Dispose()
     {
         _folderWatch?.Dispose();
+        _targetWatch?.Dispose();
         _wake.Dispose();
     }
 

@@ -11,6 +11,8 @@ internal sealed class TailedPath
     private LabelSet _labels;
     private bool _isRetiring;
     private volatile FileRestart _restart;
+    private string? _problem;
+    private string? _damage;
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
@@ -28,6 +30,9 @@ internal sealed class TailedPath
     public string Name { get; }
 
     public FileCounters Counters { get; }
+
+    /// <summary>Its files are compressed.</summary>
+    public bool IsArchive => Setting.Decompression is not null;
 
     /// <summary>For the admin endpoint; replaced whole.</summary>
     public FileTailState State { get; private set; }
@@ -79,10 +84,32 @@ internal sealed class TailedPath
         };
     }
 
+    /// <summary>The file is read to its end, and closed.</summary>
+    public void ShowFinished(in ReadPart read) => State = State with
+    {
+        Inode = read.Place.Identity.Inode, Position = read.Offset, Size = read.Offset, Pending = 0,
+    };
+
+    /// <param name="hint">As in <see cref="FileTailState.Hint"/>.</param>
+    public void ShowHint(string? hint)
+    {
+        if (hint == State.Hint) return;
+        State = State with { Hint = hint };
+        Setting.ProblemChanged.Pulse();
+    }
+
+    /// <param name="damage">Why the compressed file cannot be read to its end; null: it can.</param>
+    public void ReportDamage(string? damage)
+    {
+        _damage = damage;
+        Report(_problem);
+    }
+
     /// <param name="problem">Why the path cannot be read; null: it can.</param>
     public void Report(string? problem)
     {
-        if (IsRetiring) problem = null; // a file that went with its target is no problem
+        _problem = problem;
+        problem = IsRetiring ? null : problem ?? _damage; // a file that went with its target is no problem
         var before = State.Problem;
         State = State with { Problem = problem };
         if (problem == before) return;
@@ -112,6 +139,10 @@ internal enum FileRestart
 public sealed record FileTailState(
     string Path, string Labels, ulong Inode, long Position, long Size, int Pending, string? Problem)
 {
+    /// <summary>It is read, but perhaps not as its user expects: the cause, and what to do. Null: nothing is
+    /// known.</summary>
+    public string? Hint { get; init; }
+
     /// <summary>Bytes not read yet.</summary>
     public long Lag => Math.Max(0, Size - Position);
 }

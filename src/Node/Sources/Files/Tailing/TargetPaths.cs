@@ -1,6 +1,4 @@
 using Weir.Node.Linux;
-using Weir.Node.Sources.Files.Reading;
-using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -16,18 +14,20 @@ internal sealed class TargetPaths(ISourcePositions positions, string component)
     public bool Contains(string path) => Volatile.Read(ref _paths).Contains(path);
 
     /// <summary>Whether there is a position of the file under a path.</summary>
-    public bool Knows(string path, FileIdentity file) => PositionsOf(file).Any(known => known.Path == path);
+    public bool Knows(string path, FileFacts file) => PartsOf(file).Any(known => known.Path == path);
 
-    /// <summary>Finds the position of a file that was read under a name that is no target now.</summary>
-    public SourcePosition? FindMoved(FileIdentity file) =>
-        PositionsOf(file).FirstOrDefault(known => !Contains(known.Path)).Position;
+    /// <summary>Finds what was read of a file under a name that is no target now, or another file's.</summary>
+    public IEnumerable<ReadPart> FindMoved(FileFacts file) => PartsOf(file)
+        .Where(known => !Contains(known.Path) || !FileFacts.TryRead(known.Path, out var named, out _)
+            || named.Identity != file.Identity)
+        .Select(known => known.Read);
 
-    private IEnumerable<(string Path, SourcePosition Position)> PositionsOf(FileIdentity file)
+    private IEnumerable<(string Path, ReadPart Read)> PartsOf(FileFacts file)
     {
         foreach (var position in positions.List(component))
         {
-            if (!FilePlace.TryParse(position.Context, out var place) || place.Identity != file) continue;
-            if (FileKeys.TryParse(position.Source.Key, out var path, out _, out _)) yield return (path, position);
+            if (ReadPart.Of(position) is not { } read || !read.IsFrom(file)) continue;
+            if (FileKeys.TryParse(position.Source.Key, out var path, out _, out _)) yield return (path, read);
         }
     }
 }

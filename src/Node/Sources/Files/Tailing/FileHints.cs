@@ -1,0 +1,73 @@
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Tells what is odd about the bytes of a path, when all that can be read of them is.</summary>
+internal sealed class FileHints(TailedPath path, Generations files)
+{
+    private const string NoUtf8 =
+        "it has bytes that are not UTF-8, and they are replaced; set encoding, for example to \"windows-1252\"";
+
+    private const string Utf16 =
+        "it seems to be UTF-16 without a byte order mark; set encoding to \"utf-16le\" or \"utf-16be\"";
+
+    private const string NoLineEnd =
+        "its last bytes wait for a line end; let the program end each line with a line feed and flush it";
+
+    private readonly FileTimings _timings = path.Setting.Timings;
+    private double _invalidBytes = path.Counters.InvalidBytes.Value;
+    private double _zeroBytes = path.Counters.ZeroBytes.Value;
+    private (string Hint, long At)? _encoding;
+    private (Generation File, long Offset, long Since)? _waiting;
+
+    private long Now => path.Setting.Time.GetTimestamp();
+
+    /// <summary>Called before the tail waits.</summary>
+    public void Update()
+    {
+        if (path.IsArchive) ReportDamage();
+        var file = files.Current;
+        var lineEnd = IsWaiting(file) ? NoLineEnd : null;
+        path.ShowHint(FindEncodingHint(file) ?? lineEnd);
+    }
+
+    /// <summary>An archive that does not end as it should may still be written: it is an error when it stays
+    /// so.</summary>
+    private void ReportDamage()
+    {
+        foreach (var file in files)
+        {
+            if (file.IsGone || file.IsDamageCounted || file.File.Content.Damage is null) continue;
+            if (!path.IsOver(_timings.PartialQuiet, file.ChangedAt)) continue;
+            file.IsDamageCounted = true;
+            path.Counters.DecompressionErrors.Increment();
+        }
+
+        path.ReportDamage(files.Current is { IsDamageCounted: true } current ? current.File.Content.Damage : null);
+    }
+
+    private string? FindEncodingHint(Generation? file)
+    {
+        var (invalid, zeros) = (path.Counters.InvalidBytes.Value, path.Counters.ZeroBytes.Value);
+        // Every other byte of Latin text in UTF-16 is zero. A hole in a file is not followed by more zeros.
+        if (zeros > _zeroBytes && file is not null && file.Cursor.Tail.Count("\0"u8) > 1
+            && file.Cursor.Tail.IndexOf("\0\0\0"u8) < 0) _encoding = (Utf16, Now);
+        else if (invalid > _invalidBytes) _encoding = (NoUtf8, Now);
+        else if (_encoding is var (_, at) && path.IsOver(_timings.EncodingHint, at)) _encoding = null;
+        (_invalidBytes, _zeroBytes) = (invalid, zeros);
+        return _encoding?.Hint;
+    }
+
+    private bool IsWaiting(Generation? file)
+    {
+        if (file is null || path.IsArchive || file.Cursor.Available <= 0) _waiting = null;
+        else if (_waiting is not var (before, offset, since) || before != file || offset != file.Cursor.Offset)
+            _waiting = (file, file.Cursor.Offset, Now);
+        else if (path.IsOver(_timings.LineEndPatience, since))
+        {
+            // Zero bytes are room that the writer has reserved.
+            Span<byte> next = stackalloc byte[sizeof(uint)];
+            return next[..file.Cursor.Read(next, offset)].ContainsAnyExcept((byte)0);
+        }
+
+        return false;
+    }
+}
