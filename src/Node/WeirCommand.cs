@@ -17,7 +17,7 @@ internal static class WeirCommand
             RunCommand.Create(),
             ValidateCommand.Create(new HostInspection()),
             TestCommand.Create(),
-            FormatCommand.Create(Console.In),
+            FormatCommand.Create(),
             ConvertCommand.Create(),
             StatusCommand.Create(),
             DoctorCommand.Create(new HostInspection()),

@@ -1,4 +1,5 @@
 using Weir.Node.Http.Server;
+using Weir.Node.Linux;
 using Weir.Node.Logging;
 using Weir.Node.Spool;
 using Weir.Protocol.Batches;
@@ -35,8 +36,7 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
     public async Task<bool> TryAsync(string path, CancellationToken cancel)
     {
         var diagnostics = new DiagnosticBag();
-        var file = PipelineTestReader.Read(SourceFile.Decode(path, await File.ReadAllBytesAsync(path, cancel)),
-            diagnostics);
+        var file = PipelineTestReader.Read(TextFile.Read(path), diagnostics);
         if (file is null)
         {
             await errors.WriteLineAsync(DiagnosticRenderer.Render(diagnostics));

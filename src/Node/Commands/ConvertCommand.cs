@@ -77,9 +77,7 @@ internal static class ConvertCommand
 
         private async Task<int> ConvertAsync(CancellationToken cancel)
         {
-            var file = Path == StandardStream
-                ? new SourceFile("standard input", await System.Console.In.ReadToEndAsync(cancel))
-                : SourceFile.Decode(Path, await File.ReadAllBytesAsync(Path, cancel));
+            var file = Path == StandardStream ? TextFile.ReadStandardInput() : TextFile.Read(Path);
             if (PromtailFile.IsOfAlloy(file))
             {
                 await Console.Error.WriteLineAsync(

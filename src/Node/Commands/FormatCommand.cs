@@ -13,8 +13,8 @@ internal static class FormatCommand
 {
     private const string StandardStream = "-";
 
-    /// <param name="input">What <c>-</c> reads.</param>
-    public static Command Create(TextReader input)
+    /// <param name="input">What <c>-</c> reads; null: the bytes of standard input.</param>
+    public static Command Create(TextReader? input = null)
     {
         var paths = new Argument<string[]>("FILE")
         {
@@ -38,7 +38,7 @@ internal static class FormatCommand
         return command;
     }
 
-    private sealed record Run(TextReader Input, bool Writes, bool IsTest, InvocationConfiguration Console)
+    private sealed record Run(TextReader? Input, bool Writes, bool IsTest, InvocationConfiguration Console)
     {
         /// <returns>False when the file cannot be formatted, or is to be and is not.</returns>
         public async Task<bool> TryAsync(string path, CancellationToken cancel)
@@ -56,9 +56,11 @@ internal static class FormatCommand
 
         private async Task<bool> FormatAsync(string path, CancellationToken cancel)
         {
-            var text = path == StandardStream
-                ? await Input.ReadToEndAsync(cancel) : await File.ReadAllTextAsync(path, cancel);
-            var file = new SourceFile(path == StandardStream ? "standard input" : path, text);
+            var file = path != StandardStream ? TextFile.Read(path)
+                : Input is null ? TextFile.ReadStandardInput()
+                : new SourceFile("standard input", await Input.ReadToEndAsync(cancel));
+            if (file.Damage is { } damage) throw new IOException(damage);
+            var text = file.Text;
             var diagnostics = new DiagnosticBag();
             var formatted = Formatter.Format(file, diagnostics);
             if (formatted is null)

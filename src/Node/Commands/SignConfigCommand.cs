@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Fleet;
 using Weir.Node.Linux;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Promtail;
 
 namespace Weir.Node.Commands;
@@ -31,7 +30,8 @@ internal static class SignConfigCommand
                 using var signing = KeyFile.ReadPrivate(parsed.GetValue(key)!);
                 foreach (var path in parsed.GetValue(files)!)
                 {
-                    var file = SourceFile.Decode(path, File.ReadAllBytes(path));
+                    var file = TextFile.Read(path);
+                    if (file.Damage is { } damage) throw new IOException($"{path}: {damage}");
                     var text = SignedText.Sign(file.Text, PromtailFile.IsLikely(file) ? "#" : "//", signing);
                     await WholeFile.ReplaceAsync(path, text, File.GetUnixFileMode(path), cancel);
                 }

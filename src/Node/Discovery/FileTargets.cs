@@ -1,6 +1,7 @@
 using Weir.Node.Linux;
 using Weir.Node.Polling;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
@@ -64,12 +65,13 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         var folders = options.Files.Select(file => Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/");
         _watch.Follow(Find(options.Files), folders);
         var found = new Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>>(StringComparer.Ordinal);
-        var problem = "";
+        var (problem, warning) = ("", "");
         foreach (var file in Find(options.Files))
         {
             try
             {
-                found[file] = Read(file, await FileContent.ReadAsync(file, cancel));
+                found[file] = Read(await FileContent.ReadFileAsync(file, cancel), out var passedOver);
+                if (passedOver.Length > 0) warning = $"{file}: {passedOver}";
             }
             catch (ComponentException unusable)
             {
@@ -81,17 +83,22 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         _known = found;
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
         if (problem.Length > 0) throw new ComponentException(problem);
-        Host.Report(HealthState.Healthy, $"{found.Count} files are read");
+        if (warning.Length > 0) Host.Report(HealthState.Degraded, warning);
+        else Host.Report(HealthState.Healthy, $"{found.Count} files are read");
     }
 
-    private static IReadOnlyList<IReadOnlyDictionary<string, string>> Read(string file, string text)
+    private static IReadOnlyList<IReadOnlyDictionary<string, string>> Read(SourceFile file, out string warning)
     {
-        var extra = ("__meta_filepath", file);
-        var isJson = file.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
-        var isRead = isJson
-            ? TargetGroups.TryReadJson(text, extra, out var targets, out var problem)
-            : TargetGroups.TryReadYaml(text, extra, out targets, out problem);
-        return isRead ? targets : throw new ComponentException($"{file}: {problem}");
+        var isYaml = !file.Name.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
+        var extra = ("__meta_filepath", file.Name);
+        if (!TargetGroups.TryRead(file.Text, isYaml, extra, out var targets, out var problem, out warning))
+            throw new ComponentException($"{file.Name}: {file.Damage ?? problem}");
+        if (file.Damage is not { } damage) return targets;
+        // In a comment such bytes do no harm.
+        if (targets.SelectMany(target => target).Any(label => $"{label}".Contains('\uFFFD', StringComparison.Ordinal)))
+            throw new ComponentException($"{file.Name}: {damage}");
+        warning = damage;
+        return targets;
     }
 
     // In the order of the argument, those of a pattern by name; each once.

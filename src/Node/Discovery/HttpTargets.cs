@@ -62,10 +62,12 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
         {
             var text = await _text.AskAsync(RequestFor(options), MediaType, cancel);
             var shown = UserInfo.Without(HttpAddress.Parse(options.Url)).ToString();
-            isRead = TargetGroups.TryReadJson(text, ("__meta_url", shown), out var targets, out var problem);
+            isRead = TargetGroups.TryRead(
+                text, isYaml: false, ("__meta_url", shown), out var targets, out var problem, out var warning);
             if (!isRead) throw new ComponentException($"the answer cannot be used: {problem}");
             Publish(new DiscoveredTargets(targets));
-            Host.Report(HealthState.Healthy, $"{targets.Count} targets");
+            if (warning.Length > 0) Host.Report(HealthState.Degraded, $"{shown}: {warning}");
+            else Host.Report(HealthState.Healthy, $"{targets.Count} targets");
         }
         finally
         {

@@ -2,7 +2,6 @@ using Weir.Node.Agent;
 using Weir.Node.Linux;
 using Weir.Node.Logging;
 using Weir.Node.Polling;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Ports;
 
@@ -74,7 +73,7 @@ internal sealed class FolderWatch(
 
     private void Read(string path)
     {
-        var file = SourceFile.Decode(path, File.ReadAllBytes(path));
+        var file = TextFile.Read(path);
         if (_seen.GetValueOrDefault(path) == file.Text) return;
         _seen[path] = file.Text;
         if (string.IsNullOrWhiteSpace(file.Text))

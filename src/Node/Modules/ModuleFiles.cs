@@ -1,3 +1,4 @@
+using Weir.Node.Linux;
 using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.Modules;
@@ -13,9 +14,9 @@ internal static class ModuleFiles
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static IReadOnlyList<SourceFile> Read(string path)
     {
-        if (!Directory.Exists(path)) return [SourceFile.Decode(path, File.ReadAllBytes(path))];
+        if (!Directory.Exists(path)) return [TextFile.Read(path)];
         var files = Directory.GetFiles(path, FolderPattern).Order(StringComparer.Ordinal).ToList();
         if (files.Count == 0) throw new FileNotFoundException($"the folder has no {FolderPattern} file");
-        return [.. files.Select(file => SourceFile.Decode(file, File.ReadAllBytes(file)))];
+        return [.. files.Select(TextFile.Read)];
     }
 }

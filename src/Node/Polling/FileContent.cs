@@ -1,4 +1,4 @@
-using System.Text;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Polling;
@@ -10,13 +10,17 @@ internal static class FileContent
     public const int BytesMax = 16 * 1024 * 1024;
 
     /// <exception cref="ComponentException">It cannot be read, or is too large.</exception>
-    public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel)
+    public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel) =>
+        (await ReadFileAsync(path, cancel)).Text;
+
+    /// <inheritdoc cref="ReadAsync(string, CancellationToken)"/>
+    public static async ValueTask<SourceFile> ReadFileAsync(string path, CancellationToken cancel)
     {
         try
         {
             await using var file = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 4096, useAsync: true);
-            return Encoding.UTF8.GetString(await ReadAsync(path, file, cancel));
+            return SourceFile.Decode(path, await ReadAsync(path, file, cancel));
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Weir.Node.Tests.Modules;
 using Weir.Routing.Pipeline.Components;
 
@@ -57,6 +58,49 @@ public sealed class FileTargetsTests
         Assert.Contains("a.json: the text is no valid JSON", line, StringComparison.Ordinal);
         Assert.Equal(["a:1 a.json", "y:2 one.yml"], Addresses(rig));
         Assert.Equal(HealthState.Unhealthy, rig["discovery.file.d"].Health.State);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16le")]
+    public async Task Values_are_read_as_people_write_and_save_them(string encoding)
+    {
+        await using var rig = new RunningModules();
+        File.WriteAllText(Path.Combine(rig.Folder, "one.yml"), """
+            - targets: [y:1, ~]
+              labels: &common
+                version: 1.10
+                agent: 007
+                live: True
+                zone:
+            - targets: [y:2]
+              labels: {agent: 0x10, <<: *common}
+            """.ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
+        File.WriteAllText(Path.Combine(rig.Folder, "a.json"),
+            """[{"targets": ["a:1"], "labels": {"version": 1.10, "agent": null, "live": true, "zone": ""}}]""",
+            Encoding.GetEncoding(encoding));
+
+        await rig.LoadAsync(Configuration);
+        await rig.UntilAsync("both files", () => Addresses(rig).Count() == 3);
+
+        var targets = ((Routing.Pipeline.Relabeling.DiscoveryRelabelExports)rig["discovery.relabel.r"].Exports!).Output;
+        Assert.Equal(["1.10  true", "1.10 007 True", "1.10 0x10 True"], targets.Select(
+            target => $"{target["version"]} {target.GetValueOrDefault("agent")} {target["live"]}"));
+    }
+
+    [Theory]
+    [InlineData("- targets: [y:1]\n  lables: {a: b}\n", HealthState.Degraded, "did you mean \"labels\"?")]
+    [InlineData("- targets: [y:1] # M\u00fcnchen\n", HealthState.Degraded, "line 1 has bytes that are not UTF-8")]
+    [InlineData("- targets: [y:1]\n  labels: {a: M\u00fcnchen}\n", HealthState.Unhealthy, "line 2 has bytes")]
+    public async Task A_mistyped_key_and_Latin_1_are_named(string text, HealthState state, string said)
+    {
+        await using var rig = new RunningModules();
+        File.WriteAllText(Path.Combine(rig.Folder, "one.yml"), text, Encoding.Latin1);
+
+        await rig.LoadAsync(Configuration);
+        await rig.UntilAsync("the health", () => rig["discovery.file.d"].Health.State == state);
+
+        Assert.Contains(said, rig["discovery.file.d"].Health.Message, StringComparison.Ordinal);
     }
 
     [Theory]

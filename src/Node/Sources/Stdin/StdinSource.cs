@@ -31,12 +31,13 @@ internal sealed class StdinSource(
     public override async Task RunAsync(CancellationToken cancel)
     {
         using var inlet = new FanOut(() => _options.ForwardTo);
-        await using var input = open();
+        await using var bytes = open();
         Host.Report(HealthState.Healthy, "reads standard input");
         var sequence = (await positions.ResumeAsync(_key, cancel))?.Offset ?? 0;
+        // Nothing ends a read of a terminal, so a stop leaves it behind, with the memory that it reads into.
+        var input = await Utf8Input.OpenAsync(bytes, LineBytesMax, cancel).WaitAsync(cancel);
         for (var isOver = false; !isOver;)
         {
-            // Nothing ends a read of a terminal, so a stop leaves it behind.
             var read = await input.ReadAsync(_buffer.AsMemory(_used), cancel).AsTask().WaitAsync(cancel);
             _used += read;
             isOver = read == 0;

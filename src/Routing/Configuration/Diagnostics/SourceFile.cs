@@ -1,4 +1,4 @@
-using System.Text;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
 
@@ -10,6 +10,10 @@ public sealed class SourceFile
     public const int LengthMax = 16 * 1024 * 1024;
 
     private const char ByteOrderMark = '\uFEFF';
+    private const char Replacement = '\uFFFD';
+    private const string NoUtf8 = "has bytes that are not UTF-8";
+    private const string SaveAsUtf8 = "save the file as UTF-8; `iconv -f latin1 -t utf-8` converts one in Latin-1";
+
     private readonly int[] _lineStarts;
 
     /// <param name="name">Shown in errors, usually the path as the operator gave it.</param>
@@ -30,9 +34,29 @@ public sealed class SourceFile
     /// <summary>The whole text without byte order mark.</summary>
     public string Text { get; }
 
-    /// <summary>Decodes a file's bytes; malformed UTF-8 becomes U+FFFD, which the lexer refuses outside
-    /// strings.</summary>
-    public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8) => new(name, Encoding.UTF8.GetString(utf8));
+    /// <summary>Where bytes of the file were no text, and what to do; null: all were. Such a text must not be written
+    /// back.</summary>
+    public string? Damage => IsGarbled
+        ? $"line {LineOf(Text.IndexOf(Replacement, StringComparison.Ordinal))} {NoUtf8}; {SaveAsUtf8}" : null;
+
+    private bool IsGarbled { get; init; }
+
+    /// <summary>Decodes a file's bytes as <see cref="TextDecoding"/> does. Those that are no text become
+    /// U+FFFD.</summary>
+    public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8) =>
+        new(name, TextDecoding.Decode(utf8, out var isGarbled)) { IsGarbled = isGarbled };
+
+    /// <summary>Reports the first bytes that were no text: an error, or a warning if only comments have some.</summary>
+    /// <param name="endOfComment">The offset behind the comment that an offset is in; null: it is in none.</param>
+    internal void ReportDamage(DiagnosticBag diagnostics, Func<int, int?> endOfComment)
+    {
+        if (!IsGarbled) return;
+        var first = Text.IndexOf(Replacement, StringComparison.Ordinal);
+        var at = first;
+        while (at >= 0 && endOfComment(at) is { } end) at = Text.IndexOf(Replacement, end);
+        if (at >= 0) diagnostics.Error(new SourcePlace(this, at, 1), $"this line {NoUtf8}", SaveAsUtf8);
+        else diagnostics.Warning(new SourcePlace(this, first, 1), $"this comment {NoUtf8}", SaveAsUtf8);
+    }
 
     /// <summary>Line of an offset, the first being 1.</summary>
     public int LineOf(int offset)

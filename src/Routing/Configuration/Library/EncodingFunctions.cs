@@ -32,12 +32,13 @@ internal static class EncodingFunctions
     ];
 
     /// <exception cref="FunctionException">It is no JSON; the message tells the position, not the content.</exception>
-    public static Value ParseJson(string text, int argument)
+    /// <param name="asText">Numbers that are values of fields stay the text that was written.</param>
+    public static Value ParseJson(string text, int argument, bool asText = false)
     {
         try
         {
             using var document = JsonDocument.Parse(text, Strict);
-            return ToValue(document.RootElement);
+            return ToValue(document.RootElement, asText);
         }
         catch (JsonException wrong)
         {
@@ -49,11 +50,12 @@ internal static class EncodingFunctions
     private static FunctionValue OfText(string name, Func<string, string> call) =>
         StandardLibrary.Function(name, 1, 1, arguments => new StringValue(call(Arguments.Text(arguments, 0))));
 
-    private static Value ToValue(JsonElement element) => element.ValueKind switch
+    private static Value ToValue(JsonElement element, bool asText) => element.ValueKind switch
     {
         JsonValueKind.Object => new ObjectValue(element.EnumerateObject()
-            .Select(property => KeyValuePair.Create(property.Name, ToValue(property.Value)))),
-        JsonValueKind.Array => new ArrayValue([.. element.EnumerateArray().Select(ToValue)]),
+            .Select(field => KeyValuePair.Create(field.Name, asText && field.Value.ValueKind == JsonValueKind.Number
+                ? new StringValue(field.Value.GetRawText()) : ToValue(field.Value, asText)))),
+        JsonValueKind.Array => new ArrayValue([.. element.EnumerateArray().Select(one => ToValue(one, asText))]),
         JsonValueKind.String => new StringValue(element.GetString()!),
         JsonValueKind.Number => NumberValue.TryParse(element.GetRawText(), out var number)
             ? number : throw new FunctionException(0, "the JSON holds a number that is too large"),

@@ -10,7 +10,9 @@ namespace Weir.Routing.Configuration.Library;
 internal static class YamlValues
 {
     /// <exception cref="FunctionException">It is no YAML; the message tells the position, not the content.</exception>
-    public static Value Parse(string text)
+    /// <param name="asText">Numbers and truth values stay the text that was written, and merge keys are
+    /// followed.</param>
+    public static Value Parse(string text, bool asText = false)
     {
         try
         {
@@ -18,7 +20,7 @@ internal static class YamlValues
             events.Consume<StreamStart>();
             if (events.Accept<StreamEnd>(out _)) return NullValue.Instance;
             events.Consume<DocumentStart>();
-            return new Reader(events).Read(0);
+            return new Reader(events, asText).Read(0);
         }
         catch (InvalidOperationException)
         {
@@ -34,7 +36,7 @@ internal static class YamlValues
         }
     }
 
-    private sealed class Reader(IParser events)
+    private sealed class Reader(IParser events, bool asText)
     {
         private readonly Dictionary<AnchorName, Value> _anchors = [];
 
@@ -71,17 +73,29 @@ internal static class YamlValues
             {
                 var key = events.TryConsume<Scalar>(out var scalar)
                     ? scalar.Value : throw new FunctionException(0, "the YAML has a key that is no text");
-                fields.Add(KeyValuePair.Create(key, Read(depth + 1)));
+                var value = Read(depth + 1);
+                if (asText && key == "<<" && Merged(value) is { } merged) fields.InsertRange(0, merged);
+                else fields.Add(KeyValuePair.Create(key, value));
             }
             return new ObjectValue(fields);
         }
 
-        private static Value OfScalar(Scalar scalar)
+        /// <summary>Of two fields with one name the last counts, and of two merged maps the first.</summary>
+        private static IEnumerable<KeyValuePair<string, Value>>? Merged(Value value) => value switch
+        {
+            ObjectValue map => map.Fields,
+            ArrayValue list when list.Elements.All(element => element is ObjectValue) =>
+                list.Elements.Cast<ObjectValue>().Reverse().SelectMany(map => map.Fields),
+            _ => null,
+        };
+
+        private Value OfScalar(Scalar scalar)
         {
             if (scalar.Style != ScalarStyle.Plain) return new StringValue(scalar.Value);
             return scalar.Value switch
             {
                 "" or "~" or "null" or "Null" or "NULL" => NullValue.Instance,
+                _ when asText => new StringValue(scalar.Value),
                 "true" or "True" or "TRUE" => BoolValue.True,
                 "false" or "False" or "FALSE" => BoolValue.False,
                 _ when NumberValue.TryParse(scalar.Value, out var number) => number,

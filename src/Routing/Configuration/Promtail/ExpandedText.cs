@@ -14,6 +14,15 @@ internal sealed class ExpandedText
 
     public string Text { get; }
 
+    /// <summary>Reports bytes of the file that were no text.</summary>
+    public void ReportDamage(DiagnosticBag diagnostics) => _file.ReportDamage(diagnostics, offset =>
+    {
+        var (start, line) = (_file.LineStart(_file.LineOf(offset)), _file.LineText(_file.LineOf(offset)).ToString());
+        var before = line[..(offset - start)];
+        var isComment = before.TrimStart().StartsWith('#') || before.Contains(" #", StringComparison.Ordinal);
+        return isComment ? start + line.Length : null;
+    });
+
     /// <summary>The file as it is.</summary>
     public static ExpandedText Unchanged(SourceFile file) => new(file, file.Text, [new Piece(0, 0, null)]);
 

@@ -44,6 +44,7 @@ internal sealed class YamlDocument
                 "a configuration that long is most likely another file");
             return null;
         }
+        text.ReportDamage(diagnostics);
         var document = new YamlDocument(text, diagnostics);
         try
         {

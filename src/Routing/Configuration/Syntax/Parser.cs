@@ -25,6 +25,12 @@ public sealed class Parser : ExpressionParser
             return new SyntaxTree(source, nothing, [new Token(TokenKind.EndOfFile, 0, 0)], found.Items);
         }
         var tokens = Lexer.Scan(source, found);
+        var passed = 0; // offsets are asked for in rising order
+        source.ReportDamage(found, offset =>
+        {
+            while (tokens[passed].End <= offset && passed < tokens.Count - 1) passed++;
+            return tokens[passed].Kind == TokenKind.Comment ? tokens[passed].End : null;
+        });
         var parser = new Parser(source, tokens);
         var body = parser.ParseFile();
         found.AddRange(parser.Diagnostics.Items);

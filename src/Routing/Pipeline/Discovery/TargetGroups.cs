@@ -1,5 +1,6 @@
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Discovery;
 
@@ -11,6 +12,10 @@ public static class TargetGroups
 {
     private const string Address = "__address__";
 
+    private const char ByteOrderMark = '\uFEFF';
+
+    private static readonly string[] Keys = ["targets", "labels"];
+
     /// <summary>Reads a list.</summary>
     /// <param name="extra">A label of every target that is found: where it comes from.</param>
     /// <param name="targets">Each with its address and its group's labels; empty when false is returned.</param>
@@ -18,27 +23,31 @@ public static class TargetGroups
     public static bool TryReadJson(
         string text, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem) =>
-        TryRead(() => EncodingFunctions.ParseJson(text, 0), extra, out targets, out problem);
+        TryRead(text, isYaml: false, extra, out targets, out problem, out _);
 
     /// <inheritdoc cref="TryReadJson"/>
     public static bool TryReadYaml(
         string text, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem) =>
-        TryRead(() => YamlValues.Parse(text), extra, out targets, out problem);
+        TryRead(text, isYaml: true, extra, out targets, out problem, out _);
 
-    private static bool TryRead(
-        Func<Value> parse, (string Name, string Value) extra,
-        out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem)
+    /// <inheritdoc cref="TryReadJson"/>
+    /// <param name="warning">What was passed over, and what to do; empty: nothing.</param>
+    public static bool TryRead(
+        string text, bool isYaml, (string Name, string Value) extra,
+        out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem, out string warning)
     {
         try
         {
-            targets = Read(parse(), extra);
-            problem = "";
+            text = text.TrimStart(ByteOrderMark);
+            var document = isYaml
+                ? YamlValues.Parse(text, asText: true) : EncodingFunctions.ParseJson(text, 0, asText: true);
+            (targets, problem, warning) = (Read(document, extra), "", FindUnknownKey(document));
             return true;
         }
         catch (FunctionException wrong)
         {
-            (targets, problem) = ([], wrong.Message);
+            (targets, problem, warning) = ([], wrong.Message, "");
             return false;
         }
     }
@@ -51,7 +60,8 @@ public static class TargetGroups
             if (element is NullValue) continue; // Prometheus passes over empty groups
             if (element is not ObjectValue group) throw Wrong("a group", "object", element);
             var labels = LabelsOf(group);
-            foreach (var target in ListOf(group.TryGet("targets", out var targets) ? targets : null, "\"targets\""))
+            var targets = ListOf(group.TryGet("targets", out var given) ? given : null, "\"targets\"");
+            foreach (var target in targets.Where(target => target is not NullValue))
                 found.Add(new Dictionary<string, string>(labels, StringComparer.Ordinal)
                 {
                     [Address] = TextOf(target, "a target"),
@@ -60,6 +70,20 @@ public static class TargetGroups
         }
 
         return found;
+    }
+
+    private static string FindUnknownKey(Value document)
+    {
+        var groups = ListOf(document, "the document");
+        for (var i = 0; i < groups.Count; i++)
+        {
+            var keys = (groups[i] as ObjectValue)?.Fields.Select(field => field.Key);
+            if (keys?.Except(Keys).FirstOrDefault() is not { } key) continue;
+            return $"group {i + 1} has the key \"{key}\", which means nothing; "
+                + (Suggestion.DidYouMean(key, Keys) ?? "a group has \"targets\" and \"labels\" only");
+        }
+
+        return "";
     }
 
     private static Dictionary<string, string> LabelsOf(ObjectValue group)
@@ -78,10 +102,11 @@ public static class TargetGroups
         _ => throw Wrong(what, "list", value),
     };
 
-    // YAML has numbers and truth values where a text was meant.
+    // People write numbers and truth values where a text is meant, and nothing for an empty one.
     private static string TextOf(Value value, string what) => value switch
     {
         StringValue text => text.Text,
+        NullValue => "",
         NumberValue number => number.ToText(),
         BoolValue truth => truth.Value ? "true" : "false",
         _ => throw Wrong(what, "string", value),

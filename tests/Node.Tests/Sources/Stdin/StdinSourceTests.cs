@@ -31,6 +31,27 @@ public sealed class StdinSourceTests
         Assert.Equal((2, true), (asked, isOver));
     }
 
+    [Theory]
+    [InlineData("utf-8", true)]
+    [InlineData("utf-16le", true)]
+    [InlineData("utf-16le", false)]
+    [InlineData("utf-16be", true)]
+    public async Task Lines_come_as_UTF_8_without_a_byte_order_mark(string name, bool isMarked)
+    {
+        var (pipe, encoding) = (new Pipe(), Encoding.GetEncoding(name));
+        var source = new StdinSource(_host, new MemoryPositions(), () => pipe.Reader.AsStream(), () => true, () => { });
+        await source.ApplyAsync((object)new StdinSourceOptions { ForwardTo = [_receiver] }, default);
+        var running = source.RunAsync(default);
+
+        foreach (var one in encoding.GetBytes((isMarked ? "\ufeff" : "") + "Gr\u00fc\u00dfe\r\n\u4e0a\n"))
+            await pipe.Writer.WriteAsync(new[] { one });
+        await _receiver.LinesAsync(2);
+        await pipe.Writer.CompleteAsync();
+        await running.WaitAsync(Signals.Patience);
+
+        Assert.Equal(["Gr\u00fc\u00dfe", "\u4e0a"], _receiver.Lines, StringComparer.Ordinal);
+    }
+
     [Fact]
     public async Task A_line_without_an_end_is_cut_and_loses_nothing()
     {
