@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
@@ -141,6 +142,7 @@ public sealed record FileTailState(
 {
     /// <summary>It is read, but perhaps not as its user expects: the cause, and what to do. Null: nothing is
     /// known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Hint { get; init; }
 
     /// <summary>Bytes not read yet.</summary>
