@@ -70,7 +70,7 @@ public sealed class FileSourceFixture : IAsyncDisposable
     /// <summary>Waits until the time that files get has moved on, at most some milliseconds.</summary>
     public void AwaitTick()
     {
-        var (probe, now) = (PathOf("tick"), DateTime.UtcNow);
+        var (probe, now) = (PathOf("tick"), TimeProvider.System.GetUtcNow().UtcDateTime);
         do File.WriteAllText(probe, "");
         while (File.GetLastWriteTimeUtc(probe) <= now);
     }

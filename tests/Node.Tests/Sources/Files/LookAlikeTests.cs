@@ -59,7 +59,7 @@ public sealed class LookAlikeTests
     {
         await using var files = new FileSourceFixture();
         files.Write("a.log", "monday\n" + Banner);
-        File.SetLastWriteTimeUtc(files.PathOf("a.log"), DateTime.UtcNow.AddDays(-4));
+        File.SetLastWriteTimeUtc(files.PathOf("a.log"), TimeProvider.System.GetUtcNow().UtcDateTime.AddDays(-4));
         await files.StartAsync("a.log");
         await files.Receiver.UntilCountAsync(5);
 
