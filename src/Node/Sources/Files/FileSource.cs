@@ -118,7 +118,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         await RetireUnwantedAsync(wanted);
         StartMissing(wanted, options);
         _shown = [.. _tails.Values];
-        ReportHealth(matches.Problems);
+        ReportHealth(matches, options);
     }
 
     private FileMatches Match(FileSourceOptions options)
@@ -250,13 +250,17 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         ArchiveTurns = _archiveTurns,
     };
 
-    private void ReportHealth(List<string> problems)
+    private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {
+        var problems = matches.Problems;
         problems.AddRange(_tails.Values.Select(tail => tail.State).Where(state => state.Problem is not null)
             .Select(state => $"{state.Path}: {state.Problem}"));
         var hints = _tails.Values.Select(tail => tail.State).Where(state => state.Hint is not null)
             .Select(state => $"{state.Path}: {state.Hint}").ToList();
         if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
+        else if (options.FileMatch.Enabled && matches.Targets.Count == 0
+            && NoMatch.Describe(options.Targets, options.FileMatch.IgnoreOlderThan) is { } none)
+            Host.Report(HealthState.Degraded, none);
         else if (hints.Count > 0) Host.Report(HealthState.Degraded, FirstOf(hints));
         else Host.Report(HealthState.Healthy, Amount.Of(_tails.Count, "file"));
 

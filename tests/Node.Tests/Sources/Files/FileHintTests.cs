@@ -21,6 +21,21 @@ public sealed class FileHintTests
     }
 
     [Fact]
+    public async Task A_glob_that_matches_nothing_is_named_until_a_file_appears()
+    {
+        await using var files = new FileSourceFixture();
+        files.Options = files.Options with { FileMatch = new() { Enabled = true } };
+        await files.StartAsync("*.log");
+        await files.Host.UntilAsync(() => files.Host.Health.State == HealthState.Degraded, "the hint");
+        var hint = files.Host.Health.Message;
+
+        files.Write("a.log", "one\n");
+        await files.Host.UntilAsync(() => files.Host.Health.State == HealthState.Healthy, "that the hint is gone");
+
+        Assert.Contains("*.log matches no file", hint, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Bytes_that_wait_for_a_line_end_get_a_hint_until_it_comes()
     {
         await using var files = new FileSourceFixture(inotify: false);
