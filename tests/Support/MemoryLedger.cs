@@ -34,8 +34,13 @@ internal sealed class MemoryLedger
 
         fragment.Account = AccountOf(fragment.Source);
         NameSource(fragment);
+        Copy(fragment, fragment.Endpoints.Count - 1L);
+    }
+
+    /// <param name="further">Endpoints besides the first.</param>
+    public void Copy(Fragment fragment, long further)
+    {
         var (destination, tenant, _) = fragment.Key;
-        var further = fragment.Endpoints.Count - 1L;
         Add(fragment.Account, new LedgerNote("", destination, tenant, LedgerOutcome.Copied,
             further * fragment.Facts.Entries, further * fragment.Facts.LineBytes));
     }

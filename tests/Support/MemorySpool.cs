@@ -138,6 +138,24 @@ public sealed class MemorySpool : ISpool
         lock (_gate) _begunTo[lane] = fragmentId;
     }
 
+    public ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel)
+    {
+        lock (_gate)
+        {
+            foreach (var (fragment, owed, _) in _fragments.Values)
+            {
+                if (!IsOf(lane, fragment.Key) || !owed.Remove(lane.Endpoint)) continue;
+                owed.UnionWith(endpoints);
+                _ledger.Copy(fragment, endpoints.Count - 1);
+            }
+
+            foreach (var to in endpoints.Select(endpoint => lane with { Endpoint = endpoint }))
+                _begunTo[to] = Math.Max(_begunTo.GetValueOrDefault(to), _begunTo.GetValueOrDefault(lane));
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
     public ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel)
     {
         lock (_gate)

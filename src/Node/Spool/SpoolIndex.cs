@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
@@ -16,18 +15,13 @@ internal sealed class SpoolIndex
     /// number of tenant names.</summary>
     public const int RoutesMin = 1000;
 
-    private readonly ConcurrentDictionary<FragmentKey, Route> _routes = new();
-    private readonly Dictionary<long, Route> _routesById = [];
+    private readonly RouteTable _routes;
     private readonly SqliteDatabase _database;
     private readonly SegmentStore _segments;
     private readonly DeadLetterTable _letters;
     private readonly LedgerTable _ledger;
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _commit;
-    private readonly SqliteStatement _insertRoute;
-    private readonly SqliteStatement _insertLane;
-    private readonly SqliteStatement _deleteRoute;
-    private readonly SqliteStatement _deleteLanes;
     private readonly SqliteStatement _insertFragment;
     private readonly SqliteStatement _insertOwed;
     private readonly SqliteStatement _findFragment;
@@ -47,14 +41,11 @@ internal sealed class SpoolIndex
     {
         _database = database;
         _segments = segments;
+        _routes = new RouteTable(database);
         _ledger = new LedgerTable(database);
         _letters = new DeadLetterTable(database, _ledger, deadLetterBytesMax);
         _begin = database.Prepare("BEGIN IMMEDIATE");
         _commit = database.Prepare("COMMIT");
-        _insertRoute = database.Prepare("INSERT INTO routes VALUES (NULL, ?1, ?2, ?3)");
-        _insertLane = database.Prepare("INSERT INTO lanes VALUES (NULL, ?1, ?2)");
-        _deleteRoute = database.Prepare("DELETE FROM routes WHERE id = ?1");
-        _deleteLanes = database.Prepare("DELETE FROM lanes WHERE route = ?1");
         _insertFragment = database.Prepare("INSERT INTO fragments VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)");
         _insertOwed = database.Prepare("INSERT INTO owed VALUES (?1, ?2)");
         _findFragment = database.Prepare(
@@ -75,11 +66,9 @@ internal sealed class SpoolIndex
     public long LetterBytes => Volatile.Read(ref _letterBytes);
 
     /// <summary>All lanes that had something waiting at the start or later.</summary>
-    public IEnumerable<SpoolLane> Lanes => _routes.Values.SelectMany(route => route.Lanes.Values);
+    public IEnumerable<SpoolLane> Lanes => _routes.All.SelectMany(route => route.Lanes.Values);
 
-    public SpoolLane? Find(LaneKey key) =>
-        _routes.TryGetValue(new(key.Destination, key.Tenant, key.Partition), out var route)
-        && route.Lanes.TryGetValue(key.Endpoint, out var lane) ? lane : null;
+    public SpoolLane? Find(LaneKey key) => _routes.Find(key);
 
     /// <summary>Writes one transaction. The counts change after the commit.</summary>
     /// <param name="durable">False: the disk may write it later. The next durable transaction or a
@@ -112,6 +101,37 @@ internal sealed class SpoolIndex
         {
             foreach (var fragment in placed) Add(fragment, change);
         });
+
+    /// <summary>Gives all that a lane needs to lanes of the same tenant and partition, in one transaction.</summary>
+    /// <param name="endpoints">At least one. None of their lanes needs a fragment of the lane.</param>
+    /// <exception cref="DatabaseException">Nothing changed.</exception>
+    public void Assign(SpoolLane from, IReadOnlyList<string> endpoints) => Run(durable: true, change =>
+    {
+        var (destination, _, tenant, partition) = from.Key;
+        var route = _routes.RouteOf(new FragmentKey(destination, tenant, partition), change);
+        SpoolLane[] lanes = [.. endpoints.Select(endpoint => _routes.LaneOf(route, endpoint, change))];
+        var (owed, further) = ($"SELECT fragment FROM owed WHERE lane = {from.Id}", lanes.Length - 1L);
+        using (var rows = _database.Query(
+            $"SELECT length, account, entries, line_bytes FROM fragments WHERE id IN ({owed})"))
+        {
+            while (rows.Step())
+            {
+                change.Lanes.Add((from, -1, rows.Int(0)));
+                foreach (var lane in lanes) change.Lanes.Add((lane, 1, rows.Int(0)));
+                _ledger.Add(
+                    rows.Long(1), destination, tenant, LedgerOutcome.Copied, further * rows.Long(2),
+                    further * rows.Long(3));
+            }
+        }
+
+        foreach (var lane in lanes) _database.Execute($"INSERT INTO owed SELECT {lane.Id}, fragment FROM ({owed})");
+        _database.Execute(
+            $"""
+            UPDATE fragments SET owed = owed + {further} WHERE id IN ({owed});
+            DELETE FROM owed WHERE lane = {from.Id}
+            """);
+        _ledger.Write();
+    });
 
     /// <summary>Turns a fragment whose bytes are lost into dead letters without bodies: one for each
     /// lane that needed it.</summary>
@@ -203,7 +223,7 @@ internal sealed class SpoolIndex
     private void Add(Fragment fragment, SpoolChange change)
     {
         var length = SegmentFormat.LengthOf(fragment);
-        var route = RouteOf(fragment.Key, change);
+        var route = _routes.RouteOf(fragment.Key, change);
         _ledger.Enter(fragment);
         _insertFragment.Bind(1, fragment.Id).Bind(2, route.Id).Bind(3, length)
             .Bind(4, fragment.Facts.Entries).Bind(5, fragment.Endpoints.Count)
@@ -212,7 +232,7 @@ internal sealed class SpoolIndex
         change.Fragments.Add((fragment.Id, 1, length));
         foreach (var endpoint in fragment.Endpoints)
         {
-            var lane = LaneOf(route, endpoint, change);
+            var lane = _routes.LaneOf(route, endpoint, change);
             _insertOwed.Bind(1, lane.Id).Bind(2, fragment.Id).Run();
             change.Lanes.Add((lane, 1, length));
         }
@@ -246,7 +266,7 @@ internal sealed class SpoolIndex
         row = default;
         _findFragment.Bind(1, id);
         if (!_findFragment.Step()) return false;
-        row = (_routesById[_findFragment.Long(0)], _findFragment.Int(1), _findFragment.Long(2), _findFragment.Long(3),
+        row = (_routes[_findFragment.Long(0)], _findFragment.Int(1), _findFragment.Long(2), _findFragment.Long(3),
             _findFragment.Long(4), _findFragment.Long(5));
         _findFragment.Reset();
         return true;
@@ -258,40 +278,10 @@ internal sealed class SpoolIndex
         return _database.Changes > 0;
     }
 
-    private Route RouteOf(FragmentKey key, SpoolChange change)
-    {
-        if (_routes.TryGetValue(key, out var route)) return route;
-        _insertRoute.Bind(1, key.Destination).Bind(2, key.Tenant).Bind(3, key.Partition).Run();
-        route = new Route(_database.InsertedId, key);
-        _routes[key] = route;
-        _routesById[route.Id] = route;
-        change.NewRoutes.Add(route);
-        return route;
-    }
-
-    private SpoolLane LaneOf(Route route, string endpoint, SpoolChange change)
-    {
-        if (route.Lanes.TryGetValue(endpoint, out var lane)) return lane;
-        _insertLane.Bind(1, route.Id).Bind(2, endpoint).Run();
-        lane = new SpoolLane(_database.InsertedId, KeyOf(route, endpoint));
-        route.Lanes[endpoint] = lane;
-        change.NewLanes.Add((route, lane));
-        return lane;
-    }
-
-    private static LaneKey KeyOf(Route route, string endpoint) =>
-        new(route.Key.Destination, endpoint, route.Key.Tenant, route.Key.Partition);
-
     private void Forget(SpoolChange change)
     {
         _ledger.Forget();
-        foreach (var (route, lane) in change.NewLanes) route.Lanes.TryRemove(lane.Key.Endpoint, out _);
-        foreach (var route in change.NewRoutes)
-        {
-            _routes.TryRemove(route.Key, out _);
-            _routesById.Remove(route.Id);
-        }
-
+        _routes.Forget(change);
         try
         {
             _database.Execute("ROLLBACK");
@@ -322,17 +312,13 @@ internal sealed class SpoolIndex
     /// <summary>Removes routes whose lanes have nothing waiting. They are created again when they are needed.</summary>
     private void ForgetIdle()
     {
-        Route[] idle = [.. _routes.Values.Where(route => route.Lanes.Values.All(lane => lane.Fragments == 0))];
+        Route[] idle = [.. _routes.All.Where(route => route.Lanes.Values.All(lane => lane.Fragments == 0))];
         _routesMax = Math.Max(RoutesMin, 2 * (_routes.Count - idle.Length)); // each search reads all of them
         try
         {
             Run(durable: false, _ =>
             {
-                foreach (var route in idle)
-                {
-                    _deleteLanes.Bind(1, route.Id).Run();
-                    _deleteRoute.Bind(1, route.Id).Run();
-                }
+                foreach (var route in idle) _routes.Delete(route);
             });
         }
         catch (DatabaseException fault) when (fault.IsDiskFull)
@@ -340,11 +326,7 @@ internal sealed class SpoolIndex
             return; // the next commit does it
         }
 
-        foreach (var route in idle)
-        {
-            _routes.TryRemove(route.Key, out _);
-            _routesById.Remove(route.Id);
-        }
+        foreach (var route in idle) _routes.Forget(route);
     }
 
     /// <summary>Removes lanes of old configurations, which would add up.</summary>
@@ -367,27 +349,7 @@ internal sealed class SpoolIndex
     private void Load()
     {
         ForgetFormer();
-        var routes = _database.Prepare("SELECT id, destination, tenant, partition FROM routes");
-        while (routes.Step())
-        {
-            var route = new Route(routes.Long(0), new(routes.Text(1), routes.Text(2), routes.Int(3)));
-            _routesById[route.Id] = _routes[route.Key] = route;
-        }
-
-        var lanes = _database.Prepare(
-            """
-            SELECT lanes.id, lanes.route, endpoint, count(*), sum(length)
-            FROM lanes JOIN owed ON owed.lane = lanes.id JOIN fragments ON fragments.id = owed.fragment
-            GROUP BY lanes.id
-            """);
-        while (lanes.Step())
-        {
-            var route = _routesById[lanes.Long(1)];
-            var lane = new SpoolLane(lanes.Long(0), KeyOf(route, lanes.Text(2)));
-            lane.Count(lanes.Long(3), lanes.Long(4));
-            route.Lanes[lane.Key.Endpoint] = lane;
-        }
-
+        _routes.Load();
         var held = _database.Prepare("SELECT id >> 32, count(*) FROM fragments GROUP BY id >> 32");
         while (held.Step()) Count(held.Long(0), held.Long(1), length: 0);
         (_letterCount, _letterBytes) = DeadLetterTable.Measure(_database);

@@ -98,6 +98,9 @@ public sealed class SqliteSpool : ISpool
         }
     }
 
+    public ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
+        new(Task.Run(() => Assign(lane, endpoints), cancel));
+
     public ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel) =>
         new(Task.Run(() => _parts.Ledger.Read(since), cancel));
 
@@ -284,6 +287,21 @@ public sealed class SqliteSpool : ISpool
         }
 
         return backlogs;
+    }
+
+    private void Assign(LaneKey key, IReadOnlyList<string> endpoints)
+    {
+        lock (_writing)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, this);
+            if (_parts.Index.Find(key) is not { Fragments: > 0 } from) return;
+            LaneKey[] lanes = [.. endpoints.Select(endpoint => key with { Endpoint = endpoint })];
+            // The mark of a new row may be that of a lane which had the row before.
+            var marks = Array.ConvertAll(
+                lanes, lane => _parts.Index.Find(lane) is { Fragments: > 0 } known ? _parts.Marks.Of(known.Id) : 0);
+            _parts.Index.Assign(from, endpoints);
+            foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, Math.Max(mark, _parts.Marks.Of(from.Id)));
+        }
     }
 
     private int Resend(IReadOnlyList<long> ids, CancellationToken cancel)

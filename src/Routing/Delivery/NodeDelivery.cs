@@ -28,12 +28,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     private readonly LabelSets _labels;
     private readonly DeliveryContext _context;
     private readonly CommitterLoop _committer;
-    private readonly WriterFactory _factory;
-    private readonly Window _window = new();
-    private readonly Window _noWindow = new(0); // for what waits long: its memory would be missing to other lanes
+    private readonly LaneRunners _runners;
     private readonly TenantGates _gates;
-    private readonly Dictionary<LaneKey, Lane> _lanes = [];
-    private readonly Dictionary<LaneKey, RunningWriter> _writers = [];
+    private readonly SpoolLanes _lanes;
     private readonly Dictionary<string, Destination> _destinations = new(StringComparer.Ordinal);
     private readonly HashSet<LaneKey> _orphans = [];
     private readonly CancellationTokenSource _stop = new();
@@ -42,7 +39,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     private Task _watching = Task.CompletedTask;
 
     /// <param name="spool">The caller owns it, and keeps it open as long as this exists.</param>
-    /// <param name="cluster">The way to the broker; null: this node's writers push the fragments.</param>
+    /// <param name="cluster">The way to a fleet; null: this node's writers push the fragments.</param>
     public NodeDelivery(
         ISpool spool, LabelSets labels, NodeEvents events, TimeProvider time, Random random,
         FragmentRoute? cluster = null)
@@ -51,8 +48,12 @@ public sealed class NodeDelivery : IAsyncDisposable
         _labels = labels;
         _gates = new TenantGates(time);
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
-        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, Stored, events, time);
-        _factory = new WriterFactory(_context, _gates, random);
+        _lanes = new SpoolLanes(_gate, spool, _context, _gates, StartWriter);
+        _runners = new LaneRunners(_gate, _lanes.All, _context, _gates, random);
+        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, _lanes.Add, events, time)
+        {
+            Storing = cluster is null ? null : _lanes.Assign,
+        };
         _gauges =
         [
             LaneGauges.Register(events.Metrics, () => Lanes),
@@ -73,8 +74,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             lock (_gate)
             {
-                return [.. _lanes.Values.Select(lane =>
-                    _writers.TryGetValue(lane.Key, out var running) ? running.Writer.Status : lane.StatusAsOrphan)];
+                return [.. _lanes.All.Values.Select(lane => _runners.Find(lane.Key)?.Status ?? lane.StatusAsOrphan)];
             }
         }
     }
@@ -93,7 +93,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         get
         {
-            lock (_gate) return _lanes.Values.Where(lane => !lane.IsEmpty).Select(lane => lane.Key.Tenant).ToHashSet();
+            lock (_gate)
+                return _lanes.All.Values.Where(lane => !lane.IsEmpty).Select(lane => lane.Key.Tenant).ToHashSet();
         }
     }
 
@@ -130,7 +131,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Takes over what the spool has from earlier processes. Call it once, before the graph runs.</summary>
     public async Task StartAsync(CancellationToken cancel)
     {
-        foreach (var backlog in await _spool.ListBacklogsAsync(cancel)) LaneOf(backlog.Lane).Resume(backlog);
+        _ = await _lanes.TakeOverAsync(cancel); // the next contact with the fleet tries again
         _committing = Supervisor.CreateChild("committer", "committer")
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
         _watching = WatchOrphansAsync(_stop.Token);
@@ -152,12 +153,12 @@ public sealed class NodeDelivery : IAsyncDisposable
     public async ValueTask ApplyAsync(string destination, DestinationSettings settings)
     {
         DestinationOf(destination).Apply(settings);
-        await StopWritersAsync(running =>
-            running.Key.Destination == destination
-            && running.Writer.Endpoint is { } endpoint && !settings.Endpoints.Contains(endpoint));
+        await _runners.StopAsync((lane, runner) =>
+            lane.Destination == destination && runner.Endpoint is { } endpoint
+                && !settings.Endpoints.Contains(endpoint));
         lock (_gate)
         {
-            foreach (var lane in _lanes.Values)
+            foreach (var lane in _lanes.All.Values)
                 if (lane.Key.Destination == destination) StartWriter(lane);
         }
     }
@@ -176,7 +177,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         await StoreAsync(removed, timeout, cancel);
         await DrainAsync(destination, timeout, cancel);
         lock (_gate) _destinations.Remove(destination); // its lanes get no writer from now on
-        await StopWritersAsync(running => running.Key.Destination == destination);
+        await _runners.StopAsync((lane, _) => lane.Destination == destination);
     }
 
     /// <summary>Sends dead letters again, to the endpoints that refused them.</summary>
@@ -185,12 +186,31 @@ public sealed class NodeDelivery : IAsyncDisposable
     public async ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
         var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
-        var count = await _context.Committer.ResendAsync(ids, cancel);
-        lock (_gate) letters.ForEach(letter => _lanes.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter));
-        foreach (var backlog in await _spool.ListBacklogsAsync(cancel))
-            lock (_gate) LaneOf(backlog.Lane).Extend(backlog);
+        var count = 0;
+        await _context.Committer.RunBetweenCommitsAsync(async () =>
+        {
+            try
+            {
+                count = await _spool.ResendDeadLettersAsync(ids, _stop.Token);
+            }
+            finally
+            {
+                await RerouteNowAsync(); // also the part that found room
+            }
+        }, cancel);
+        lock (_gate) letters.ForEach(letter => _lanes.All.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter));
         return count;
     }
+
+    /// <summary>Changes what the route of a fleet knows, between two commits. What waits for a destination as a whole
+    /// goes to the lanes of its endpoints.</summary>
+    /// <exception cref="IOException">The disk failed or has no room: call it again.</exception>
+    internal ValueTask RerouteAsync(Action change, CancellationToken cancel) =>
+        _context.Committer.RunBetweenCommitsAsync(() =>
+        {
+            change();
+            return RerouteNowAsync();
+        }, cancel);
 
     /// <summary>Discards what waits for an endpoint that is not configured. When it is
     /// cancelled, the rest stays.</summary>
@@ -201,18 +221,15 @@ public sealed class NodeDelivery : IAsyncDisposable
         var discarding = new Dictionary<Lane, LaneDiscarder>();
         lock (_gate)
         {
-            foreach (var one in _lanes.Values)
+            foreach (var one in _lanes.All.Values)
             {
-                if (one.IsEmpty || _writers.ContainsKey(one.Key) || LanePauses.IdOf(one.Key) != lane) continue;
-                var discarder = discarding[one] = new LaneDiscarder(one, _context);
-                var stop = new CancellationTokenSource();
-                var run = discarder.RunAsync(Supervisor, stop.Token);
-                _writers[one.Key] = new RunningWriter(one.Key, discarder, stop, run);
+                if (one.IsEmpty || _runners.Find(one.Key) is not null || LanePauses.IdOf(one.Key) != lane) continue;
+                _runners.Start(one, discarding[one] = new LaneDiscarder(one, _context));
             }
         }
 
         foreach (var one in discarding.Keys) await Supervision.EndedAsync(one.EmptiedAsync(cancel).AsTask());
-        await StopWritersAsync(running => running.Writer is LaneDiscarder one && discarding.ContainsValue(one));
+        await _runners.StopAsync((_, runner) => runner is LaneDiscarder one && discarding.ContainsValue(one));
         lock (_gate)
             foreach (var one in discarding.Keys) StartWriter(one); // its endpoint may be back
         return discarding.Values.Sum(one => one.Entries);
@@ -234,7 +251,7 @@ public sealed class NodeDelivery : IAsyncDisposable
             await destination.StopAsync(late.Token);
         }
 
-        await StopWritersAsync(_ => true);
+        await _runners.StopAsync((_, _) => true);
         _context.Refusals.Dispose();
         _context.Committer.Stop();
         await _committing;
@@ -259,65 +276,24 @@ public sealed class NodeDelivery : IAsyncDisposable
         }
     }
 
-    private Lane LaneOf(LaneKey key)
+    /// <summary>Call it between two commits.</summary>
+    private async ValueTask RerouteNowAsync()
     {
-        lock (_gate)
+        if (_context.Cluster is { } route)
         {
-            if (_lanes.TryGetValue(key, out var lane)) return lane;
-            _context.Events.Lanes.Add(key.Destination, key.Tenant);
-            _gates.Lanes.Add(key.Destination, key.Tenant);
-            var window = key.Endpoint == LaneKey.Decision ? _noWindow : _window;
-            _lanes[key] = lane = new Lane(key, _spool, _context.Committer, window, _context.Time);
-            StartWriter(lane);
-            return lane;
+            await _runners.StopAsync((lane, runner) => runner is not LaneDiscarder && (lane.IsUnassigned
+                ? route.EndpointsOf(lane.Destination).Count > 0 : route.Forwards(lane) != (runner.Endpoint is null)));
         }
-    }
 
-    private void Stored(Fragment fragment)
-    {
-        foreach (var endpoint in fragment.Endpoints)
-        {
-            var (destination, tenant, partition) = fragment.Key;
-            // One step under the lock: the lane must not expire before it has the fragment.
-            lock (_gate) LaneOf(new LaneKey(destination, endpoint, tenant, partition)).Add(fragment);
-        }
+        if (await _lanes.TakeOverAsync(_stop.Token) is { } failure) throw failure;
     }
 
     /// <summary>Call it under the lock. Does nothing when the lane has a writer or its endpoint
     /// is not configured.</summary>
     private void StartWriter(Lane lane)
     {
-        if (_writers.ContainsKey(lane.Key) || !_destinations.TryGetValue(lane.Key.Destination, out var destination)
-            || _factory.Create(lane, destination.Settings) is not { } writer) return;
-        _orphans.Remove(lane.Key);
-        var stop = new CancellationTokenSource();
-        _writers[lane.Key] = new RunningWriter(
-            lane.Key, writer, stop, RunAfterAsync(FormerLanesOf(lane, writer.Endpoint), writer, stop.Token));
-    }
-
-    /// <summary>Call it under the lock. Lanes with earlier names of the endpoint.</summary>
-    private Lane[] FormerLanesOf(Lane lane, EndpointSettings? endpoint) =>
-        endpoint is null || endpoint.FormerNames.Count == 0 || lane.Key.Endpoint != endpoint.Name ? []
-        : [.. endpoint.FormerNames.Select(name => _lanes.GetValueOrDefault(lane.Key with { Endpoint = name }))
-            .OfType<Lane>()];
-
-    private async Task RunAfterAsync(Lane[] former, LaneRunner writer, CancellationToken cancel)
-    {
-        foreach (var lane in former) await lane.EmptiedAsync(cancel);
-        await writer.RunAsync(Supervisor, cancel);
-    }
-
-    private async ValueTask StopWritersAsync(Func<RunningWriter, bool> which)
-    {
-        RunningWriter[] stopping;
-        lock (_gate) stopping = [.. _writers.Values.Where(which)];
-        foreach (var running in stopping) running.Stop.Cancel();
-        foreach (var running in stopping)
-        {
-            await Supervision.EndedAsync(running.Run);
-            running.Stop.Dispose();
-            lock (_gate) _writers.Remove(running.Key);
-        }
+        if (_destinations.TryGetValue(lane.Key.Destination, out var destination)
+            && _runners.TryStart(lane, destination.Settings)) _orphans.Remove(lane.Key);
     }
 
     /// <summary>Makes durable what was accepted. A spool that accepts nothing must not block a stop. The sources then
@@ -344,7 +320,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             lock (_gate)
             {
-                if (!_writers.Values.Any(one => one.Key.Destination == destination && one.Writer.IsDraining)) return;
+                if (!_runners.IsDraining(destination)) return;
             }
 
             await Task.Delay(DrainPoll, _context.Time, cancel);
@@ -376,24 +352,22 @@ public sealed class NodeDelivery : IAsyncDisposable
         HashSet<LaneKey> expired;
         lock (_gate)
         {
-            expired = [.. _lanes.Values.Where(lane => lane.IdleFor >= IdleMax).Select(lane => lane.Key)];
-            foreach (var key in expired) _lanes.Remove(key);
+            expired = [.. _lanes.All.Values.Where(lane => lane.IdleFor >= IdleMax).Select(lane => lane.Key)];
+            foreach (var key in expired) _lanes.All.Remove(key);
             foreach (var one in destinations)
-                one.KeepTenants(_lanes.Keys.Where(key => key.Destination == one.Id).Select(key => key.Tenant));
+                one.KeepTenants(_lanes.All.Keys.Where(key => key.Destination == one.Id).Select(key => key.Tenant));
         }
 
         if (expired.Count == 0) return;
-        await StopWritersAsync(running => expired.Contains(running.Key));
+        await _runners.StopAsync((lane, _) => expired.Contains(lane));
         lock (_gate)
         {
             // New fragments got a lane, but the old writer was still there.
-            foreach (var lane in _lanes.Values) if (expired.Contains(lane.Key)) StartWriter(lane);
+            foreach (var lane in _lanes.All.Values) if (expired.Contains(lane.Key)) StartWriter(lane);
         }
 
         (string, string)[] ended = [.. expired.Select(key => (key.Destination, key.Tenant))];
         _context.Events.Lanes.Remove(ended);
         _gates.Lanes.Remove(ended);
     }
-
-    private sealed record RunningWriter(LaneKey Key, LaneRunner Writer, CancellationTokenSource Stop, Task Run);
 }

@@ -16,7 +16,7 @@ internal sealed record DeliveryContext(Committer Committer, NodeEvents Events, T
 
     public CardinalityEvents CardinalityEvents { get; } = new(Events);
 
-    /// <summary>The way to the broker; null when this node is not an agent of a cluster.</summary>
+    /// <summary>The way to the writers or the broker of a fleet; null when this node is alone.</summary>
     public FragmentRoute? Cluster { get; init; }
 
     /// <summary>Readers that follow the lines of this node.</summary>

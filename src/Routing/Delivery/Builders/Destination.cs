@@ -13,7 +13,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The settings that builders of a destination need.</summary>
-/// <param name="Endpoints">Endpoints that fragments are for; in a cluster only the broker.</param>
+/// <param name="Endpoints">Endpoints that fragments are for; in a cluster only a placeholder.</param>
 internal sealed record DestinationLimits(
     IReadOnlyList<string> Endpoints, int BatchBytes, TimeSpan BatchWait, int StreamsMax, int EntriesMax);
 
@@ -103,7 +103,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         var batchWait = endpoints.Count == 0 ? TimeSpan.FromSeconds(1) : endpoints.Min(endpoint => endpoint.BatchWait);
         foreach (var endpoint in endpoints) batchBytes = Math.Min(batchBytes, endpoint.BatchBytes);
         string[] names = context.Cluster is null || settings.IsLocal
-            ? [.. endpoints.Select(endpoint => endpoint.Name)] : [LaneKey.Broker];
+            ? [.. endpoints.Select(endpoint => endpoint.Name)] : [context.Cluster.Placeholder];
         // When the last endpoint is removed, builders still hold lines for it. They wait in the spool
         // until it comes back.
         Volatile.Write(ref _limits, new DestinationLimits(

@@ -24,7 +24,7 @@ internal sealed class Committer : ISourcePositions
     // Under the lock.
     private readonly List<PendingFragment> _submitted = [];
     private readonly List<TaskCompletionSource> _flushes = [];
-    private readonly List<Resend> _resends = [];
+    private readonly List<Step> _steps = [];
     private readonly PendingAcknowledgements _acknowledged = new();
     private readonly List<SourceKey> _forgotten = [];
     private long _submittedBytes;
@@ -79,15 +79,16 @@ internal sealed class Committer : ISourcePositions
         await flushed.Task;
     }
 
-    /// <summary>Turns dead letters into fragments again, between two commits.</summary>
-    public async ValueTask<int> ResendAsync(IReadOnlyList<long> ids, CancellationToken cancel)
+    /// <summary>Runs something that changes the spool, between two commits.</summary>
+    /// <exception cref="IOException">What the step has thrown.</exception>
+    public async ValueTask RunBetweenCommitsAsync(Func<ValueTask> run, CancellationToken cancel)
     {
-        var resend = new Resend(ids, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        lock (_gate) _resends.Add(resend);
+        var step = new Step(run, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        lock (_gate) _steps.Add(step);
         WakeNow();
         await using var stopped = cancel.UnsafeRegister(
-            static (state, token) => ((TaskCompletionSource<int>)state!).TrySetCanceled(token), resend.Count);
-        return await resend.Count.Task;
+            static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), step.Done);
+        await step.Done.Task;
     }
 
     /// <summary>Makes the loop commit what it has, and return. The builders have ended before.</summary>
@@ -153,13 +154,13 @@ internal sealed class Committer : ISourcePositions
         }
     }
 
-    public Resend[] TakeResends()
+    public Step[] TakeSteps()
     {
         lock (_gate)
         {
-            Resend[] resends = [.. _resends];
-            _resends.Clear();
-            return resends;
+            Step[] steps = [.. _steps];
+            _steps.Clear();
+            return steps;
         }
     }
 
@@ -183,7 +184,7 @@ internal sealed class Committer : ISourcePositions
 
     /// <summary>Read it under the lock.</summary>
     private bool IsUrgent =>
-        _isAwaited || _submittedBytes >= GroupBytes || _flushes.Count + _resends.Count > 0 || _isStopping;
+        _isAwaited || _submittedBytes >= GroupBytes || _flushes.Count + _steps.Count > 0 || _isStopping;
 
     private void WakeNow()
     {
@@ -191,6 +192,6 @@ internal sealed class Committer : ISourcePositions
         Urgent.Set();
     }
 
-    /// <summary>Dead letters to send again, and the task that gets their number.</summary>
-    public readonly record struct Resend(IReadOnlyList<long> Ids, TaskCompletionSource<int> Count);
+    /// <summary>What runs between two commits, and the task of who waits for it.</summary>
+    public readonly record struct Step(Func<ValueTask> RunAsync, TaskCompletionSource Done);
 }

@@ -59,6 +59,9 @@ internal sealed class CommitterLoop(
     private int _failures;
     private SpoolLimit? _full;
 
+    /// <summary>Called for each fragment before it is stored; it may give it other endpoints.</summary>
+    public Action<Fragment>? Storing { get; init; }
+
     /// <summary>Runs until it is stopped or cancelled. After a fault it goes on with what it had.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -68,7 +71,7 @@ internal sealed class CommitterLoop(
             else if (_failures == 0 && _waiting.Count == 0 && _flushes.Count == 0) await inbox.Work.WaitAsync(cancel);
             await WaitForGroupAsync(cancel);
             stopping = Collect();
-            await ResendAsync(cancel);
+            await RunStepsAsync();
             await ChooseAsync(stopping, cancel);
             if (_round.Count + _waiting.Count + _ready.Count > 0) _groupedAt = time.GetTimestamp();
             if (!await TryCommitAsync(cancel))
@@ -124,17 +127,18 @@ internal sealed class CommitterLoop(
         return isStopping;
     }
 
-    private async ValueTask ResendAsync(CancellationToken cancel)
+    private async ValueTask RunStepsAsync()
     {
-        foreach (var resend in inbox.TakeResends())
+        foreach (var step in inbox.TakeSteps())
         {
             try
             {
-                resend.Count.TrySetResult(await spool.ResendDeadLettersAsync(resend.Ids, cancel));
+                await step.RunAsync();
+                step.Done.TrySetResult();
             }
             catch (IOException failure)
             {
-                resend.Count.TrySetException(failure);
+                step.Done.TrySetException(failure);
             }
         }
     }
@@ -284,6 +288,7 @@ internal sealed class CommitterLoop(
         var started = time.GetTimestamp();
         var part = new CommitPart(_round, _ready, count);
         var positions = part.Positions;
+        for (var i = 0; i < count; i++) Storing?.Invoke(_round[i].Fragment);
         Debug.Assert(_ready.TrueForAll(checkpoint => checkpoint.IsComplete), "a position would go before its lines");
         await spool.CommitAsync(
             _acknowledged.AddTo(new SpoolTransaction

@@ -150,7 +150,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (Delivery.IsHeld(Id))
         {
             return "it has no endpoint, so its sources wait unless they have another destination; give it one, or "
-                + "start this node as an agent of a cluster (--cluster.broker); nothing is lost";
+                + "let this node join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost";
         }
 
         _undefinedLooks = isUndefined?.Invoke(Id) ?? false ? _undefinedLooks + 1 : 0;
@@ -171,6 +171,12 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private static string? TroubleOf(LaneStatus lane) => lane.State switch
     {
         LaneState.Misconfigured => $"{lane.LastError}; nothing is lost",
+        // Of a lane to the writers of a cluster. Weir's own words have their remedy.
+        LaneState.Retrying when lane.Lane.Endpoint is ['@', ..] and not LaneKey.Broker =>
+            $"{lane.LastError}; nothing is lost",
+        LaneState.Orphaned when lane.BacklogFragments > 0 && lane.Lane.Endpoint is ['@', ..] and not LaneKey.Broker =>
+            $"{lane.BacklogFragments} fragments wait for an endpoint of a cluster that has it no more, or that this "
+            + "node has left; give the writers that endpoint, join again, or discard them",
         LaneState.Retrying => $"{lane.LastError}; see whether the endpoint runs and what its log says; "
             + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} wait in the spool until it answers",
         LaneState.Orphaned when lane.BacklogFragments > 0 && lane.Lane.Endpoint == LaneKey.Broker =>

@@ -48,6 +48,7 @@ public sealed class RemoteWriteComponent(
         EntriesMax = endpoint.Queue.MaxSamplesPerSend ?? int.MaxValue,
         AgeMax = endpoint.Queue.SampleAgeLimit,
         BatchWait = endpoint.Queue.BatchSendDeadline < BatchWaitMax ? endpoint.Queue.BatchSendDeadline : BatchWaitMax,
+        Timeout = endpoint.RemoteTimeout,
         BackoffMin = endpoint.Queue.MinBackoff,
         BackoffMax = endpoint.Queue.MaxBackoff,
         RetryOnRateLimit = endpoint.Queue.RetryOnHttp429,

@@ -33,6 +33,7 @@ internal sealed class SignalDestination(
         Name = name,
         Host = host,
         Client = open(endpoint),
+        Timeout = endpoint.Timeout,
         BackoffMin = endpoint.Retry.InitialInterval,
         BackoffMax = endpoint.Retry.MaxInterval,
         // Several sources may send small requests: they join.

@@ -41,6 +41,7 @@ public sealed class WriteComponent(
             : null,
         BatchBytes = (int)Math.Min(endpoint.BatchSize.Bytes, BatchBytesMax),
         BatchWait = endpoint.BatchWait,
+        Timeout = endpoint.RemoteTimeout,
         BackoffMin = endpoint.MinBackoffPeriod,
         BackoffMax = endpoint.MaxBackoffPeriod,
         RetriesMax = endpoint.MaxBackoffRetries ?? 0,

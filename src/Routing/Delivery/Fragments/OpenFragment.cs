@@ -95,7 +95,8 @@ internal sealed class OpenFragment
         var block = encoders.Compress(_buffer.AsSpan(0, _used), isLongMatched: isTelemetry);
         var facts = new FragmentFacts(_used, _entries, _lineBytes, _timestampMin, _timestampMax);
         // Endpoints of OTLP take it uncompressed, so it is kept for a push that follows at once.
-        var isKept = isTelemetry && endpoints.Any(endpoint => endpoint is not (LaneKey.Broker or LaneKey.Decision));
+        var isKept = isTelemetry
+            && endpoints.Any(endpoint => endpoint is not (LaneKey.Broker or LaneKey.Writers or LaneKey.Decision));
         var fragment = new Fragment(key, endpoints, facts, block)
         {
             Rented = block.Array, Source = source, Streams = _streams.Take(),

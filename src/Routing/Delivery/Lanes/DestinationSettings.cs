@@ -32,6 +32,9 @@ public sealed record EndpointSettings
     /// <summary>Longest wait of an entry for its fragment to fill.</summary>
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a push can take.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
+
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(500);
 
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromMinutes(5);

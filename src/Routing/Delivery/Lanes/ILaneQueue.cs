@@ -28,6 +28,12 @@ internal interface ILaneQueue
     void Acknowledge(
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null);
 
+    /// <summary>Fragments count as begun when they are taken. This says that those after an id are not begun after
+    /// all, or that those up to it are by now.</summary>
+    void NoteBegun(long to)
+    {
+    }
+
     /// <summary>Gives back fragments that were taken and not acknowledged, because the writer stops or starts
     /// again.</summary>
     void Rewind(List<Fragment> fragments);

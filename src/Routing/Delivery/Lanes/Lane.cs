@@ -63,37 +63,40 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>Starts with the fragments that the spool has from an earlier process.</summary>
-    public void Resume(LaneBacklog backlog)
+    /// <summary>Takes the fragments that the spool has from an earlier process, or that reached it without
+    /// <see cref="Add"/>. The lane reads them from there.</summary>
+    public void TakeOver(LaneBacklog backlog)
     {
         lock (_gate)
         {
-            _acknowledged = _taken = backlog.FirstId - 1;
-            _begunTo = backlog.BegunTo;
+            var known = Math.Max(_spilledTo, _taken);
+            if (backlog.LastId <= known) return;
+            if (known == 0)
+            {
+                _acknowledged = _taken = backlog.FirstId - 1;
+                _begunTo = backlog.BegunTo;
+                _ages.AddStored(backlog.FirstId, backlog.OldestAt);
+            }
+
             _spilledTo = backlog.LastId;
             _fragments = backlog.Fragments;
             _bytes = backlog.Bytes;
             _empty.Lower();
-            _ages.AddStored(backlog.FirstId, backlog.OldestAt);
         }
 
         _more.Set();
     }
 
-    /// <summary>Call it when fragments may have reached the spool without <see cref="Add"/>. The lane reads them from
-    /// there.</summary>
-    public void Extend(LaneBacklog backlog)
+    /// <summary>The spool has given all its fragments to other lanes. It has no writer.</summary>
+    public void Clear()
     {
         lock (_gate)
         {
-            if (backlog.LastId <= Math.Max(_spilledTo, _taken)) return;
-            _spilledTo = backlog.LastId;
-            _fragments = backlog.Fragments;
-            _bytes = backlog.Bytes;
-            _empty.Lower();
+            Spill();
+            _acknowledged = _taken = Math.Max(_spilledTo, _taken);
+            _fragments = _bytes = 0;
+            _empty.Raise();
         }
-
-        _more.Set();
     }
 
     /// <summary>A fragment became durable. Never fails, never waits.</summary>
@@ -101,7 +104,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         lock (_gate)
         {
-            if (fragment.Id <= Math.Max(_spilledTo, _taken)) return; // Extend has counted it already
+            if (fragment.Id <= Math.Max(_spilledTo, _taken)) return; // TakeOver has counted it already
             if (_fragments == 0)
             {
                 _ages.Clear();
@@ -171,6 +174,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             if (_ready.Count == 0 && _acknowledged >= Math.Max(_taken, _spilledTo)) _fragments = _bytes = 0;
             if (_fragments == 0) _empty.Raise();
         }
+    }
+
+    public void NoteBegun(long to)
+    {
+        lock (_gate) _begunTo = to;
+        spool.NoteSending(key, to);
     }
 
     /// <summary>Returns when the lane is empty.</summary>

@@ -27,6 +27,9 @@ public sealed class LanePauses(TimeProvider time)
     private readonly ChangeSignal _changed = new();
     private readonly HashSet<Wait> _waits = [];
 
+    /// <summary>A word has come in force. Not under a lock.</summary>
+    internal event Action<LanePause>? Changed;
+
     /// <summary>Everything that an operator ever wanted, as far as it is remembered.</summary>
     public IReadOnlyList<LanePause> All
     {
@@ -58,15 +61,20 @@ public sealed class LanePauses(TimeProvider time)
     /// <returns>False when there are too many.</returns>
     public bool TrySet(string lane, bool isPaused)
     {
+        // As exact as nodes tell each other.
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        LanePause pause;
         lock (_gate)
         {
-            // As exact as nodes tell each other.
-            var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             // Whatever the clocks say, the operator knew what stood before.
             if (_all.TryGetValue(lane, out var known))
                 now = Math.Max(now, known.ChangedAt.ToUnixTimeMilliseconds() + 1);
-            return Keep(new LanePause(lane, isPaused, DateTimeOffset.FromUnixTimeMilliseconds(now)));
+            pause = new LanePause(lane, isPaused, DateTimeOffset.FromUnixTimeMilliseconds(now));
+            if (!Keep(pause)) return false;
         }
+
+        Changed?.Invoke(pause);
+        return true;
     }
 
     /// <summary>What another node knows.</summary>
@@ -76,8 +84,11 @@ public sealed class LanePauses(TimeProvider time)
         lock (_gate)
         {
             if (_all.TryGetValue(pause.Lane, out var known) && known.ChangedAt >= pause.ChangedAt) return false;
-            return Keep(pause);
+            if (!Keep(pause)) return false;
         }
+
+        Changed?.Invoke(pause);
+        return true;
     }
 
     /// <summary>Returns when the lane is not paused.</summary>

@@ -22,17 +22,28 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     private int _sharers = 1;
     private long? _countedAt;
 
+    /// <summary>The tenant that the endpoint is told.</summary>
+    public string PushedAs { get; set; } = "";
+
+    /// <summary>Those of the configuration.</summary>
     public TenantLimits? Limits
     {
+        get;
         set
         {
-            lock (_gate)
-            {
-                if (_limits == value) return;
-                _limits = value;
-                _tokens = value?.BurstBytes ?? 0;
-                _filledAt = time.GetTimestamp();
-            }
+            field = value;
+            Apply(Decided ?? value);
+        }
+    }
+
+    /// <summary>Those of an operator. They go first.</summary>
+    public TenantLimits? Decided
+    {
+        get;
+        set
+        {
+            field = value;
+            Apply(value ?? Limits);
         }
     }
 
@@ -60,6 +71,17 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     public void Leave(int lineBytes)
     {
         lock (_gate) _inFlight -= lineBytes;
+    }
+
+    private void Apply(TenantLimits? limits)
+    {
+        lock (_gate)
+        {
+            if (_limits == limits) return;
+            _limits = limits;
+            _tokens = limits?.BurstBytes ?? 0;
+            _filledAt = time.GetTimestamp();
+        }
     }
 
     private void Count()

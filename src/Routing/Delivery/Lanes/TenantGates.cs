@@ -17,6 +17,7 @@ public sealed class TenantGates
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Destination, string Endpoint, string Tenant), TenantGate> _gates = [];
+    private readonly Dictionary<string, TenantLimits> _decided = new(StringComparer.Ordinal);
     private readonly TimeProvider _time;
     private readonly Func<string, string, string, int> _countServing;
 
@@ -40,8 +41,26 @@ public sealed class TenantGates
     internal IPushGate Of(LaneKey lane, EndpointSettings endpoint)
     {
         var gate = GateOf((lane.Destination, lane.Endpoint, lane.Tenant));
-        gate.Limits = endpoint.TenantLimits;
+        lock (_gate)
+        {
+            gate.PushedAs = lane.Tenant.Length > 0 ? lane.Tenant : endpoint.TenantId;
+            gate.Decided = _decided.GetValueOrDefault(gate.PushedAs);
+            gate.Limits = endpoint.TenantLimits;
+        }
+
         return gate;
+    }
+
+    /// <summary>An operator's limit of a tenant, at each endpoint. It goes before those of the configuration.</summary>
+    /// <param name="limits">Null: the configuration's count again.</param>
+    internal void Decide(string tenant, TenantLimits? limits)
+    {
+        lock (_gate)
+        {
+            if (limits is null) _decided.Remove(tenant);
+            else _decided[tenant] = limits;
+            foreach (var gate in _gates.Values.Where(gate => gate.PushedAs == tenant)) gate.Decided = limits;
+        }
     }
 
     private void Forget(IReadOnlySet<(string Destination, string Tenant)> gone)

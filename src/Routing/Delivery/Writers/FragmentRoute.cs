@@ -1,10 +1,22 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Where a node hands its fragments over instead of pushing them to endpoints.</summary>
 public abstract record FragmentRoute
 {
-    /// <summary>Makes what empties the lane to <see cref="Foundation.Ports.LaneKey.Broker"/>.</summary>
+    /// <summary>The endpoint that builders seal fragments for.</summary>
+    internal virtual string Placeholder => LaneKey.Broker;
+
+    /// <summary>Whose such fragments are when they are stored; empty: they stay the placeholder's.</summary>
+    internal virtual IReadOnlyList<string> EndpointsOf(string destination) => [];
+
+    /// <summary>Names of lanes that have to be empty before a lane is forwarded.</summary>
+    internal virtual IReadOnlyList<string> FormerNamesOf(LaneKey lane) => [];
+
+    internal virtual bool Forwards(LaneKey lane) => lane.Endpoint == Placeholder;
+
+    /// <summary>Makes what empties a lane that it <see cref="Forwards"/>.</summary>
     internal abstract LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random);
 }

@@ -5,10 +5,10 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Takes fragments from a lane until it is stopped. A writer pushes them to an endpoint, a forwarder hands
-/// them to the broker.</summary>
+/// them to the writers or the broker of a fleet.</summary>
 /// <remarks>After a fault it starts again with the fragments that were not acknowledged.</remarks>
 /// <param name="role">What it is, for the log.</param>
-/// <param name="endpoint">Null where the lane ends at the broker.</param>
+/// <param name="endpoint">Null for a forwarder.</param>
 /// <param name="lineBytesMax">How much it takes at a time; 0: one fragment.</param>
 internal abstract class LaneRunner(
     string role, ILaneQueue lane, EndpointSettings? endpoint, int lineBytesMax, WriterContext context)
@@ -43,6 +43,21 @@ internal abstract class LaneRunner(
         var (destination, endpoint, tenant, _) = lane.Key;
         await parent.CreateChild($"{destination} {endpoint} {tenant}".TrimEnd(), role, $"{destination} {role}")
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+    }
+
+    /// <summary>Takes the next fragments and delivers them. What is not acknowledged at its end goes back.</summary>
+    public async ValueTask DeliverNextAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await TakeAsync(cancel);
+            await DeliverAsync(cancel);
+        }
+        finally
+        {
+            Progress.Waiting();
+            GiveBack();
+        }
     }
 
     /// <summary>Delivers the fragments <see cref="InFlight"/>, acknowledges them and clears the list.</summary>
@@ -107,8 +122,13 @@ internal abstract class LaneRunner(
         }
         finally
         {
-            lane.Rewind(InFlight);
-            InFlight.Clear();
+            GiveBack();
         }
+    }
+
+    private void GiveBack()
+    {
+        lane.Rewind(InFlight);
+        InFlight.Clear();
     }
 }

@@ -33,7 +33,7 @@ public class Fragment(
 
     public FragmentKey Key => key;
 
-    public IReadOnlyList<string> Endpoints => endpoints;
+    public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;
 
     public FragmentFacts Facts => facts;
 

@@ -19,6 +19,12 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
 
     /// <summary>The endpoint of spans that wait until their trace is decided.</summary>
     public const string Decision = "@decision";
+
+    /// <summary>The endpoint of a host's fragments until the writers of its fleet have told their endpoints.</summary>
+    internal const string Writers = "@writers";
+
+    /// <summary>Its fragments are for a destination as a whole.</summary>
+    internal bool IsUnassigned => Endpoint is Writers or Broker;
 }
 
 /// <summary>What is known of a fragment without decoding it.</summary>
@@ -177,6 +183,12 @@ public interface ISpool : IAsyncDisposable
     /// <remarks>The note survives a crash of the process. After a power failure it may be missing; then the fragment
     /// is sent again without a check whether it arrived.</remarks>
     void NoteSending(LaneKey lane, long fragmentId);
+
+    /// <summary>Gives all that waits in a lane to the lanes of some endpoints, with what is known of pushes that have
+    /// begun. It is durable, and all or nothing. Call it between commits.</summary>
+    /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
+    ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
+        throw new NotSupportedException("this spool cannot be that of a host in a fleet");
 
     /// <summary>All positions as they were when the spool was opened. Later ones are only known to the
     /// committer.</summary>

@@ -1,0 +1,77 @@
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery;
+
+/// <summary>What empties the lanes of a node: a writer to an endpoint, or a forwarder to a fleet.</summary>
+/// <param name="gate">That of the lanes. Callers hold it, except for what waits.</param>
+/// <param name="tenants">The rate limits of tenants.</param>
+/// <param name="random">For the seeds of the writers.</param>
+internal sealed class LaneRunners(
+    Lock gate, IReadOnlyDictionary<LaneKey, Lane> lanes, DeliveryContext context, TenantGates tenants, Random random)
+{
+    private readonly Dictionary<LaneKey, Running> _running = [];
+
+    public LaneRunner? Find(LaneKey lane) => _running.GetValueOrDefault(lane)?.Runner;
+
+    /// <summary>Whether a lane of the destination has something waiting and makes progress.</summary>
+    public bool IsDraining(string destination) =>
+        _running.Any(one => one.Key.Destination == destination && one.Value.Runner.IsDraining);
+
+    /// <returns>False when the lane has one already, or its endpoint is not configured.</returns>
+    public bool TryStart(Lane lane, DestinationSettings settings)
+    {
+        if (_running.ContainsKey(lane.Key) || Create(lane, settings) is not { } runner) return false;
+        Start(lane, runner);
+        return true;
+    }
+
+    /// <summary>It begins when the lanes with earlier names of its endpoint are empty.</summary>
+    public void Start(Lane lane, LaneRunner runner)
+    {
+        var names = runner.Endpoint is not { } endpoint ? context.Cluster?.FormerNamesOf(lane.Key) ?? []
+            : lane.Key.Endpoint == endpoint.Name ? endpoint.FormerNames : [];
+        Lane[] former =
+            [.. names.Select(name => lanes.GetValueOrDefault(lane.Key with { Endpoint = name })).OfType<Lane>()];
+        var stop = new CancellationTokenSource();
+        _running[lane.Key] = new Running(runner, stop, RunAfterAsync(former, runner, stop.Token));
+    }
+
+    /// <summary>Stops some, and waits for their end.</summary>
+    public async ValueTask StopAsync(Func<LaneKey, LaneRunner, bool> which)
+    {
+        KeyValuePair<LaneKey, Running>[] stopping;
+        lock (gate) stopping = [.. _running.Where(one => which(one.Key, one.Value.Runner))];
+        // Not disposed: a reload and a change of the fleet may stop the same one.
+        foreach (var (_, running) in stopping) running.Stop.Cancel();
+        foreach (var (key, running) in stopping)
+        {
+            await Supervision.EndedAsync(running.Run);
+            lock (gate)
+                if (_running.GetValueOrDefault(key) == running) _running.Remove(key);
+        }
+    }
+
+    private LaneRunner? Create(Lane lane, DestinationSettings settings)
+    {
+        var seeded = new Random(random.Next());
+        if (context.Cluster is { } route && route.Forwards(lane.Key))
+            return route.CreateForwarder(lane, context, seeded);
+        // Also in a cluster: fragments from before this node joined are for the endpoints.
+        return settings.EndpointOf(lane.Key.Endpoint) is { } endpoint
+            ? new LaneWriter(
+                lane, endpoint, context, tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded)
+            : null;
+    }
+
+    private async Task RunAfterAsync(Lane[] former, LaneRunner runner, CancellationToken cancel)
+    {
+        foreach (var lane in former) await lane.EmptiedAsync(cancel);
+        await runner.RunAsync(context.Supervisor, cancel);
+    }
+
+    private sealed record Running(LaneRunner Runner, CancellationTokenSource Stop, Task Run);
+}
