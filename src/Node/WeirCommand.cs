@@ -22,6 +22,7 @@ internal static class WeirCommand
             StatusCommand.Create(),
             DoctorCommand.Create(new HostInspection()),
             NodesCommand.Create(),
+            ClusterCommand.Create(),
             ShardsCommand.Create(),
             LanesCommand.Create(answers),
             LedgerCommand.Create(),

@@ -11,6 +11,9 @@ namespace Weir.Node.Admin;
 /// <summary>Answers a request with what a node answers to one of its own.</summary>
 internal static class NodeAnswers
 {
+    /// <summary>Nodes that one question is under way to: a quarter of what a node may ask at a time.</summary>
+    private const int AskedMax = 256;
+
     /// <param name="node">Its id, or its name.</param>
     public static async Task AskAsync(HttpContext context, Participation cluster, string node, Request request)
     {
@@ -31,12 +34,18 @@ internal static class NodeAnswers
         await context.Response.Body.WriteAsync(answer.Json, context.RequestAborted);
     }
 
-    /// <summary>Asks all live nodes at the same time.</summary>
+    /// <summary>Asks all live nodes, many at the same time.</summary>
     /// <param name="make">Called for each node: a request gets an id when it is sent.</param>
     public static async Task<IReadOnlyList<(string Node, NodeAnswer Answer)>> AskAllAsync(
-        Participation cluster, Func<Request> make, CancellationToken cancel) => await Task.WhenAll(cluster.Members.All
-        .Where(member => member.IsLive)
-        .Select(async member => (member.Id, await cluster.Requests.AskAsync(member.Id, make(), cancel))));
+        Participation cluster, Func<Request> make, CancellationToken cancel)
+    {
+        var nodes = cluster.Members.All.Where(member => member.IsLive).Select(member => member.Id).ToArray();
+        var answers = new (string Node, NodeAnswer Answer)[nodes.Length];
+        await Parallel.ForAsync(
+            0, nodes.Length, new ParallelOptions { MaxDegreeOfParallelism = AskedMax, CancellationToken = cancel },
+            async (i, _) => answers[i] = (nodes[i], await cluster.Requests.AskAsync(nodes[i], make(), cancel)));
+        return answers;
+    }
 
     /// <summary>Counts the lines of streams on all live nodes.</summary>
     /// <param name="since">Hours since the Unix epoch.</param>

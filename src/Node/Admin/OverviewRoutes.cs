@@ -12,6 +12,10 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
 {
     public const string Path = "/api/v1/overview";
 
+    /// <summary>Nodes of a fleet whose ledgers are added up for it. Of a larger one, <c>weir ledger</c> does
+    /// that.</summary>
+    private const int AskedMax = 1024;
+
     private static readonly TimeSpan RecentMin = TimeSpan.FromHours(1);
 
     /// <summary>All nodes are asked for their ledger, so viewers share an answer.</summary>
@@ -42,6 +46,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     /// <returns>Null where a node did not answer: its lines would be missing.</returns>
     private async Task<RecentLines?> AskAsync()
     {
+        if (cluster.Members.All.Count > AskedMax) return null;
         // Far enough back for all that waits.
         var oldest = new ClusterView(cluster.Members.All, cluster.Pauses).Lanes
             .Select(lane => TimeSpan.FromSeconds(lane.LagSeconds)).Append(RecentMin).Max();

@@ -11,16 +11,17 @@ internal static class BuiltInConfiguration
     private const string DockerSocket = "/var/run/docker.sock";
 
     /// <param name="environment">Reads <c>WEIR_LOKI_URL</c>, <c>DOCKER_HOST</c>; null where unset.</param>
-    /// <param name="store">Push URL of the node's own store.</param>
+    /// <param name="store">Push URL of the node's own store; null on a host, whose writers have the endpoints.</param>
     /// <param name="token">What the store asks for; null: nothing.</param>
     public static string Compose(
-        Func<string, string?> environment, Func<string, bool> exists, string store, string? token)
+        Func<string, string?> environment, Func<string, bool> exists, string? store, string? token)
     {
         var text = new StringBuilder();
         var docker = environment("DOCKER_HOST") is { Length: > 0 } host ? host
             : exists(DockerSocket) ? $"unix://{DockerSocket}" : null;
         if (docker is not null) text.Append(Docker.Replace("DOCKER_HOST", docker, StringComparison.Ordinal));
         text.Append(Files).Append(OwnLog);
+        if (store is null) return text.Append("loki.write \"default\" { }\n").ToString();
         text.Append(environment("WEIR_LOKI_URL") is { Length: > 0 }
             ? Loki(environment) : Store
                 .Replace("STORE_URL", store, StringComparison.Ordinal)

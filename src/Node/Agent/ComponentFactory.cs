@@ -24,7 +24,6 @@ using Weir.Node.Sources.Journal;
 using Weir.Node.Sources.Journal.Native;
 using Weir.Node.Sources.Stdin;
 using Weir.Node.Sources.Syslog;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
@@ -51,7 +50,7 @@ internal sealed class ComponentFactory : IDisposable
     /// <param name="open">Makes the client of a component's endpoint; null: one that pushes.</param>
     public ComponentFactory(
         ProcessLog log, OwnLogSource own, AdminAccess access, NodeDelivery delivery, TimeProvider time,
-        Func<string, IEndpointOptions, IPushClient>? open = null, ShardedWriters? writers = null,
+        Func<string, IEndpointOptions, IPushClient>? open = null, IClusterWriters? writers = null,
         ClusterBlockOptions? cluster = null, Func<string, bool>? isUndefined = null)
     {
         _watches = new FileWatches(log);

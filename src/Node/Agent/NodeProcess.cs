@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Weir.Node.Actors;
 using Weir.Node.Admin;
 using Weir.Node.Cluster;
+using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Exporters;
 using Weir.Node.Fleet;
 using Weir.Node.Http.Server;
@@ -81,6 +82,10 @@ internal sealed class NodeProcess(
             log.Write(LogSeverity.Error, Part, "cannot start", new LogField("error", unusable.Message));
             return 1;
         }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            return 0; // while it waited to join
+        }
     }
 
     public void Dispose() => _loading.Dispose();
@@ -93,9 +98,10 @@ internal sealed class NodeProcess(
         var block = BlockOf<ClusterBlockOptions>(early, "cluster");
         var clustering = settings.Cluster.Apply(block, out var problems);
         if (problems.Count > 0) return Refuse(problems);
+        await PrepareStorageAsync();
+        var member = await FindMembershipAsync(stop);
         await using var actors = new NodeActors(log, _time);
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
-        await PrepareStorageAsync();
         // Disposed from the bottom up: sources first, the listener last, because it may be a destination (the store).
         using var store = OpenStore();
         var listen = settings.Address ?? PromtailEndpoint(early) ?? ListenEndpoint.Default;
@@ -103,52 +109,64 @@ internal sealed class NodeProcess(
         await using var server = new AdminServer(listen, access);
         await using var spool = OpenSpool();
         var identity = NodeIdentity.ReadOrMake(settings.SpoolPath);
-        // Null in a node alone: then fragments go to this node's own writers, and nothing else is different.
-        await using var transport = ClusterTransport.Open(
-            clustering, identity.Id, () => EpochFile.Add(settings.SpoolPath, spool.FirstId, log),
-            () => HandoverLedger.Open(settings.SpoolPath, log, _time), events, log, _metrics, _time);
-        await using var delivery = new NodeDelivery(
-            spool, _labels, events, _time, Random.Shared, transport?.Route);
-        await using var writers = transport?.MakeWriters(delivery.Pauses);
+        // The one place where a node alone, a member of a cluster and a node with a broker differ.
+        await using var fleet = Fleets.Open(
+            member, settings.Fleet, clustering is null ? null : () => OpenBroker(clustering, identity, spool, events),
+            actors.System, events, _time);
+        await using var delivery = new NodeDelivery(spool, _labels, events, _time, Random.Shared, fleet.Route);
+        var ties = fleet.Attach(delivery);
         var own = new OwnLogSource(log, _labels, _time, _metrics);
         using var factory = new ComponentFactory(
-            log, own, access, delivery, _time, writers: writers,
-            cluster: block ?? new ClusterBlockOptions(), isUndefined: transport is null ? null : transport.IsUndefined)
+            log, own, access, delivery, _time, writers: ties.Writers, cluster: block ?? new ClusterBlockOptions(),
+            isUndefined: ties.IsUndefined)
         {
             Alloy = before.Alloy, InputEnded = stopping.Stop,
         };
         await using var graph = new Graph(factory.Make, _labels, events, _time);
-        _configuration = new ConfigurationState(
-            settings.Configuration ?? BuiltInConfiguration.Name, _metrics, _time);
+        _configuration = new ConfigurationState(settings.Configuration ?? BuiltInConfiguration.Name, _metrics, _time);
         ClusterPart? cluster = null;
         Func<IReadOnlyList<ComponentState>> running =
             () => [.. _configuration.Shown, .. cluster?.Shown ?? [], .. graph.Components];
         cluster = new ClusterPart(
-            identity, transport?.CreateLinks(writers) ?? new ClusterLinks(), running, delivery, spool, events, _time,
-            () => server.Address, stopping.Stop);
+            identity, ties, running, delivery, spool, events, _time, () => server.Address, stopping.Stop);
         _presence = cluster.Participation.Presence;
-        var host = Assemble(graph, delivery, cluster, [writers?.Supervisor, transport?.Supervisor], events);
-        factory.Sharing = cluster.Participation.Members;
-        factory.Facts = FactsOf(identity, cluster);
+        var host = Assemble(graph, delivery, cluster, events);
+        (factory.Sharing, factory.Facts) = (cluster.Participation.Members, FactsOf(identity, cluster));
         Func<CancellationToken, Task<IReadOnlyList<string>>> reload =
             cancel => ReloadAsync(graph, server.Address, access, cancel);
+        server.Front = ties.Front;
         await server.StartAsync(
             [.. Routes(running, delivery, factory.Exporters, store, reload), .. cluster.Routes, new ActorRoutes(host)],
             stop);
         await delivery.StartAsync(stop);
         var errors = await LoadAsync(graph, early ?? ReadBuiltIn(server.Address, access), stop);
         if (errors.Count > 0) return Refuse(errors);
+        await fleet.StartAsync(cluster, stop);
         _unready = "";
         _manager.Ready();
         var announcements = new StartAnnouncements(settings, log, _metrics, _time);
         announcements.SayWhereToLook(server.Address, access);
-        var following = transport?.FollowAsync(writers, cluster.Participation.Members, stop) ?? Task.CompletedTask;
-        await WorkAsync(graph, own, cluster, following, host, announcements.FollowAsync(events, stop), reload, stop);
+        await WorkAsync(graph, own, cluster, host, announcements.FollowAsync(events, stop), reload, stop);
         log.Write(LogSeverity.Info, Part, "stopping: the sources first, then the spool stores what they read");
         _unready = "it is stopping";
-        if (writers is not null) await writers.DrainAsync(); // others go on with its shards meanwhile
+        await fleet.LeaveAsync(); // others go on with its work meanwhile
         return 0;
     }
+
+    /// <summary>A native build that turns out to be a writer does not come back from here.</summary>
+    private async Task<Membership?> FindMembershipAsync(CancellationToken stop)
+    {
+        var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop);
+        if (member is { IsWriter: true }) WriterBuild.HandOver();
+        settings = settings with { IsHost = member is { IsWriter: false } };
+        return member;
+    }
+
+    private ClusterTransport OpenBroker(
+        ClusterBlockOptions options, NodeIdentity identity, SqliteSpool spool, NodeEvents events) =>
+        ClusterTransport.Open(
+            options, identity.Id, EpochFile.Add(settings.SpoolPath, spool.FirstId, log),
+            HandoverLedger.Open(settings.SpoolPath, log, _time), events, _time);
 
     private NodeFacts FactsOf(NodeIdentity identity, ClusterPart cluster) => new(
         identity.Id, Path.Combine(settings.StoragePath, StorageFolder.Served),
@@ -162,20 +180,17 @@ internal sealed class NodeProcess(
     }
 
     /// <summary>The tree of all that runs on this host.</summary>
-    /// <param name="remote">What works with the broker; null where the node has none of it.</param>
-    private Supervisor Assemble(
-        Graph graph, NodeDelivery delivery, ClusterPart cluster, IEnumerable<Supervisor?> remote, NodeEvents events)
+    private Supervisor Assemble(Graph graph, NodeDelivery delivery, ClusterPart cluster, NodeEvents events)
     {
         var host = new Supervisor(Environment.MachineName, "host", events, _time);
         host.Adopt(graph.Supervisor);
         host.Adopt(delivery.Supervisor);
         host.Adopt(cluster.Participation.Supervisor);
-        foreach (var part in remote.OfType<Supervisor>()) cluster.Participation.Supervisor.Adopt(part);
         return host;
     }
 
     private async Task WorkAsync(
-        Graph graph, OwnLogSource own, ClusterPart cluster, Task following, Supervisor host, Task announcements,
+        Graph graph, OwnLogSource own, ClusterPart cluster, Supervisor host, Task announcements,
         Func<CancellationToken, Task<IReadOnlyList<string>>> reload, CancellationToken stop)
     {
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
@@ -188,7 +203,6 @@ internal sealed class NodeProcess(
             graph.Supervisor.RunAsync(graph.RunAsync, RestartPolicy.Forever, stop),
             host.CreateChild("own log", "loop").RunAsync(own.RunAsync, RestartPolicy.Forever, stop),
             cluster.Participation.RunAsync(stop),
-            following,
             _manager.KeepAliveAsync(stop),
             announcements,
             _remote?.FollowAsync(reload, stop) ?? Task.CompletedTask,
@@ -312,8 +326,8 @@ internal sealed class NodeProcess(
 
     private ReadConfiguration ReadBuiltIn(Uri address, AdminAccess access) => reader.Read([new SourceFile(
         BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
-            Environment.GetEnvironmentVariable, Path.Exists, new Uri(address, "/loki/api/v1/push").ToString(),
-            access.OwnToken))]);
+            Environment.GetEnvironmentVariable, Path.Exists,
+            settings.IsHost ? null : new Uri(address, "/loki/api/v1/push").ToString(), access.OwnToken))]);
 
     /// <summary>A block that is needed before the graph runs; it refers to no component.</summary>
     private static T? BlockOf<T>(ReadConfiguration? read, string name)

@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Node.Cluster;
+using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Store;
 using Weir.Routing.Configuration.Binding;
 
@@ -30,6 +31,12 @@ internal sealed record NodeSettings(
 
     /// <summary>For whom the command line was written.</summary>
     public Dialect Dialect { get; init; }
+
+    /// <summary>What the command line and the environment say of a cluster of writers.</summary>
+    public FleetSettings Fleet { get; init; } = new();
+
+    /// <summary>It has turned out to be a host of such a cluster.</summary>
+    public bool IsHost { get; init; }
 
     /// <summary>Has the configuration, of which <c>Path</c> is a copy; null: it is a file of this host.</summary>
     public ConfigurationServer? Server { get; init; }
@@ -70,5 +77,5 @@ internal sealed record NodeSettings(
 
     public string SpoolPath => System.IO.Path.Combine(StoragePath, "spool");
 
-    public bool ServesStore => StoreEnabled ?? Configuration is null;
+    public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
 }

@@ -35,7 +35,10 @@ internal static partial class StorageFolder
     private const string Spool = "spool";
 
     private static readonly string[] Kept =
-        [Spool, "store.db", "store.db-wal", "store.db-shm", CopyOfRemote, CopyOfRemote + ".before", Served];
+    [
+        Spool, "store.db", "store.db-wal", "store.db-shm", CopyOfRemote, CopyOfRemote + ".before", Served,
+        Cluster.Enrolment.Membership.FolderName,
+    ];
 
     /// <summary>What the process makes from here on is closed to other users.</summary>
     public static void CloseWhatIsMade() => _ = SetMask(OthersBits);
@@ -172,7 +175,7 @@ internal static partial class StorageFolder
         }
     }
 
-    private static unsafe uint OwnerOf(string path, int flags = 0)
+    public static unsafe uint OwnerOf(string path, int flags = 0)
     {
         StatxBuffer buffer;
         if (LibC.Statx(LibC.AtCurrentDirectory, path, flags, LibC.StatxBasicAndBirth, &buffer) == 0) return buffer.User;

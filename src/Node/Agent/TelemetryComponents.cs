@@ -3,7 +3,6 @@ using Weir.Node.Http.Clients;
 using Weir.Node.Sources.Otlp;
 using Weir.Node.Sources.Sampling;
 using Weir.Protocol.Otlp;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Ports;
@@ -20,7 +19,7 @@ namespace Weir.Node.Agent;
 /// <param name="writers">As for <see cref="ComponentFactory"/>, as is the next.</param>
 internal sealed class TelemetryComponents(
     NodeDelivery delivery, TimeProvider time, Func<string, IEndpointOptions, IPushClient>? open,
-    ShardedWriters? writers, Func<string, bool>? isUndefined)
+    IClusterWriters? writers, Func<string, bool>? isUndefined)
 {
     /// <summary>Every block's name and what stands behind it.</summary>
     public IReadOnlyDictionary<string, Func<IComponentHost, IComponent>> Makers =>

@@ -61,7 +61,7 @@ internal sealed class ClusterHealth(
             : $"no connection to the broker since {at}: {status.LastError}; nothing is lost, spools keep what comes";
     }
 
-    private static ComponentState StateOf(
+    public static ComponentState StateOf(
         string id, DateTimeOffset since, string message, HealthState state = HealthState.Unhealthy) =>
         new(id, id, new Health(state, message, since), [], null, null, null);
 }

@@ -5,32 +5,12 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
-
-/// <summary>What ties a node to others; a node alone has none of it.</summary>
-/// <param name="Messages">Between nodes.</param>
-/// <param name="Broker">How the broker is.</param>
-/// <param name="Shards">Those of this node.</param>
-/// <param name="ShardCount">Into how many a destination is parted.</param>
-internal sealed record ClusterLinks(
-    INodeMessages? Messages = null, Func<BrokerStatus>? Broker = null, IShardOwners? Shards = null, int ShardCount = 0)
-{
-    public IReadOnlyList<string> Roles { get; init; } = [NodeSelf.Agent, NodeSelf.Writer];
-
-    /// <summary>Reads the broker's dead letters, given the destinations that there may be some of; null: there is no
-    /// broker.</summary>
-    public Func<Func<IEnumerable<string>>, ClusterDeadLetters>? Letters { get; init; }
-
-    /// <summary>What this node did with fragments of others; null: there is no broker.</summary>
-    public IHandoverLedger? Handovers { get; init; }
-
-    /// <summary>What people call the node.</summary>
-    public string Name { get; init; } = Environment.MachineName;
-}
 
 /// <summary>The node's part in the cluster, with what operators see and steer of it.</summary>
 internal sealed class ClusterPart
@@ -38,6 +18,10 @@ internal sealed class ClusterPart
     /// <summary>Between the answer to who asked for a drain and the end: the answer is to arrive.</summary>
     private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How often a host that drains looks at its lanes.</summary>
+    private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(250);
+
+    private readonly ClusterLinks _ties;
     private readonly NodeDelivery _delivery;
     private readonly TimeProvider _time;
     private readonly Action _stop;
@@ -53,11 +37,12 @@ internal sealed class ClusterPart
         NodeIdentity identity, ClusterLinks ties, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
         ISpool spool, NodeEvents events, TimeProvider time, Func<Uri> address, Action stop)
     {
+        _ties = ties;
         _delivery = delivery;
         _time = time;
         _clock = new ClockWatch(time);
         _stop = stop;
-        var self = new NodeSelf(identity.Id, ties.Name, ties.Roles, NodeVersion.Text, time.GetUtcNow());
+        var self = new NodeSelf(ties.Id ?? identity.Id, ties.Name, ties.Roles, NodeVersion.Text, time.GetUtcNow());
         var description = new NodeDescription(
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
             new TrafficMeter(events.Metrics, time));
@@ -65,19 +50,30 @@ internal sealed class ClusterPart
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, Drain);
         Participation = new Participation(
             new ParticipationParts(
-                self, ties.Messages, description.Describe, service, delivery.Pauses, delivery.Taps),
+                self, ties.Messages, Describe, service, delivery.Pauses, delivery.Taps)
+            {
+                IsLinked = ties.IsLinked,
+            },
             events, time, Random.Shared);
+        foreach (var part in ties.Supervisors) Participation.Supervisor.Adopt(part);
         _health = new ClusterHealth(
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);
         _letters = ties.Letters?.Invoke(() => Participation.Members.All.Where(member => member.IsLive)
             .SelectMany(member => member.State.Destinations.Select(one => one.Id)).Distinct());
+
+        Protocol.Cluster.NodeState Describe()
+        {
+            var state = description.Describe();
+            ties.Amend?.Invoke(state);
+            return state;
+        }
     }
 
     public Participation Participation { get; }
 
     /// <summary>How the node's tie to the others and its clock are: shown beside the components while something is
     /// wrong.</summary>
-    public IReadOnlyList<ComponentState> Shown => [.. _health.Shown, .. _clock.Shown];
+    public IReadOnlyList<ComponentState> Shown => [.. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
 
     public IEnumerable<IAdminRoutes> Routes =>
     [
@@ -89,6 +85,7 @@ internal sealed class ClusterPart
         new ServiceRoutes(Participation, _time),
         new AuditRoutes(Participation, _delivery, _time),
         new LiveTailRoutes(Participation, _time),
+        .. _ties.Routes,
     ];
 
     private void Drain()
@@ -99,7 +96,13 @@ internal sealed class ClusterPart
 
     private async Task StopSoonAsync()
     {
+        var asked = _time.GetTimestamp();
         await Task.Delay(StopAfter, _time);
+        // A host is the only one who has its lines, and its disk may go with it. The stop delivers the newest ones.
+        while (_ties.IsLinked && _delivery.Lanes.Any(lane => lane is { BacklogFragments: > 0 } and not
+            { State: LaneState.Orphaned } && (lane.State != LaneState.Sending
+                || lane.OldestAge + TimeSpan.FromSeconds(1) >= _time.GetElapsedTime(asked))))
+            await Task.Delay(DrainPoll, _time);
         _stop();
     }
 }

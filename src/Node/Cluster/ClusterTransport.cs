@@ -2,22 +2,27 @@ using Weir.Node.Broker;
 using Weir.Node.Spool;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The node's broker and what goes over it. A node alone has none.</summary>
-internal sealed class ClusterTransport : IAsyncDisposable
+/// <summary>A node of a fleet that shares a broker: the broker, and what goes over it.</summary>
+internal sealed class ClusterTransport : IFleet
 {
     private readonly ClusterBlockOptions _options;
     private readonly RabbitMqBroker _broker;
     private readonly NodeEvents _events;
     private readonly TimeProvider _time;
     private readonly HandoverLedger _ledger;
+    private readonly ClusterRoute _route;
     private ILiveWriters? _live;
+    private ShardedWriters? _writers;
+    private Task _following = Task.CompletedTask;
 
     private ClusterTransport(
         ClusterBlockOptions options, ClusterRoute route, RabbitMqBroker broker, HandoverLedger ledger,
@@ -28,25 +33,20 @@ internal sealed class ClusterTransport : IAsyncDisposable
         _broker = broker;
         _events = events;
         _time = time;
-        Route = route;
+        _route = route;
     }
 
-    /// <summary>The parent of the broker's loops.</summary>
-    public Supervisor Supervisor => _broker.Supervisor;
-
-    /// <summary>Where fragments of this node go.</summary>
-    public ClusterRoute Route { get; }
+    public FragmentRoute Route => _route;
 
     /// <summary>Connects in the background.</summary>
     /// <param name="node">Id of this node.</param>
-    /// <param name="makeEpochs">Those of this node's fragments; called where it is not alone.</param>
-    /// <param name="openLedger">Likewise; its owner is the transport.</param>
-    /// <returns>Null where there are no options: the node is alone.</returns>
-    public static ClusterTransport? Open(
-        ClusterBlockOptions? options, string node, Func<FragmentEpochs> makeEpochs, Func<HandoverLedger> openLedger,
-        NodeEvents events, IProcessLog log, MetricRegistry metrics, TimeProvider time)
+    /// <param name="epochs">Those of this node's fragments.</param>
+    /// <param name="ledger">Its owner is the transport.</param>
+    public static ClusterTransport Open(
+        ClusterBlockOptions options, string node, FragmentEpochs epochs, HandoverLedger ledger, NodeEvents events,
+        TimeProvider time)
     {
-        if (options is null) return null;
+        var (log, metrics) = (events.Log, events.Metrics);
         metrics.Gauge("weir_cluster_shards", "Shards of each destination, as this node is configured.").With()
             .Set(options.Shards);
         // For Alloy's dashboards. A node alone shows neither: an alert compares the two over all nodes.
@@ -81,48 +81,61 @@ internal sealed class ClusterTransport : IAsyncDisposable
         var route = new ClusterRoute(broker, names, node, options.Shards)
         {
             HeldBackBy = (destination, tenant, shard) => made?.HeldBackBy(destination, tenant, shard) ?? "",
-            Epochs = makeEpochs(),
+            Epochs = epochs,
         };
-        return made = new ClusterTransport(options, route, broker, openLedger(), events, time);
+        return made = new ClusterTransport(options, route, broker, ledger, events, time);
     }
 
-    /// <summary>What owns shards on this node; the caller's.</summary>
-    /// <returns>Null where it has not the role.</returns>
-    public ShardedWriters? MakeWriters(LanePauses pauses) => !_options.Roles.Contains(NodeSelf.Writer) ? null
-        : new ShardedWriters(
-            _broker, Route.Names, Route.Node, Route.Shards,
+    public ClusterLinks Attach(NodeDelivery delivery)
+    {
+        _writers = !_options.Roles.Contains(NodeSelf.Writer) ? null : new ShardedWriters(
+            _broker, _route.Names, _route.Node, _route.Shards,
             new TenantGates(_time, (destination, endpoint, tenant) =>
                 Volatile.Read(ref _live)?.CountServing(destination, endpoint, tenant) ?? 1),
-            pauses, _events, _time, Random.Shared, _ledger);
+            delivery.Pauses, _events, _time, Random.Shared, _ledger);
+        return new ClusterLinks(_broker, () => _broker.Status, _writers, _route.Shards)
+        {
+            Roles = _options.Roles,
+            Name = NameOf(_options),
+            Letters = destinations => new ClusterDeadLetters(
+                _broker, _route.Names, _route.Shards, destinations, _time, _ledger),
+            Handovers = _ledger,
+            Writers = _writers,
+            IsUndefined = IsUndefined,
+            Supervisors = _writers is null ? [_broker.Supervisor] : [_writers.Supervisor, _broker.Supervisor],
+        };
+    }
 
-    public ClusterLinks CreateLinks(ShardedWriters? writers) =>
-        new(_broker, () => _broker.Status, writers, Route.Shards)
+    /// <summary>Shares shards out among the live writers until the node stops.</summary>
+    public Task StartAsync(ClusterPart node, CancellationToken stop)
     {
-        Roles = _options.Roles,
-        Name = NameOf(_options),
-        Letters = destinations => new ClusterDeadLetters(
-            _broker, Route.Names, Route.Shards, destinations, _time, _ledger),
-        Handovers = _ledger,
-    };
+        var live = node.Participation.Members;
+        Volatile.Write(ref _live, live);
+        if (_writers is { } writers)
+        {
+            _following = writers.Supervisor.RunAsync(
+                end => writers.FollowAsync(live, end), RestartPolicy.Forever, stop);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public async ValueTask LeaveAsync()
+    {
+        await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_writers is not null) await _writers.DrainAsync();
+    }
 
     /// <summary>Whether the cluster can be heard, and no live writer in it has endpoints for a destination.</summary>
-    public bool IsUndefined(string destination) => Volatile.Read(ref _live) is { } live
+    private bool IsUndefined(string destination) => Volatile.Read(ref _live) is { } live
         && _broker.Status.IsConnected && live.WritersOf(destination).Count == 0;
-
-    /// <summary>Shares shards out among the live writers until cancelled.</summary>
-    public async Task FollowAsync(ShardedWriters? writers, ILiveWriters live, CancellationToken cancel)
-    {
-        Volatile.Write(ref _live, live);
-        if (writers is null) return;
-        await writers.Supervisor.RunAsync(
-            stop => writers.FollowAsync(live, stop), RestartPolicy.Forever, cancel);
-    }
 
     private string HeldBackBy(string destination, string tenant, int shard) =>
         Volatile.Read(ref _live)?.HeldBackBy(destination, tenant, shard) ?? "";
 
     public async ValueTask DisposeAsync()
     {
+        if (_writers is not null) await _writers.DisposeAsync();
         await _broker.DisposeAsync();
         _ledger.Dispose();
     }

@@ -127,6 +127,9 @@ internal sealed class RunFlags
         _cluster.AddTo(command);
     }
 
+    /// <summary>Whether <c>--storage.path</c> is given.</summary>
+    public bool HasStorage(ParseResult parsed) => _storage.IsGiven(parsed);
+
     /// <summary>Whether nothing is to be delivered.</summary>
     public bool IsDryRun(ParseResult parsed) => parsed.GetValue(_dryRun);
 
@@ -178,12 +181,14 @@ internal sealed class RunFlags
         if (!TryReadServer(parsed, path, out var server, out problem)) return false;
         // Beside Promtail's positions is known only when the file is.
         if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
+        var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
+        if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)) return false;
         settings = new NodeSettings(
             path, hostFolder, _format.Value(parsed),
             parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
-            storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed),
-            _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable)))
+            storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
         {
+            Fleet = fleet,
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,

@@ -25,6 +25,8 @@ internal sealed class StorageFlags
         command.Add(_alloy);
     }
 
+    public bool IsGiven(ParseResult parsed) => parsed.GetValue(_storage) is not null;
+
     /// <returns>The folder of the node, "" where Promtail's file decides; and Alloy's.</returns>
     public (string Storage, string Alloy) Value(ParseResult parsed, Dialect dialect)
     {

@@ -15,7 +15,11 @@ namespace Weir.Routing.Cluster;
 /// <param name="Service">Does what other nodes ask.</param>
 public sealed record ParticipationParts(
     NodeSelf Self, INodeMessages? Wire, Func<NodeState> Describe, INodeService Service, LanePauses Pauses,
-    LineTaps Taps);
+    LineTaps Taps)
+{
+    /// <inheritdoc cref="Members.AreLinked"/>
+    internal bool IsLinked { get; init; }
+}
 
 /// <summary>A node's part in the cluster: presence, requests and live tails over one way of messages. A single node
 /// takes part in a cluster of one.</summary>
@@ -34,7 +38,7 @@ public sealed class Participation
         _membershipEvents = new MembershipEvents(events);
         _time = time;
         _link = new NodeLink(parts.Self, parts.Wire, events, time);
-        _members = new Members(parts.Self, events, time);
+        _members = new Members(parts.Self, events, time) { AreLinked = parts.IsLinked };
         Presence = new Presence(_link, _members, Describe, time);
         Requests = new NodeRequests(_link, parts.Service, _members, events, time, random);
         Tails = new TailFeeds(_link, events, time, random);
@@ -118,6 +122,9 @@ public sealed class Participation
     {
         switch (message.BodyCase)
         {
+            case NodeMessage.BodyOneofCase.Request or NodeMessage.BodyOneofCase.TailOrder when !MayAsk(message.From):
+                _membershipEvents.NodeMessageSkipped("not_an_operator", $"from the host {message.From}");
+                break;
             case NodeMessage.BodyOneofCase.State:
                 TakeState(message, bytes);
                 break;
@@ -144,6 +151,11 @@ public sealed class Participation
                 break;
         }
     }
+
+    /// <summary>Where nodes are linked, operators ask through writers. A host hears of no writer but its own, which
+    /// passes on only what writers ask.</summary>
+    private bool MayAsk(string node) =>
+        !_parts.IsLinked || node == Self.Id || (_members.Find(node)?.IsWriter ?? !Self.Roles.Contains(NodeSelf.Writer));
 
     private void TakeState(NodeMessage message, int bytes)
     {

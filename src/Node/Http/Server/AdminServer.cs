@@ -48,10 +48,14 @@ public sealed class AdminServer : IAsyncDisposable
         ListenSockets.AddTo(builder.Services);
         _application = builder.Build();
         _application.UseWebSockets();
+        _application.Use((context, next) => Front is { } front ? front(context, next) : next(context));
         _application.Use(access.CheckAsync);
         _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
         _application.Use(RefuseMalformedAsync);
     }
+
+    /// <summary>Gets each request before the node's own credentials are asked for. Set it before the start.</summary>
+    internal Func<HttpContext, RequestDelegate, Task>? Front { get; set; }
 
     /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
     public Uri Address => new(_application.Urls.First());

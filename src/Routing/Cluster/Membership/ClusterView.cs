@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Membership;
 
@@ -9,10 +10,19 @@ namespace Weir.Routing.Cluster.Membership;
 /// <param name="members">Of <see cref="Members.All"/>.</param>
 public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses)
 {
+    /// <summary>In the error of a host's lane whose cause the writer keeps to itself.</summary>
+    internal const string AskAWriter = "`weir status` on a writer says more";
+
     /// <summary>No cluster has more; a larger count is a mistake of its sender.</summary>
     private const int ShardsMax = 4096;
 
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
+
+    // A host is told how its lane is, and only the writer knows why.
+    private readonly ILookup<string, string> _causes = members
+        .Where(member => member is { IsShown: true, IsWriter: true, State.Broker: null })
+        .SelectMany(member => member.State.Lanes).Where(lane => lane is { BacklogBytes: 0, LastError.Length: > 0 })
+        .ToLookup(lane => LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant), lane => lane.LastError);
 
     public IReadOnlyList<MemberView> Members => [.. members.Select(Describe)];
 
@@ -107,7 +117,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         var state = member.State;
         return new MemberView(
             member.Id, state.Name, [.. state.Roles], state.Version, member.Condition, state.IsDraining, state.Address,
-            member.StartedAt, Seconds(state.UptimeMs), member.LastSeen,
+            member.StartedAt, Seconds(state.UptimeMs + (long)member.Age.TotalMilliseconds),
+            member.LastSeen + member.Age,
             member.IsLive && state.UnhealthyCount == 0, [.. state.Unhealthy], state.Components,
             state.Spool is null ? null : new SpoolView(
                 state.Spool.Bytes, state.Spool.BytesMax, state.Spool.Fragments, state.Spool.DeadLetters,
@@ -145,7 +156,9 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             id, member.Id, lane.Destination, lane.Endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
             lane.InFlightFragments, double.IsFinite(lane.BytesPerSecond) ? Math.Round(lane.BytesPerSecond, 1) : 0,
-            lane.LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
+            lane.LastError.Contains(AskAWriter, StringComparison.Ordinal)
+                ? _causes[id].FirstOrDefault(lane.LastError) : lane.LastError,
+            lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
         {
             RefusedEntries = lane.RefusedEntries,
             RefusedLately = lane.RefusedLately,
@@ -157,7 +170,9 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         var named = _live.Select(member => (member, destination: member.State.Destinations.FirstOrDefault(
             one => one.Id == id))).Where(one => one.destination is not null).ToArray();
-        var defining = named.Where(one => one.member.IsWriter && one.destination!.Endpoints.Count > 0).ToArray();
+        // A host of a cluster names endpoints only to itself: those that its writers have told it.
+        var defining = named.Where(one => one.destination!.Endpoints is [var first, ..]
+            && (one.member.IsWriter || first is ['@', ..] and not LaneKey.Broker)).ToArray();
         var lag = Math.Max(
             lanes.Select(lane => lane.LagSeconds).DefaultIfEmpty(0).Max(),
             shards.Select(shard => shard.OldestAgeSeconds).DefaultIfEmpty(0).Max());

@@ -26,6 +26,9 @@ public enum MemberCondition : byte
 public sealed record Member(
     string Id, DateTimeOffset StartedAt, MemberCondition Condition, DateTimeOffset LastSeen, NodeState State)
 {
+    /// <summary>How long it has been there since <see cref="LastSeen"/> with nothing new to say.</summary>
+    internal TimeSpan Age { get; init; }
+
     /// <summary>Whether it counts as a part of the cluster.</summary>
     public bool IsLive => Condition is MemberCondition.Alive or MemberCondition.Late;
 

@@ -1,5 +1,3 @@
-using System.Text;
-using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
@@ -12,7 +10,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 {
     private readonly MembershipEvents _events = new(events);
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Known> _known = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, KnownNode> _known = new(StringComparer.Ordinal);
     private IReadOnlyList<string> _writers = [];
     private ILookup<string, string> _writersOf = Array.Empty<string>().ToLookup(id => id);
     private string[] _defined = [];
@@ -22,6 +20,10 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private int _shardCount; // of this node
     private long _deafAt; // when this node last had nobody to hear from; 0: never
     private long _expiredAt = time.GetTimestamp();
+
+    /// <summary>A node is there for as long as its link is, and speaks only when something has changed. Otherwise it
+    /// is there for as long as it speaks.</summary>
+    internal bool AreLinked { get; init; }
 
     public IReadOnlyList<string> Writers => Volatile.Read(ref _writers);
 
@@ -132,29 +134,41 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             _known.TryGetValue(message.From, out var known);
             var run = (message.StartedAtMs, state.Sequence);
             // An older run may have had a clock that was ahead: once it is gone, what it said counts no more.
-            if (known is { IsHere: true } && run.CompareTo((known.StartedAtMs, known.State.Sequence)) <= 0)
+            // Of linked nodes, a writer has sorted out what is old.
+            if (known is { IsHere: true } && !AreLinked
+                && run.CompareTo((known.StartedAtMs, known.State.Sequence)) <= 0)
                 return false;
             if (!HasRoom(known, bytes)) return false;
             isNew = known is not { IsHere: true } || known.StartedAtMs != message.StartedAtMs;
             _stateBytes += bytes - (known?.Bytes ?? 0);
             if (message.From == self.Id) NoteSelf(state);
-            _known[message.From] = new Known(
-                message.From, message.StartedAtMs, state, bytes, time.GetTimestamp(), time.GetUtcNow());
-            Recount();
+            _known[message.From] = new KnownNode(
+                message.From, message.StartedAtMs, state, bytes, time.GetTimestamp(), time.GetUtcNow())
+            {
+                IsLinked = AreLinked,
+            };
+            // The report of one of thousands of hosts changes no count.
+            if (!AreLinked || isNew || known!.IsWriter) Recount();
         }
 
         if (isNew && message.From != self.Id) _events.MemberJoined(message.From, state.Name, state.Version);
         return isNew;
     }
 
-    /// <summary>A node said goodbye.</summary>
+    /// <summary>Says in the place of a node that the link to it has broken.</summary>
+    internal static NodeMessage LossOf(string node, long startedAtMs) =>
+        new() { From = node, StartedAtMs = startedAtMs, Goodbye = new Goodbye { IsLost = true } };
+
+    /// <summary>A node said goodbye, or its link has broken.</summary>
     public void Leave(NodeMessage message)
     {
-        Known? known;
+        KnownNode? known;
         lock (_gate)
         {
             if (!_known.TryGetValue(message.From, out known) || known.StartedAtMs != message.StartedAtMs
                 || !known.IsHere) return;
+            known.Unlink(time);
+            if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
             Recount();
         }
@@ -167,7 +181,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     public TimeSpan Expire()
     {
         var next = MembershipLimits.GoneAfter;
-        List<Known> gone = [];
+        List<KnownNode> gone = [];
         lock (_gate)
         {
             // Stopped or starved itself, this node cannot tell who else was silent: what they said is still on its way.
@@ -176,7 +190,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             if (wasAway) return MembershipLimits.PublishEvery;
             foreach (var known in _known.Values)
             {
-                if (known.Id == self.Id) continue;
+                if (known.Id == self.Id || known.IsLinked) continue;
                 var silent = time.GetElapsedTime(known.SeenAt);
                 if ((known.IsHere && silent >= MembershipLimits.GoneAfter) || (known.IsUnheard && !IsDeaf))
                 {
@@ -197,7 +211,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         return next;
     }
 
-    private static ulong Mix(ulong hash)
+    internal static ulong Mix(ulong hash)
     {
         hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccd;
         hash = (hash ^ (hash >> 33)) * 0xc4ceb9fe1a85ec53;
@@ -208,16 +222,16 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     {
         foreach (var lane in state.Lanes)
         {
-            if (lane.BacklogFragments > 0 && lane.Destination == destination && lane.Endpoint == endpoint
-                && lane.Tenant == tenant) return true;
+            if (lane.BacklogFragments + lane.InFlightFragments > 0 && lane.Destination == destination
+                && lane.Endpoint == endpoint && lane.Tenant == tenant) return true;
         }
 
         return false;
     }
 
     /// <summary>With another number of shards a writer would look for them elsewhere; 0 is none.</summary>
-    private bool TakesShards(Known known) => known.IsHere && !known.State.IsDraining
-        && known.State.Roles.Contains(NodeSelf.Writer)
+    private bool TakesShards(KnownNode known) => known.IsHere && !known.State.IsDraining
+        && known.IsWriter
         && (known.State.ShardCount == _shardCount || known.State.ShardCount == 0 || _shardCount == 0);
 
     /// <summary>Nobody can be heard, or could be until some moments ago.</summary>
@@ -230,7 +244,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     }
 
     /// <summary>Under the gate. Those that went first make room.</summary>
-    private bool HasRoom(Known? known, int bytes)
+    private bool HasRoom(KnownNode? known, int bytes)
     {
         if (bytes > MembershipLimits.StateBytesMax)
         {
@@ -238,8 +252,10 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             return false;
         }
 
-        while (known is null && _known.Count >= MembershipLimits.MembersMax
-            || _stateBytes + bytes - (known?.Bytes ?? 0) > MembershipLimits.StatesBytesMax)
+        var (countMax, bytesMax) = AreLinked
+            ? (MembershipLimits.LinkedMembersMax, MembershipLimits.LinkedStatesBytesMax)
+            : (MembershipLimits.MembersMax, MembershipLimits.StatesBytesMax);
+        while (known is null && _known.Count >= countMax || _stateBytes + bytes - (known?.Bytes ?? 0) > bytesMax)
         {
             var gone = _known.Values.Where(one => !one.IsHere && one != known).MinBy(one => one.SeenAt);
             if (gone is null)
@@ -254,7 +270,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         return true;
     }
 
-    private void Forget(Known known)
+    private void Forget(KnownNode known)
     {
         _known.Remove(known.Id);
         _stateBytes -= known.Bytes;
@@ -277,53 +293,19 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         _writersChanged.Set();
     }
 
-    private Member Describe(Known known)
+    private Member Describe(KnownNode known)
     {
-        var silent = known.Id == self.Id ? TimeSpan.Zero : time.GetElapsedTime(known.SeenAt);
+        var age = time.GetElapsedTime(known.SeenAt);
+        var silent = known.Id == self.Id || known.IsLinked ? TimeSpan.Zero : age;
         var condition = known.HasLeft ? MemberCondition.Left
             : known.IsUnheard ? MemberCondition.Unknown
             : known.IsGone || silent >= MembershipLimits.GoneAfter ? MemberCondition.Gone
             : silent >= MembershipLimits.LateAfter ? MemberCondition.Late : MemberCondition.Alive;
         return new Member(
             known.Id, DateTimeOffset.FromUnixTimeMilliseconds(known.StartedAtMs), condition, known.LastSeen,
-            known.State);
-    }
-
-    private sealed class Known(
-        string id, long startedAtMs, NodeState state, int bytes, long seenAt, DateTimeOffset lastSeen)
-    {
-        public string Id => id;
-
-        /// <summary>Of the id: the same on every node.</summary>
-        public ulong Hash { get; } = Mix(Crc32C.Of(Encoding.UTF8.GetBytes(id)));
-
-        public long StartedAtMs => startedAtMs;
-
-        public NodeState State => state;
-
-        /// <summary>Destinations that it gives endpoints to, in ordinal order.</summary>
-        public string[] Defined { get; } =
-        [
-            .. state.Destinations.Where(one => one.Endpoints.Count > 0).Select(one => one.Id)
-                .Order(StringComparer.Ordinal),
-        ];
-
-        /// <summary>Lanes that agents should send nothing for; usually none.</summary>
-        public LaneState[] HoldingBack { get; } = [.. state.Lanes.Where(lane => lane.HoldsBack)];
-
-        public int Bytes => bytes;
-
-        public long SeenAt => seenAt;
-
-        public DateTimeOffset LastSeen => lastSeen;
-
-        public bool HasLeft { get; set; }
-
-        public bool IsGone { get; set; }
-
-        /// <summary>It went silent when this node heard nobody.</summary>
-        public bool IsUnheard { get; set; }
-
-        public bool IsHere => !HasLeft && !IsGone;
+            known.State)
+        {
+            Age = known.IsLinked ? age : TimeSpan.Zero,
+        };
     }
 }

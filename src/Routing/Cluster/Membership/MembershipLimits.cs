@@ -38,6 +38,12 @@ public static class MembershipLimits
     /// <summary>Bytes of the states of all nodes, as they came.</summary>
     public const long StatesBytesMax = 64L << 20;
 
+    /// <summary>The same two where nodes report to writers, and hosts hear nothing of each other.</summary>
+    internal const int LinkedMembersMax = 250_000;
+
+    /// <inheritdoc cref="LinkedMembersMax"/>
+    internal const long LinkedStatesBytesMax = 512L << 20;
+
     /// <summary>Bytes of one state; a node leaves out lanes so that its own stays far below.</summary>
     public const int StateBytesMax = 512 << 10;
 

@@ -55,7 +55,8 @@ public sealed class NodeRequests(
         try
         {
             if (!await link.SendAsync(node, new NodeMessage { Request = request }, cancel))
-                return Failed($"node {members.Names.Of(node)} cannot be reached: there is no connection to the broker");
+                return Failed($"node {members.Names.Of(node)} cannot be reached: there is no connection to "
+                    + (members.AreLinked ? "it" : "the broker"));
             return await asked.Answered.Task;
         }
         finally

@@ -1,0 +1,70 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>Exchanges a token for a certificate.</summary>
+internal static class Enroller
+{
+    /// <summary>Enrols a node, and stores its membership.</summary>
+    /// <param name="name">What people call the node.</param>
+    /// <exception cref="IOException">No writer has let it in, or the disk takes nothing.</exception>
+    public static async Task EnrolAsync(
+        Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel)
+    {
+        var answer = token.Key is { } key
+            ? new EnrolmentAnswer
+            {
+                Key = key,
+                Certificate = new Authority(key).Issue(
+                    member.PublicKey, new Caller { Name = name, IsWriter = true }, time.GetUtcNow()),
+            }
+            : await AskAsync(member, token, name, time, cancel);
+        member.Change(stored =>
+        {
+            (stored.Authority, stored.Certificate, stored.Key) = (token.Authority, answer.Certificate, answer.Key);
+            stored.TokenAddresses.Clear();
+            stored.TokenAddresses.Add(token.Addresses);
+        });
+        member.Learn(answer.Directory ?? new FleetDirectory());
+        await member.SaveAsync();
+    }
+
+    private static async Task<EnrolmentAnswer> AskAsync(
+        Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel)
+    {
+        var request = new EnrolmentRequest
+        {
+            Protocol = OfferLimits.Protocol, Token = token, Name = name,
+            PublicKey = ByteString.CopyFrom(member.PublicKey.ExportSubjectPublicKeyInfo()),
+        };
+        var failures = new List<(string Address, string Why)>();
+        foreach (var address in token.Addresses)
+        {
+            using var channel = new WriterChannel(address, token.Authority, own: null);
+            try
+            {
+                var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
+                    request, deadline: (time.GetUtcNow() + OfferLimits.TurnMax).UtcDateTime, cancellationToken: cancel);
+                return answer.Refusal is { } refusal
+                    ? throw new EnrolmentException(refusal.Text) { Refusal = refusal } : answer;
+            }
+            catch (RpcException failure)
+            {
+                cancel.ThrowIfCancellationRequested();
+                failures.Add((address, WriterChannel.Describe(failure)));
+            }
+        }
+
+        var tried = string.Join(", ", failures.Select(one => $"{one.Address} ({one.Why})"));
+        throw failures.TrueForAll(one => one.Why == WriterChannel.Foreign)
+            ? new EnrolmentException(
+                $"the token is of another cluster than the server at {failures[0].Address}; get a new one with "
+                + "`weir cluster token` on that writer")
+            : new EnrolmentException(
+                $"no writer answers: {tried}; see whether the writer runs and this host can reach its port; if the "
+                + "address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
+    }
+}

@@ -1,0 +1,63 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using Google.Protobuf;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>A token as one word that people can copy. A checksum tells a mistyped one from a foreign one.</summary>
+internal static class JoinToken
+{
+    public const string Prefix = "weir1-";
+
+    public static string Write(TokenContent token)
+    {
+        var bytes = new byte[token.CalculateSize() + sizeof(uint)];
+        token.WriteTo(bytes.AsSpan(..^sizeof(uint)));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(^sizeof(uint)), Crc32C.Of(bytes.AsSpan(..^sizeof(uint))));
+        return Prefix + Base64Url.EncodeToString(bytes);
+    }
+
+    /// <exception cref="EnrolmentException">It is none. The text is never repeated.</exception>
+    public static TokenContent Read(string text)
+    {
+        text = text.Trim().TrimStart('\uFEFF');
+        if (text.StartsWith(Authority.OperatorPrefix, StringComparison.Ordinal))
+            throw new EnrolmentException("this is an operator's token; `weir cluster token` prints one to join with");
+        if (!text.StartsWith(Prefix, StringComparison.Ordinal))
+            throw new EnrolmentException($"a token begins with {Prefix}; `weir cluster token` on a writer prints one");
+        var token = Decode(text.AsSpan(Prefix.Length)) ?? throw new EnrolmentException(
+            "the token is mistyped or cut off; copy the whole word that `weir cluster token` prints");
+        return token.Protocol <= OfferLimits.Protocol ? token
+            : throw new EnrolmentException("the token is of a newer version of Weir; upgrade this node");
+    }
+
+    private static TokenContent? Decode(ReadOnlySpan<char> text)
+    {
+        if (!Base64Url.IsValid(text, out var length) || length <= sizeof(uint)) return null;
+        var bytes = Base64Url.DecodeFromChars(text).AsSpan();
+        var content = bytes[..^sizeof(uint)];
+        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])) return null;
+        try
+        {
+            return TokenContent.Parser.ParseFrom(content) is { Addresses.Count: > 0, Authority.Length: 64 } token
+                && token.Addresses.All(WriterAddress.IsOne) ? token : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>A node cannot become or be a member. The message has cause and remedy.</summary>
+/// <param name="mayPass">No writer has answered: it is worth trying again.</param>
+internal sealed class EnrolmentException(string text, bool mayPass = false) : IOException(text)
+{
+    public bool MayPass => mayPass;
+
+    /// <summary>Null where no writer has refused.</summary>
+    public Refusal? Refusal { get; init; }
+}

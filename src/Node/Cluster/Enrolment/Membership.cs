@@ -1,0 +1,142 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Weir.Node.Linux;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>What makes a node a member of a fleet: its key, its certificate and what it has learned. It is one file in
+/// the storage folder.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal sealed class Membership
+{
+    /// <summary>Below the storage folder.</summary>
+    public const string FolderName = "cluster";
+
+    private const uint Version = 1;
+
+    /// <summary>Addresses that are kept of writers that are away: they may be the first to come back.</summary>
+    private const int FormerWritersMax = 16;
+
+    private readonly Lock _gate = new();
+    private Task _saving = Task.CompletedTask;
+    private volatile StoredMembership _stored;
+
+    private Membership(string storage, StoredMembership stored)
+    {
+        (Folder, _stored) = (Path.Combine(storage, FolderName), stored);
+        using var key = OpenKey();
+        PublicKey = new PublicKey(key);
+        Id = NodeCertificates.IdOf(PublicKey);
+    }
+
+    public string Folder { get; }
+
+    public string Id { get; }
+
+    public PublicKey PublicKey { get; }
+
+    /// <summary>Never changed: see <see cref="Change"/>.</summary>
+    public StoredMembership Stored => _stored;
+
+    public bool IsWriter => _stored.Key is not null;
+
+    public bool IsEnrolled => !_stored.Certificate.IsEmpty;
+
+    /// <summary>Where writers may be.</summary>
+    public IEnumerable<string> Addresses => _stored.TokenAddresses.Union(_stored.Directory?.Writers ?? []);
+
+    /// <summary>A member that has yet to be enrolled. Nothing is stored.</summary>
+    public static Membership Create(string storage)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new Membership(
+            storage,
+            new StoredMembership { Version = Version, PrivateKey = ByteString.CopyFrom(key.ExportPkcs8PrivateKey()) });
+    }
+
+    /// <returns>Null where the node is no member.</returns>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static Membership? Read(string storage)
+    {
+        var path = PathIn(Path.Combine(storage, FolderName));
+        try
+        {
+            var stored = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true))
+                .Parse<StoredMembership>(File.ReadAllText(path));
+            return stored.Version <= Version ? new Membership(storage, stored)
+                : throw new EnrolmentException($"{path} is of a newer version of Weir: upgrade this node");
+        }
+        catch (Exception none) when (none is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+        catch (Exception damaged)
+            when (damaged is InvalidJsonException or InvalidProtocolBufferException or CryptographicException)
+        {
+            throw new EnrolmentException(
+                $"{path} is damaged: remove it and run `weir cluster join` again; what waits in the spool stays");
+        }
+    }
+
+    /// <returns>With the private key; null before the enrolment.</returns>
+    public X509Certificate2? OpenCertificate()
+    {
+        if (!IsEnrolled) return null;
+        using var key = OpenKey();
+        using var certificate = X509CertificateLoader.LoadCertificate(_stored.Certificate.Span);
+        return certificate.CopyWithPrivateKey(key);
+    }
+
+    /// <returns>Whether it is different now.</returns>
+    public bool Change(Action<StoredMembership> change)
+    {
+        lock (_gate)
+        {
+            var (before, changed) = (_stored, _stored.Clone());
+            change(changed);
+            _stored = changed;
+            return !changed.Equals(before);
+        }
+    }
+
+    /// <summary>Takes a directory. A destination that it does not name keeps its endpoints: their writers may be
+    /// starting or stopping.</summary>
+    /// <returns>Whether it was news.</returns>
+    public bool Learn(FleetDirectory told) => Change(stored =>
+    {
+        var known = stored.Directory ?? new FleetDirectory();
+        var named = told.Endpoints.Select(one => one.Destination).ToHashSet();
+        var away = known.Writers.Except(told.Writers).Take(FormerWritersMax);
+        stored.Directory = new FleetDirectory
+        {
+            Writers = { told.Writers.Concat(away) },
+            Endpoints = { told.Endpoints.Concat(known.Endpoints.Where(one => !named.Contains(one.Destination))) },
+        };
+    });
+
+    /// <exception cref="IOException">It cannot be written; the file is as it was.</exception>
+    public Task SaveAsync()
+    {
+        lock (_gate) return _saving = SaveAfterAsync(_saving);
+    }
+
+    private async Task SaveAfterAsync(Task before)
+    {
+        const UnixFileMode Owners = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Directory.CreateDirectory(Folder, Owners | UnixFileMode.UserExecute);
+        var text = new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(_stored);
+        await WholeFile.ReplaceAsync(PathIn(Folder), text + "\n", Owners);
+    }
+
+    private ECDsa OpenKey()
+    {
+        var key = ECDsa.Create();
+        key.ImportPkcs8PrivateKey(_stored.PrivateKey.Span, out _);
+        return key;
+    }
+
+    private static string PathIn(string folder) => Path.Combine(folder, "membership");
+}

@@ -1,0 +1,36 @@
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>Finds out at the start whether a node is a member of a fleet, or is to become one.</summary>
+internal static class MembershipFinder
+{
+    private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(5));
+
+    /// <summary>A writer waits here for its enrolment. A host does not: it collects meanwhile.</summary>
+    /// <returns>Null for a node that is in no such fleet.</returns>
+    /// <exception cref="IOException">The membership or the token cannot be used.</exception>
+    public static async Task<Membership?> FindAsync(
+        string storage, FleetSettings settings, IProcessLog log, TimeProvider time, CancellationToken cancel)
+    {
+        var member = Membership.Read(storage);
+        if (member is not null || !settings.HasToken) return member;
+        member = Membership.Create(storage);
+        for (var (failures, said) = (1, ""); ; failures++)
+        {
+            try
+            {
+                if (settings.ReadToken() is { IsForWriters: true } token)
+                    await Enroller.EnrolAsync(member, token, settings.NodeName, time, cancel);
+                return member;
+            }
+            catch (EnrolmentException away) when (away.MayPass)
+            {
+                if (away.Message != said) log.Write(LogSeverity.Warn, "cluster", $"waits to join: {away.Message}");
+                said = away.Message;
+                await Task.Delay(Pause.Delay(failures), time, cancel);
+            }
+        }
+    }
+}

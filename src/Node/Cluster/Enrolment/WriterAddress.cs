@@ -1,0 +1,55 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using Weir.Node.Http.Server;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>Where a writer listens, and what it tells others.</summary>
+/// <param name="Listen">For hosts and other writers: gRPC.</param>
+/// <param name="Host">The name or address by which they reach it.</param>
+/// <param name="Port">Likewise; another one than that of <paramref name="Listen"/> behind a mapped port.</param>
+/// <param name="ActorPort">For other writers alone: Akka.</param>
+internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, int ActorPort)
+{
+    /// <summary>The next after that of the admin endpoint.</summary>
+    public const int PortDefault = 12346;
+
+    public string Advertised => $"{Host}:{Port}";
+
+    /// <summary>Whether it is <c>host:port</c>, and nothing else.</summary>
+    public static bool IsOne(string address) => address.LastIndexOf(':') is > 0 and var colon
+        && Uri.CheckHostName(address[..colon]) != UriHostNameType.Unknown
+        && (address[0] == '[' || address.IndexOf(':', StringComparison.Ordinal) == colon)
+        && address[(colon + 1)..] is [>= '1' and <= '9', ..] port && ushort.TryParse(port, out _);
+
+    /// <summary>Adds the port where an address has none.</summary>
+    /// <exception cref="EnrolmentException">It is no address.</exception>
+    public static string Complete(string address, int port) => IsOne(address) ? address
+        : IsOne($"{address}:{port}") ? $"{address}:{port}"
+        : throw new EnrolmentException($"{address} is no address: write it as writer-1.example.com:{PortDefault}");
+
+    /// <exception cref="EnrolmentException">A setting is no address.</exception>
+    public static WriterAddress Of(StoredMembership settings)
+    {
+        var text = settings.ListenAddress.Length > 0 ? settings.ListenAddress : $":{PortDefault}";
+        if (!ListenEndpoint.TryParse(text, IPAddress.Any, out var listen) || listen.Port is 0 or ushort.MaxValue)
+            throw new EnrolmentException($"--cluster.listen-addr {text} is no address: write it as :{PortDefault}");
+        var isAny = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
+        var advertised = settings.AdvertiseAddress.Length > 0 ? Complete(settings.AdvertiseAddress, listen.Port)
+            : new IPEndPoint(isAny ? FindOwn() : listen.Address, listen.Port).ToString();
+        var colon = advertised.LastIndexOf(':');
+        return new WriterAddress(
+            listen, advertised[..colon], ushort.Parse(advertised[(colon + 1)..], null),
+            settings.ActorPort > 0 ? settings.ActorPort : listen.Port + 1);
+    }
+
+    /// <summary>The address of the interface with the default route, else of any other one.</summary>
+    private static IPAddress FindOwn() => NetworkInterface.GetAllNetworkInterfaces()
+        .Where(one => one.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
+        .Select(one => one.GetIPProperties()).OrderByDescending(one => one.GatewayAddresses.Count > 0)
+        .SelectMany(one => one.UnicastAddresses.Select(unicast => unicast.Address))
+        .FirstOrDefault(one => one.AddressFamily == AddressFamily.InterNetwork && !IPAddress.IsLoopback(one))
+        ?? IPAddress.Loopback;
+}

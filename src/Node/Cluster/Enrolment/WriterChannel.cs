@@ -1,0 +1,69 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>The connection to one address of a writer. It comes about when it is needed, and only with a writer of the
+/// node's own cluster, whatever its name is.</summary>
+internal sealed class WriterChannel : IDisposable
+{
+    /// <summary>The message of a call to a server of another cluster.</summary>
+    public const string Foreign = "it is no writer of this cluster";
+
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
+
+    // The writer pings sooner, which is as good a sign of life.
+    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(20);
+
+    /// <param name="authority">Its public key.</param>
+    /// <param name="own">Null before the enrolment.</param>
+    public WriterChannel(string address, ByteString authority, SslStreamCertificateContext? own)
+    {
+        Http = new HttpClient(new SocketsHttpHandler
+        {
+            UseProxy = false, ConnectTimeout = ConnectWithin, EnableMultipleHttp2Connections = true,
+            KeepAlivePingDelay = PingAfter, KeepAlivePingTimeout = PongWithin,
+            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+            SslOptions = new SslClientAuthenticationOptions
+            {
+                ClientCertificateContext = own, CertificateChainPolicy = NodeCertificates.NoChain,
+                AllowTlsResume = false, // a resumed session would have the certificate before the last
+                RemoteCertificateValidationCallback = (_, shown, _, _) =>
+                    NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true },
+            },
+        })
+        {
+            BaseAddress = new Uri($"https://{address}"), Timeout = Timeout.InfiniteTimeSpan,
+        };
+        Grpc = GrpcChannel.ForAddress(Http.BaseAddress, new GrpcChannelOptions
+        {
+            HttpClient = Http, DisposeHttpClient = true,
+            MaxReceiveMessageSize = 2 * OfferLimits.BytesMax, // a whole offer may come back as dead letters
+        });
+    }
+
+    public HttpClient Http { get; }
+
+    public GrpcChannel Grpc { get; }
+
+    /// <summary>Why a call has failed, in a few words.</summary>
+    public static string Describe(RpcException failure)
+    {
+        var cause = failure.Status.DebugException;
+        for (var inner = cause; inner is not null; inner = inner.InnerException)
+        {
+            if (inner is AuthenticationException { InnerException: null }) return Foreign;
+            if (inner is TimeoutException) return $"no connection within {ConnectWithin.TotalSeconds:0} s";
+        }
+
+        return cause?.GetBaseException().Message.TrimEnd('.') ?? failure.Status.Detail;
+    }
+
+    public void Dispose() => Grpc.Dispose();
+}

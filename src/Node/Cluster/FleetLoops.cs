@@ -1,0 +1,23 @@
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>The loops of a node's part in a fleet. They outlive its sources, whose last lines still have to
+/// leave.</summary>
+internal sealed class FleetLoops(Supervisor supervisor) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<Task> _running = [];
+
+    public Supervisor Supervisor => supervisor;
+
+    public void Start(string name, Func<CancellationToken, Task> run) =>
+        _running.Add(supervisor.CreateChild(name, "loop").RunAsync(run, RestartPolicy.Forever, _stop.Token));
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Task.WhenAll(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+}

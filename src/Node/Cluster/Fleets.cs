@@ -1,0 +1,32 @@
+using Akka.Actor;
+using Akka.Streams;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>Chooses how a node works with others.</summary>
+internal static class Fleets
+{
+    /// <param name="member">Null where the node has joined no cluster.</param>
+    /// <param name="broker">Opens the way over a broker; null where none is named.</param>
+    /// <exception cref="IOException">A setting cannot be used.</exception>
+    public static IFleet Open(
+        Membership? member, FleetSettings settings, Func<IFleet>? broker, ActorSystem actors, NodeEvents events,
+        TimeProvider time)
+    {
+        if (member is null) return broker?.Invoke() ?? new NoFleet();
+        if (broker is not null)
+        {
+            events.Log.Write(LogSeverity.Warn, "cluster",
+                "this node has joined a cluster of writers, and uses the broker no more: remove the broker from its "
+                + "settings; other nodes have to deliver what the broker still holds");
+        }
+
+#if !NATIVE
+        if (member.IsWriter) return new WriterFleet(member, settings, actors, events, time);
+#endif
+        return new HostFleet(member, settings, actors.Materializer(), events, time);
+    }
+}

@@ -1,0 +1,144 @@
+using Akka.Streams;
+using Google.Protobuf;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Node.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Hosts;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>A host of a cluster: it offers its fragments to the writers, and reports to one of them.</summary>
+internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
+{
+    private static readonly Backoff EnrolmentPause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(15));
+
+    private readonly Membership _member;
+    private readonly FleetSettings _settings;
+    private readonly NodeEvents _events;
+    private readonly TimeProvider _time;
+    private readonly HostSide _side;
+    private readonly HostLink _link;
+    private readonly FleetLoops _loops;
+    private NodeDelivery? _delivery;
+    private volatile FleetDirectory? _told;
+
+    public HostFleet(
+        Membership member, FleetSettings settings, IMaterializer streams, NodeEvents events, TimeProvider time)
+    {
+        (_member, _settings, _events, _time) = (member, settings, events, time);
+        _side = new HostSide(member, streams, () => _link!.Trouble?.Text, events, time);
+        _link = new HostLink(_side.Calls, _side.Route.Addresses, _side.Route.Refusals, time, Random.Shared);
+        _loops = new FleetLoops(new Supervisor("writers", "link", events, time));
+    }
+
+    public FragmentRoute Route => _side.Route;
+
+    public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!);
+
+    public ClusterLinks Attach(NodeDelivery delivery)
+    {
+        _delivery = delivery;
+        var linked = _events.Metrics.Gauge("weir_fleet_linked", "1 while this host has a link to a writer.").With();
+        _events.Metrics.OnCollect(() => linked.Set(_link.Trouble is null ? 1 : 0));
+        return new ClusterLinks(_link)
+        {
+            Id = _member.Id, Name = _settings.NodeName, Roles = [NodeSelf.Agent], IsLinked = true,
+            Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles,
+            IsUndefined = destination => _link.Trouble is null && _told is { } told
+                && told.Endpoints.All(one => one.Destination != destination),
+            Amend = NameEndpoints,
+            Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
+        };
+    }
+
+    public Task StartAsync(ClusterPart node, CancellationToken stop)
+    {
+        _loops.Start("directory", cancel => _side.FollowAsync(_delivery!, _time, cancel));
+        _loops.Start("link", async cancel =>
+        {
+            await EnrolAsync(cancel);
+            await _link.RunAsync(this, cancel);
+        });
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Reached without an operator's token.</summary>
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        RequestDelegate refuse = context => AdminServer.TextAsync(context, StatusCodes.Status403Forbidden,
+            "this node is a host: ask a writer, or give the token of `weir cluster token --operator` in "
+            + AdminToken.Variable);
+        routes.Map("/api/v1/hosts/{**rest}", refuse);
+        routes.Map("/api/v1/tenants/{name}/limit", refuse);
+    }
+
+    public void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink)
+    {
+        if (isNewLink)
+            _events.Log.Write(LogSeverity.Info, "cluster", "a writer answers", new LogField("writer", writer));
+        _told = directory;
+        _side.Learn(directory);
+    }
+
+    public void TakeCertificate(ByteString certificate) => _side.Renew(certificate);
+
+    public ValueTask LeaveAsync() => ValueTask.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _loops.DisposeAsync();
+        _side.Dispose();
+    }
+
+    private async Task EnrolAsync(CancellationToken cancel)
+    {
+        for (var failures = 1; !_member.IsEnrolled; failures++)
+        {
+            try
+            {
+                await Enroller.EnrolAsync(_member, _settings.ReadToken(), _settings.NodeName, _time, cancel);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                _member.Change(stored => stored.Certificate = ByteString.Empty); // one that is not stored is none
+                _link.NoteTrouble(failure.Message);
+                _side.Route.Refusals.WasRefused(
+                    (failure as EnrolmentException)?.Refusal ?? Refusals.Of("not_enrolled", failure.Message), "");
+                await Task.Delay(EnrolmentPause.Delay(failures, Random.Shared), _time, cancel);
+            }
+        }
+
+        _side.Route.Addresses.Replace(_member.Addresses);
+    }
+
+    /// <summary>Its lines go to those of the writers, whatever its own configuration has.</summary>
+    private void NameEndpoints(NodeState state)
+    {
+        foreach (var destination in state.Destinations)
+        {
+            destination.Endpoints.Clear();
+            destination.Endpoints.Add(_side.Route.EndpointsOf(destination.Id));
+        }
+    }
+
+    private IEnumerable<ComponentState> FindTroubles()
+    {
+        if (_link.Trouble is var (text, since) && _time.GetUtcNow() - since >= ClusterHealth.GraceMax)
+            yield return ClusterHealth.StateOf("cluster.writers", since, $"{text}; nothing is lost");
+        if (_link.Notice is var (notice, noticedAt))
+        {
+            yield return ClusterHealth.StateOf(
+                $"cluster.{notice.Reason}", noticedAt, notice.Text,
+                notice.Reason == Refusals.ClockReason ? HealthState.Degraded : HealthState.Unhealthy);
+        }
+    }
+}

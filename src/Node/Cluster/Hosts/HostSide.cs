@@ -1,0 +1,101 @@
+using Akka.Streams;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Hosts;
+using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Hosts;
+
+/// <summary>What every member has, a writer too: the way of its own lines to the writers.</summary>
+internal sealed class HostSide : IDisposable
+{
+    private readonly Membership _member;
+    private readonly NodeEvents _events;
+    private readonly Uploads _uploads;
+    private readonly Signal _learned = new();
+    private readonly StoredMembership _saved; // as it was at the start
+
+    /// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
+    public HostSide(
+        Membership member, IMaterializer streams, Func<string?> linkTrouble, NodeEvents events, TimeProvider time)
+    {
+        (_member, _saved, _events) = (member, member.Stored, events);
+        _uploads = new Uploads(streams);
+        Calls = new WriterCalls(member, _uploads);
+        Route = new WritersRoute(Calls, new WriterAddresses(time, Random.Shared), new RefusalEvents(events, time))
+        {
+            LinkTrouble = linkTrouble,
+        };
+        Route.Adopt(member.Stored.Directory?.Endpoints ?? []);
+        Route.Addresses.Replace(member.Addresses);
+    }
+
+    public WriterCalls Calls { get; }
+
+    public WritersRoute Route { get; }
+
+    /// <summary>Names from the node's own configuration, now or earlier, for which something waits.</summary>
+    public static IEnumerable<string> OwnEndpointsOf(NodeDelivery delivery) => delivery.Lanes
+        .Where(lane => lane.BacklogFragments > 0 && !lane.Lane.Endpoint.StartsWith('@'))
+        .Select(lane => lane.Lane.Endpoint).Distinct().Take(OfferLimits.OwnEndpointsMax);
+
+    /// <summary>A writer has been heard of at this address.</summary>
+    public void Remember(string address)
+    {
+        if (!_member.Addresses.Contains(address))
+            Learn(new FleetDirectory { Writers = { _member.Stored.Directory?.Writers ?? [], address } });
+    }
+
+    /// <summary>Never waits: a spool that is slow must not hold up the link.</summary>
+    public void Learn(FleetDirectory directory)
+    {
+        _member.Learn(directory);
+        Route.Addresses.Replace(_member.Addresses);
+        _learned.Set();
+    }
+
+    /// <summary>Stores what was learned and puts it in force, until it is cancelled.</summary>
+    public async Task FollowAsync(NodeDelivery delivery, TimeProvider time, CancellationToken cancel)
+    {
+        var (saved, adopted) = (_saved, (FleetDirectory?)null);
+        for (var failures = 0; ;)
+        {
+            var pause = failures == 0 ? Timeout.InfiniteTimeSpan : RestartPolicy.Forever.Delay(failures);
+            await _learned.WaitAsync(pause, time, cancel);
+            var stored = _member.Stored;
+            try
+            {
+                // In force first: on a full disk, delivering is what makes room.
+                if (stored.Directory is { } directory && !directory.Equals(adopted))
+                    await delivery.RerouteAsync(() => Route.Adopt(directory.Endpoints), cancel);
+                adopted = stored.Directory;
+                if (!stored.Equals(saved)) await _member.SaveAsync();
+                (saved, failures) = (stored, 0);
+            }
+            catch (IOException failure)
+            {
+                if (++failures > 1) continue;
+                _events.Log.Write(LogSeverity.Warn, "cluster",
+                    "what the writers have told cannot be stored: make room on the disk; Weir tries again",
+                    new LogField("error", failure.Message));
+            }
+        }
+    }
+
+    /// <summary>The next connection has the new certificate.</summary>
+    public void Renew(Google.Protobuf.ByteString certificate)
+    {
+        _member.Change(stored => stored.Certificate = certificate);
+        _learned.Set();
+    }
+
+    public void Dispose()
+    {
+        Calls.Dispose();
+        _uploads.Dispose();
+    }
+}

@@ -1,0 +1,86 @@
+using System.Net;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Http.Server;
+using Weir.Routing.Cluster.Hosts;
+
+namespace Weir.Node.Cluster.Hosts;
+
+/// <summary>Lets any node answer for the whole fleet. A request about it that carries an operator's token goes to a
+/// writer, which checks the token. Without one, a host answers for itself alone.</summary>
+internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses)
+{
+    /// <summary>Below this, a writer has the routes of the fleet on the port for hosts.</summary>
+    public const string Prefix = "/operator";
+
+    /// <summary>Writers that are tried for one request.</summary>
+    private const int AttemptsMax = 3;
+
+    private const int BodyBytesMax = 1 << 20;
+
+    private static readonly string[] FleetPaths =
+    [
+        "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
+        "services", "hosts",
+    ];
+
+    public Task HandleAsync(HttpContext context, RequestDelegate next) =>
+        context.Request.Headers.Authorization.ToString().StartsWith(
+            $"Bearer {Authority.OperatorPrefix}", StringComparison.Ordinal)
+        && IsAboutFleet(context.Request.Path) ? PassOnAsync(context) : next(context);
+
+    private static bool IsAboutFleet(PathString path) =>
+        path.Value?.Split('/') is ["", "api", "v1", var first, .. var rest]
+        && !rest.Contains("..") && (FleetPaths.Contains(first) || (first == "lanes" && rest.Length > 0));
+
+    private async Task PassOnAsync(HttpContext context)
+    {
+        var (asked, cancel) = (context.Request, context.RequestAborted);
+        context.Features.Get<Microsoft.AspNetCore.Http.Features.IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize =
+            BodyBytesMax;
+        using var body = new MemoryStream();
+        await asked.Body.CopyToAsync(body, cancel);
+        var failure = "this node has not joined yet";
+        for (var attempt = 0; attempt < AttemptsMax && addresses.Choose() is { } address; attempt++)
+        {
+            using var request = new HttpRequestMessage(
+                new HttpMethod(asked.Method), $"{Prefix}{asked.Path.ToUriComponent()}{asked.QueryString}")
+            {
+                Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Content = body.Length > 0 ? new ByteArrayContent(body.ToArray()) : null,
+            };
+            request.Headers.TryAddWithoutValidation("Authorization", asked.Headers.Authorization.ToString());
+            request.Content?.Headers.TryAddWithoutValidation("Content-Type", asked.ContentType);
+            try
+            {
+                using var answer = await calls.ChannelTo(address).Http.SendAsync(
+                    request, HttpCompletionOption.ResponseHeadersRead, cancel);
+                await CopyAsync(answer, context);
+                return;
+            }
+            catch (Exception away) when (away is HttpRequestException or OperationCanceledException or IOException)
+            {
+                if (context.Response.HasStarted || cancel.IsCancellationRequested) return;
+                addresses.NoteFailure(address);
+                failure = $"{address}: {away.GetBaseException().Message}";
+                // What changes something may have been done.
+                if (!HttpMethods.IsGet(asked.Method)
+                    && away is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }) break;
+            }
+        }
+
+        await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway,
+            $"no writer answers: {failure}; without an operator's token this node answers for itself");
+    }
+
+    private static async Task CopyAsync(HttpResponseMessage answer, HttpContext context)
+    {
+        // A tail may stand still for as long as it likes.
+        if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate) rate.MinDataRate = null;
+        context.Response.StatusCode = (int)answer.StatusCode;
+        foreach (var (name, values) in answer.Headers.Concat(answer.Content.Headers))
+            context.Response.Headers[name] = values.ToArray();
+        await context.Response.StartAsync(context.RequestAborted);
+        await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
+    }
+}

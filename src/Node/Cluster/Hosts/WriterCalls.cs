@@ -1,0 +1,55 @@
+using System.Net.Security;
+using Grpc.Core;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Node.Cluster.Hosts;
+
+/// <summary>A node's calls to writers: gRPC, over one connection for each address. Any thread.</summary>
+internal sealed class WriterCalls(Membership member, Uploads uploads) : IWriterCalls, IDisposable
+{
+    /// <summary>With more addresses, all channels are made anew: writers in containers have new ones all the
+    /// time.</summary>
+    private const int ChannelsMax = 256;
+
+    private readonly Dictionary<string, WriterChannel> _channels = new(StringComparer.Ordinal);
+    private (Google.Protobuf.ByteString Of, SslStreamCertificateContext Context)? _certificate;
+
+    public ICall<HostMessage, WriterMessage> Offer(string address) =>
+        Of(new Offers.OffersClient(ChannelTo(address).Grpc).Offer());
+
+    public ICall<LinkMessage, LinkMessage> Attend(string address) =>
+        Of(new Links.LinksClient(ChannelTo(address).Grpc).Attend());
+
+    public Task UploadAsync(Func<Task> send) => uploads.RunAsync(send);
+
+    /// <remarks>The node is enrolled.</remarks>
+    public WriterChannel ChannelTo(string address)
+    {
+        lock (_channels)
+        {
+            var stored = member.Stored;
+            if (_certificate?.Of != stored.Certificate || _channels.Count > ChannelsMax)
+            {
+                _channels.Clear(); // not disposed: their calls go on, and idle connections end by themselves
+                _certificate = (
+                    stored.Certificate,
+                    SslStreamCertificateContext.Create(member.OpenCertificate()!, null, offline: true));
+            }
+
+            if (!_channels.TryGetValue(address, out var channel))
+                _channels[address] = channel = new WriterChannel(address, stored.Authority, _certificate.Value.Context);
+            return channel;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_channels)
+            foreach (var channel in _channels.Values) channel.Dispose();
+    }
+
+    private static GrpcCall<TSent, TReceived> Of<TSent, TReceived>(AsyncDuplexStreamingCall<TSent, TReceived> call) =>
+        new(call.RequestStream, call.ResponseStream, call);
+}

@@ -1,0 +1,54 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Cluster.Enrolment;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>The native build has no cluster of writers. Asked to be a writer, it becomes the self-contained build
+/// beside it.</summary>
+/// <seealso href="docs/decisions/0057-native-build.md"/>
+internal static partial class WriterBuild
+{
+    private const string HandedOver = "WEIR_HANDED_OVER";
+
+    /// <summary>The native build has done what comes before the node's start.</summary>
+    public static bool HasTakenOver => Environment.GetEnvironmentVariable(HandedOver) is not null;
+
+    /// <summary>Whether this program can be a writer.</summary>
+#if NATIVE
+    public static bool IsThis => false;
+#else
+    public static bool IsThis => true;
+#endif
+
+    /// <summary>/usr/lib/weir-writer/weir for /usr/lib/weir/weir.</summary>
+    private static string Program => Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../weir-writer/weir"));
+
+    /// <exception cref="EnrolmentException">Neither this program nor one beside it can be a writer.</exception>
+    public static void Demand()
+    {
+        if (IsThis || (File.Exists(Program) && !HasTakenOver)) return;
+        throw new EnrolmentException(
+            "this build of Weir is for hosts and cannot be a writer: install the package weir-writer, which has "
+            + $"{Program}, or use the writer's image");
+    }
+
+    /// <summary>Lets the other program take this process over, with its id, arguments and sockets. Returns at once
+    /// when this one can be a writer.</summary>
+    /// <exception cref="IOException">There is none, or it cannot be started.</exception>
+    public static void HandOver()
+    {
+        if (IsThis) return;
+        Demand();
+        // As they were given: the first one may say whose command line it is.
+        var arguments = File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1];
+        _ = SetVariable(HandedOver, "1", overwrite: 1);
+        _ = Execute(Program, [.. arguments, null]);
+        throw new IOException($"{Program} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int SetVariable(string name, string value, int overwrite);
+
+    [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(string path, string?[] arguments);
+}

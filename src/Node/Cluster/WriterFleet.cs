@@ -1,0 +1,205 @@
+using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using Akka.Streams;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Node.Cluster.Writers;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+using LanePause = Weir.Routing.Delivery.Lanes.LanePause;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>A writer of a cluster: what it is made of, and how its parts tell each other what has changed. For its own
+/// lines it is a host like any other.</summary>
+internal sealed class WriterFleet : IFleet
+{
+    private readonly Membership _member;
+    private readonly string _name;
+    private readonly NodeEvents _events;
+    private readonly TimeProvider _time;
+    private readonly Authority _authority;
+    private readonly WriterAddress _address;
+    private readonly X509Certificate2 _certificate;
+    private readonly HostSide _side;
+    private readonly Decisions _decisions;
+    private readonly JournalHealth _journal;
+    private readonly ShardedSlots _slots;
+    private readonly WriterCluster _cluster;
+    private readonly TenantGates _gates;
+    private readonly OpenLinks _open = new();
+    private readonly CancellationTokenSource _leave = new();
+    private Attached? _attached;
+    private Members? _members;
+    private WriterServer? _server;
+    private Task _clustering = Task.CompletedTask;
+
+    /// <param name="actors">The node's own.</param>
+    /// <exception cref="IOException">A setting cannot be used.</exception>
+    public WriterFleet(
+        Membership member, FleetSettings settings, ActorSystem actors, NodeEvents events, TimeProvider time)
+    {
+        (_member, _name, _events, _time) = (member, settings.NodeName, events, time);
+        _authority = new Authority(member.Stored.Key);
+        _side = new HostSide(member, actors.Materializer(), () => null, events, time);
+        member.Change(settings.ApplyTo);
+        _address = WriterAddress.Of(member.Stored);
+        member.Change(stored => stored.Journal = stored.Journal.Length > 0 ? stored.Journal : _address.Advertised);
+        _certificate = member.OpenCertificate()!;
+        var database = JournalDatabase.Of(settings.Database, member);
+        _decisions = new Decisions(time);
+        _journal = new JournalHealth(database.Remedy, events, time);
+        _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
+        _cluster = new WriterCluster(
+            new ClusterSettings(member.Id, _address, database, _certificate, _authority.PublicKey), _slots, _decisions,
+            _journal, _side.Calls, () => member.Addresses, events, time);
+        _gates = new TenantGates(
+            time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
+    }
+
+    public FragmentRoute Route => _side.Route;
+
+    private RefusalEvents Refusals => _side.Route.Refusals;
+
+    public ClusterLinks Attach(NodeDelivery delivery)
+    {
+        var context = new IntakeContext(_events, _time, Random.Shared, Refusals) { Pauses = delivery.Pauses };
+        var intake = new Intake(context, _gates, _slots, _side.Calls, _authority.Hide, _authority.Key.Slots)
+        {
+            IsRevoked = _decisions.IsRevoked,
+        };
+        var directories = new Directories(intake, _authority.Hide);
+        var router = new MessageRouter(_member.Id, directories, Refusals, _time);
+        _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
+        WriterGauges.Register(_events.Metrics, intake, router, _cluster);
+        return new ClusterLinks(router, Shards: intake)
+        {
+            Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
+            Routes = [new DecisionRoutes(_decisions, _cluster.FlushAsync)], Troubles = FindTroubles,
+            IsUndefined = destination => !directories.Defines(destination),
+            Amend = state => HostRights.Reveal(state, directories.Reveal),
+            Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
+        };
+    }
+
+    public async Task StartAsync(ClusterPart node, CancellationToken stop)
+    {
+        var (delivery, intake, directories, router, loops) = _attached!;
+        _members = node.Participation.Members;
+        var peers = new PeerLinks(
+            _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _time);
+        FollowCluster(peers, node.Participation.Presence);
+        FollowDecisions();
+        var door = new WriterDoor(_authority, _decisions, Refusals, _time);
+        // Offers wait for the journal: it knows who is revoked, and which lanes are paused.
+        _server = new WriterServer(
+            _address.Listen, _certificate, door, new OfferService(door, intake, _journal.Tried),
+            new LinkService(door, router, _open, _cluster, _decisions, Refusals, _time),
+            new EnrolmentService(_authority, _decisions, directories, Refusals, _events.Log, _time), node.Routes);
+        await _server.StartAsync(stop);
+        _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
+            new("address", _address.Advertised), new("actor_port", _address.ActorPort));
+        loops.Start("directory", cancel => _side.FollowAsync(delivery, _time, cancel));
+        loops.Start("other writers", peers.RunAsync);
+        _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(
+            _cluster.RunAsync, RestartPolicy.Forever, _leave.Token);
+    }
+
+    public async ValueTask LeaveAsync()
+    {
+        var (_, intake, _, router, _) = _attached!;
+        router.StopReading();
+        await intake.StopAsync();
+        await _leave.CancelAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_attached is not null) await LeaveAsync();
+        _open.End(null);
+        if (_server is not null) await _server.DisposeAsync();
+        await _clustering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_attached is not null) await _attached.Loops.DisposeAsync();
+        _attached?.Intake.Context.Refusals.Dispose();
+        _side.Dispose();
+        _leave.Dispose();
+    }
+
+    /// <summary>Hosts learn of writers and endpoints; this writer's own lanes do too.</summary>
+    private void FollowCluster(PeerLinks peers, Presence presence)
+    {
+        var (delivery, intake, directories, router, _) = _attached!;
+        string[] own = [.. HostSide.OwnEndpointsOf(delivery)];
+        intake.Changed += directories.Refresh;
+        intake.FindOtherWriter = key => _cluster.Members.IntersectBy(directories.OthersWith(key), one => one.Id)
+            .FirstOrDefault()?.Address;
+        directories.Changed += () =>
+        {
+            if (intake.IsStopping) return; // it gives up its endpoints, and the fleet does not
+            _side.Learn(directories.For(own));
+            router.TellDirectory();
+        };
+        _cluster.MembersChanged += members =>
+        {
+            directories.SetWriters(members.Select(one => one.Address).Union([_address.Advertised]));
+            foreach (var member in members) peers.Meet(member);
+            presence.Changed();
+        };
+        _cluster.Met += writer =>
+        {
+            peers.Meet(writer);
+            _side.Remember(writer.Address);
+        };
+        _cluster.Lost += _open.End;
+        directories.Refresh();
+        directories.SetWriters([_address.Advertised]);
+    }
+
+    /// <summary>A decision comes in force, whoever made it; a pause of an operator becomes one.</summary>
+    private void FollowDecisions()
+    {
+        var (delivery, intake, _, _, _) = _attached!;
+        void Decide(LanePause pause)
+        {
+            _decisions.Merge(new ClusterDecision
+            {
+                AtMs = pause.ChangedAt.ToUnixTimeMilliseconds(),
+                Lane = new() { Id = pause.Lane, IsPaused = pause.IsPaused },
+            });
+            intake.LookAgain();
+        }
+
+        delivery.Pauses.Changed += Decide;
+        _decisions.Changed += decision =>
+        {
+            if (decision.Lane is { } lane)
+                delivery.Pauses.Merge(
+                    new(lane.Id, lane.IsPaused, DateTimeOffset.FromUnixTimeMilliseconds(decision.AtMs)));
+            if (decision.Tenant is { } tenant)
+                _gates.Decide(tenant.Name, tenant.RateBytes > 0 ? new(tenant.RateBytes, tenant.BurstBytes, 0) : null);
+            if (decision.Revoked is { } host) _open.End(host.Id);
+        };
+    }
+
+    private IEnumerable<ComponentState> FindTroubles()
+    {
+        if (_cluster.Trouble is var (text, since)) yield return ClusterHealth.StateOf("cluster.writers", since, text);
+        if (_journal.Trouble is var (failure, failedAt))
+            yield return ClusterHealth.StateOf("cluster.database", failedAt, failure);
+        if (_attached!.Directories.Disagreement is var (difference, noticedAt))
+            yield return ClusterHealth.StateOf("cluster.endpoints", noticedAt, difference);
+    }
+
+    /// <summary>What needs the node's delivery path.</summary>
+    private sealed record Attached(
+        NodeDelivery Delivery, Intake Intake, Directories Directories, MessageRouter Router, FleetLoops Loops);
+}

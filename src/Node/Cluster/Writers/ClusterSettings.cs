@@ -1,0 +1,119 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Cluster.Sharding;
+using Akka.Cluster.Tools.Singleton;
+using Akka.Configuration;
+using Akka.DistributedData;
+using Akka.Persistence.Sql;
+using Akka.Remote.Transport.DotNetty;
+using Google.Protobuf;
+using Weir.Node.Actors;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Makes the actor system by which a writer is a member of its cluster.</summary>
+internal sealed record ClusterSettings(
+    string Id, WriterAddress Address, JournalDatabase Database, X509Certificate2 Certificate, ByteString Authority)
+{
+    /// <summary>Begin the roles by which members tell each other their id, and where hosts reach them.</summary>
+    public const string IdRole = "id-", AddressRole = "at-";
+
+    // Slower than Akka's defaults, which cost an idle writer three times as much. No lane waits for any of it: a
+    // writer stands in for an owner that the cluster does not name.
+    private const string Timing = """
+        akka.cluster {
+          gossip-interval = 2s
+          leader-actions-interval = 1s
+          unreachable-nodes-reaper-interval = 2s
+          periodic-tasks-initial-delay = 100ms
+          retry-unsuccessful-join-after = 2s
+          failure-detector { heartbeat-interval = 2s, acceptable-heartbeat-pause = 5s, expected-response-after = 2s }
+          split-brain-resolver { active-strategy = keep-majority, stable-after = 5s }
+          down-removal-margin = 1s
+          distributed-data { gossip-interval = 3s, notify-subscribers-interval = 1s, delta-crdt.enabled = off }
+          sharding {
+            state-store-mode = ddata
+            passivate-idle-entity-after = off
+            retry-interval = 1s
+            rebalance-interval = 5s
+            handoff-timeout = 45s
+            distributed-data { gossip-interval = 3s, notify-subscribers-interval = 10s }
+          }
+        }
+        akka.remote {
+          retry-gate-closed-for = 1s
+          watch-failure-detector.heartbeat-interval = 10s
+          watch-failure-detector.unreachable-nodes-reaper-interval = 10s
+          dot-netty.tcp {
+            connection-timeout = 3s
+            batching.enabled = false
+            server-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
+            client-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
+            maximum-frame-size = 16MiB
+          }
+          default-remote-dispatcher.executor = default-executor
+          backoff-remote-dispatcher.executor = default-executor
+        }
+        akka.actor.internal-dispatcher.executor = default-executor
+        akka.persistence.journal.sql { recovery-event-timeout = 15s, initialization-retry-delay = 3s }
+        """;
+
+    /// <summary>Akka tells of each connection to a writer that is away. Weir says that itself, once.</summary>
+    public ActorSystem CreateSystem(IProcessLog log, TimeProvider time)
+    {
+        var tls = new DotNettySslSetup(
+            Certificate, suppressValidation: false, requireMutualAuthentication: true,
+            (shown, _, _, _, _) => NodeCertificates.Read(shown, Authority) is { IsWriter: true });
+        var settings = ConfigurationFactory.ParseString(Describe())
+            .WithFallback(ConfigurationFactory.ParseString(Timing))
+            .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedData.DefaultConfig())
+            .WithFallback(ClusterSingleton.DefaultConfig()).WithFallback(SqlPersistence.DefaultConfiguration);
+        return ActorSystems.Create("writers", settings, new DebugLog(log), time, ActorSystemSetup.Create(tls));
+    }
+
+    private string Describe() => $$"""
+        akka.actor {
+          provider = cluster
+          serializers.json = "{{ActorSystems.NameOf<RefusingSerializer>()}}"
+          serializers.weir = "{{ActorSystems.NameOf<ProtobufSerializer>()}}"
+          serialization-bindings {
+            {{string.Join('\n', ProtobufSerializer.Types.Select(Bind))}}
+          }
+        }
+        akka.remote.dot-netty.tcp {
+          hostname = {{Quote(Address.Listen.Address.ToString())}}
+          public-hostname = {{Quote(Address.Host)}}
+          port = {{Address.ActorPort}}
+          tcp-reuse-addr = on
+          enable-ssl = on
+        }
+        akka.cluster.roles = [{{Quote(IdRole + Id)}}, {{Quote(AddressRole + Address.Advertised)}}]
+        akka.cluster.distributed-data.durable.store-actor-class = "{{ActorSystems.NameOf<DecisionGossip>()}}"
+        akka.persistence {
+          journal.plugin = "akka.persistence.journal.sql"
+          journal.sql.provider-name = {{Quote(Database.Provider)}}
+          journal.sql.connection-string = {{Quote(Database.Connection.Reveal())}}
+          snapshot-store.plugin = "akka.persistence.no-snapshot-store"
+        }
+        """;
+
+    private static string Bind(Type type) => $"{Quote(type.AssemblyQualifiedName!)} = weir";
+
+    private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+
+    private sealed class DebugLog(IProcessLog log) : IProcessLog
+    {
+        public bool IsEnabled(LogSeverity severity) => log.IsEnabled(LogSeverity.Debug);
+
+        public void Write(
+            LogSeverity severity, string component, string message, params ReadOnlySpan<LogField> fields) =>
+            log.Write(LogSeverity.Debug, component, message, fields);
+
+        public void Print(string component, string message, params ReadOnlySpan<LogField> fields) =>
+            log.Print(component, message, fields);
+    }
+}

@@ -1,0 +1,58 @@
+using System.Text;
+using Akka.Actor;
+using Akka.DistributedData;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Keeps the decisions of this writer and those of distributed data the same.</summary>
+internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
+{
+    /// <summary>A set travels whole. In so many, that of 100,000 hosts has 100 KiB.</summary>
+    private const int SetCount = 64;
+
+    private static readonly TimeSpan WriteWithin = TimeSpan.FromSeconds(5);
+
+    private readonly IActorRef _replicator = DistributedData.Get(Context.System).Replicator;
+    private readonly IActorRef _self = Context.Self;
+    private readonly Dictionary<string, DecisionSet> _seen = [];
+
+    protected override void PreStart()
+    {
+        decisions.Changed += Post;
+        for (var i = 0; i < SetCount; i++) _replicator.Tell(Dsl.Subscribe(new SetKey($"decisions-{i}"), Self));
+        foreach (var set in decisions.All.GroupBy(KeyOf)) Publish(set.Key, [.. set], WriteLocal.Instance);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ClusterDecision decision when _seen.GetValueOrDefault(KeyOf(decision))?.Covers(decision) != true:
+                // An enrolment can wait for the next round of gossip, and they come in thousands.
+                Publish(
+                    KeyOf(decision), [decision],
+                    decision.Enrolled is null ? new WriteAll(WriteWithin) : WriteLocal.Instance);
+                break;
+            case Changed { Data: DecisionSet set } changed:
+                _seen[changed.Key.Id] = set;
+                foreach (var decision in set.All) decisions.Merge(decision);
+                break;
+            default: break; // a write that has not reached all is gossiped all the same
+        }
+    }
+
+    protected override void PostStop() => decisions.Changed -= Post;
+
+    private static string KeyOf(ClusterDecision decision) =>
+        $"decisions-{Crc32C.Of(Encoding.UTF8.GetBytes(Decisions.SubjectOf(decision))) % SetCount}";
+
+    private void Post(ClusterDecision decision) => _self.Tell(decision, ActorRefs.NoSender);
+
+    private void Publish(string key, ClusterDecision[] more, IWriteConsistency reach) =>
+        _replicator.Tell(Dsl.Update(new SetKey(key), DecisionSet.Empty, reach, set => set.With(more)));
+
+    private sealed class SetKey(string id) : Key<DecisionSet>(id);
+}

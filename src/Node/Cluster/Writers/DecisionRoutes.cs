@@ -1,0 +1,71 @@
+using System.Globalization;
+using Weir.Node.Admin;
+using Weir.Node.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
+/// <param name="flush">Returns whether all decisions are stored.</param>
+internal sealed class DecisionRoutes(Decisions decisions, Func<Task<bool>> flush) : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/v1/hosts", context => AdminServer.JsonAsync(context, Hosts()));
+        routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync);
+        routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync);
+    }
+
+    private List<EnrolledHost> Hosts() =>
+    [
+        .. decisions.All.Where(one => one is not { Enrolled: null, Revoked: null })
+            .Select(one => new EnrolledHost(
+                one.Enrolled?.Id ?? one.Revoked.Id, one.Enrolled?.Name ?? one.Revoked.Name, one.Revoked is not null,
+                DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs)))
+            .OrderBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Since),
+    ];
+
+    private async Task RevokeAsync(HttpContext context)
+    {
+        var wanted = (string)context.Request.RouteValues["id"]!;
+        var named = Hosts().FindAll(one => one.Id == wanted || one.Name == wanted || $"{one.Name}@{one.Id}" == wanted);
+        if (named.Exists(one => !one.IsRevoked)) named.RemoveAll(one => one.IsRevoked);
+        if (named is [] or [{ IsRevoked: false }, _, ..])
+        {
+            await AdminServer.TextAsync(
+                context, named.Count == 0 ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
+                named.Count == 0
+                    ? $"no host {wanted} has joined: `weir cluster hosts` lists all; a writer cannot be revoked"
+                    : $"{named.Count} hosts are named {wanted}: give one of "
+                        + string.Join(", ", named.Select(one => one.Id)));
+            return;
+        }
+
+        var host = named[^1];
+        if (!host.IsRevoked)
+            decisions.Decide(new ClusterDecision { Revoked = new() { Id = host.Id, Name = host.Name } });
+        await AdminServer.JsonAsync(context, new HostRevoked(host.Id, host.Name, await flush()));
+    }
+
+    private async Task LimitAsync(HttpContext context)
+    {
+        var tenant = (string)context.Request.RouteValues["name"]!;
+        if (NumberOf(context, "rate") is not { } rate || NumberOf(context, "burst") is not { } burst
+            || tenant.Length > OfferLimits.NameLengthMax)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                "give a tenant, and whole numbers of bytes as rate and burst");
+            return;
+        }
+
+        decisions.Decide(
+            new ClusterDecision { Tenant = new() { Name = tenant, RateBytes = rate, BurstBytes = burst } });
+        await AdminServer.JsonAsync(context, new TenantLimited(tenant, rate, burst, await flush()));
+    }
+
+    private static long? NumberOf(HttpContext context, string name) =>
+        long.TryParse(context.Request.Query[name], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number : null;
+}

@@ -1,0 +1,33 @@
+using System.Collections.Immutable;
+using Akka.DistributedData;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Decisions as distributed data. Two sets merge by the rule of <see cref="Decisions"/>.</summary>
+internal sealed class DecisionSet : IReplicatedData<DecisionSet>
+{
+    // Sorted: writers compare the hashes of its bytes.
+    private readonly ImmutableSortedDictionary<string, ClusterDecision> _bySubject;
+
+    private DecisionSet(ImmutableSortedDictionary<string, ClusterDecision> bySubject) => _bySubject = bySubject;
+
+    public static DecisionSet Empty { get; } =
+        new(ImmutableSortedDictionary.Create<string, ClusterDecision>(StringComparer.Ordinal));
+
+    public IEnumerable<ClusterDecision> All => _bySubject.Values;
+
+    /// <summary>Whether it has this decision, or one that wins over it.</summary>
+    public bool Covers(ClusterDecision decision) =>
+        !Decisions.Wins(decision, _bySubject.GetValueOrDefault(Decisions.SubjectOf(decision)));
+
+    public DecisionSet With(IEnumerable<ClusterDecision> decisions) => decisions.Aggregate(
+        this, (set, one) => set.Covers(one) ? set : new(set._bySubject.SetItem(Decisions.SubjectOf(one), one)));
+
+    public DecisionSet Merge(DecisionSet other) => With(other.All);
+
+    IReplicatedData IReplicatedData.Merge(IReplicatedData other) => Merge((DecisionSet)other);
+
+    public ClusterDecisions ToMessage() => new() { Decisions = { All } };
+}

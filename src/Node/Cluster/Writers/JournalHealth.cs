@@ -1,0 +1,59 @@
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>How a writer's database is, over all lives of its persistent actor. Any thread.</summary>
+/// <param name="remedy">What an operator does when it fails.</param>
+internal sealed class JournalHealth(string remedy, NodeEvents events, TimeProvider time)
+{
+    private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private (string Text, DateTimeOffset Since)? _trouble;
+
+    private readonly Metric _failures = events.Metrics.Counter(
+        "weir_fleet_database_failures_total", "Failures to read or store the decisions of the cluster.").With();
+
+    /// <summary>Ends when the first recovery has, however it did.</summary>
+    public Task Tried => _tried.Task;
+
+    /// <summary>Cause and remedy; null while it works.</summary>
+    public (string Text, DateTimeOffset Since)? Trouble
+    {
+        get
+        {
+            lock (_gate) return _trouble;
+        }
+    }
+
+    /// <param name="isComplete">Nothing waits to be stored. A full disk can still be read.</param>
+    public void NoteRecovered(bool isComplete)
+    {
+        if (isComplete) NoteStored();
+        _tried.TrySetResult();
+    }
+
+    public void NoteStored()
+    {
+        lock (_gate)
+        {
+            if (_trouble is null) return;
+            _trouble = null;
+        }
+
+        events.Log.Write(LogSeverity.Info, "cluster", "the database works again, and has all decisions");
+    }
+
+    public void NoteFailure(Exception failure)
+    {
+        var cause = failure is Akka.Persistence.RecoveryTimedOutException or Akka.Pattern.OpenCircuitException
+            ? "it does not answer" : failure.GetBaseException().Message.TrimEnd('.');
+        var text = $"the database of this writer fails: {cause}; {remedy}; lines flow meanwhile, but of pauses and "
+            + "revocations this writer knows only what it has in memory or hears from other writers";
+        bool isNews;
+        lock (_gate) (isNews, _trouble) = (_trouble is null, (text, _trouble?.Since ?? time.GetUtcNow()));
+        _failures.Increment();
+        if (isNews) events.Log.Write(LogSeverity.Error, "cluster", text);
+        _tried.TrySetResult();
+    }
+}

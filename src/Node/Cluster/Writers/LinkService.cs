@@ -1,0 +1,72 @@
+using Grpc.Core;
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Takes the links of hosts and of other writers.</summary>
+internal sealed class LinkService(
+    WriterDoor door, MessageRouter router, OpenLinks open, WriterCluster cluster, Decisions decisions,
+    RefusalEvents refusals, TimeProvider time) : Links.LinksBase
+{
+    /// <summary>Then a node calls again, which is when its certificate is renewed.</summary>
+    private static readonly TimeSpan LinkLife = TimeSpan.FromDays(7);
+
+    public override async Task Attend(
+        IAsyncStreamReader<LinkMessage> requestStream, IServerStreamWriter<LinkMessage> responseStream,
+        ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        var (caller, refusal) = door.Admit(http);
+        using var call = new GrpcCall<LinkMessage, LinkMessage>(responseStream, requestStream);
+        using var late = new CancellationTokenSource(OfferLimits.TurnMax, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, late.Token);
+        try
+        {
+            if (caller is not null)
+            {
+                var hello = (await call.ReceiveAsync(ended.Token)).Hello;
+                late.CancelAfter(LinkLife);
+                if ((refusal = FindFault(hello)) is null)
+                {
+                    await open.RunAsync(
+                        caller.Id, stop => router.ServeAsync(call, caller, hello, door.Renew(http), stop), ended.Token);
+                    return;
+                }
+
+                refusals.Refused(refusal, caller.Name);
+            }
+
+            await call.SendAsync(new LinkMessage { Refusal = refusal }, ended.Token);
+        }
+        catch (Exception broken) when (broken is CallException or OperationCanceledException)
+        {
+            // The node calls again.
+        }
+    }
+
+    public override Task<Introduction> Introduce(Introduction request, ServerCallContext context)
+    {
+        if (door.Admit(context.GetHttpContext()).Caller is not { IsWriter: true })
+            throw new RpcException(new Status(StatusCode.PermissionDenied, "only writers introduce themselves"));
+        cluster.Meet(request);
+        return Task.FromResult(cluster.Self);
+    }
+
+    public override async Task<Refusal> Leave(Hello request, ServerCallContext context)
+    {
+        var (caller, refusal) = door.Admit(context.GetHttpContext());
+        if (caller is not { IsWriter: false }) return refusal ?? new Refusal();
+        decisions.Decide(new ClusterDecision { Revoked = new() { Id = caller.Id, Name = caller.Name } });
+        await cluster.FlushAsync();
+        return new Refusal();
+    }
+
+    private static Refusal? FindFault(Hello? hello) => hello is null
+        || hello.OwnEndpoints.Count > OfferLimits.OwnEndpointsMax
+        || hello.OwnEndpoints.Any(name => name.Length > 4 * OfferLimits.NameLengthMax)
+        ? Refusals.OfMalformed("malformed", "a link that does not begin as it should")
+        : Refusals.OfProtocol(hello.Protocol);
+}

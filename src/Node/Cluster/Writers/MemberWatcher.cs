@@ -1,0 +1,36 @@
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>A writer that is a member of the cluster.</summary>
+/// <param name="Address">Where hosts reach it.</param>
+internal sealed record WriterMember(string Id, string Address);
+
+/// <summary>Tells who the members of the cluster are, whenever that changes.</summary>
+/// <param name="changed">Gets the members, the oldest first; none while this writer is not one.</param>
+/// <param name="lost">Gets the id of a member that the cluster has given up.</param>
+internal sealed class MemberWatcher(Action<IReadOnlyList<WriterMember>> changed, Action<string> lost) : UntypedActor
+{
+    private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
+    private readonly Dictionary<UniqueAddress, Member> _members = [];
+
+    protected override void PreStart() =>
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+
+    protected override void OnReceive(object message)
+    {
+        if (message is not ClusterEvent.IMemberEvent { Member: var member }) return;
+        if (member.Status is MemberStatus.Up or MemberStatus.WeaklyUp or MemberStatus.Joining)
+            _members[member.UniqueAddress] = member;
+        else if (_members.Remove(member.UniqueAddress) && member.Status == MemberStatus.Down) lost(Describe(member).Id);
+        changed(_members.ContainsKey(_cluster.SelfUniqueAddress)
+            ? [.. _members.Values.Order(Member.AgeOrdering).Select(Describe)] : []);
+    }
+
+    private static WriterMember Describe(Member member) =>
+        new(RoleOf(member, ClusterSettings.IdRole), RoleOf(member, ClusterSettings.AddressRole));
+
+    private static string RoleOf(Member member, string prefix) =>
+        member.Roles.First(role => role.StartsWith(prefix, StringComparison.Ordinal))[prefix.Length..];
+}

@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>The links that a writer has, so that it can end those of one node. Any thread.</summary>
+internal sealed class OpenLinks
+{
+    private readonly ConcurrentDictionary<CancellationTokenSource, string> _open = new();
+
+    /// <summary>Runs a link until it ends, or <see cref="End"/> is called for its node.</summary>
+    public async Task RunAsync(string node, Func<CancellationToken, Task> run, CancellationToken cancel)
+    {
+        // Not disposed: End may still cancel it.
+        var end = new CancellationTokenSource();
+        await using var linked = cancel.UnsafeRegister(static it => ((CancellationTokenSource)it!).Cancel(), end);
+        _open[end] = node;
+        try
+        {
+            await run(end.Token);
+        }
+        finally
+        {
+            _open.TryRemove(end, out _);
+        }
+    }
+
+    /// <param name="node">Its id; null: all.</param>
+    public void End(string? node)
+    {
+        foreach (var (end, of) in _open)
+            if (node is null || of == node) _ = end.CancelAsync();
+    }
+}

@@ -1,0 +1,70 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Keeps a link to each other writer. States, requests and tails go over these, so that Akka's port carries
+/// only small messages. Of two writers, the one with the lower id calls.</summary>
+internal sealed class PeerLinks(
+    string self, IWriterCalls calls, MessageRouter router, OpenLinks open, Func<string, bool> isMember,
+    TimeProvider time)
+{
+    /// <summary>A writer that is no member is given up after so many attempts in a row.</summary>
+    private const int AttemptsMax = 5;
+
+    private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
+
+    private readonly Dictionary<string, string> _addresses = new(StringComparer.Ordinal); // by id
+    private readonly Signal _met = new();
+
+    public void Meet(WriterMember writer)
+    {
+        if (string.CompareOrdinal(self, writer.Id) >= 0) return;
+        lock (_addresses) _addresses[writer.Id] = writer.Address;
+        _met.Set();
+    }
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        var running = new Dictionary<string, Task>(StringComparer.Ordinal);
+        try
+        {
+            while (true)
+            {
+                string[] ids;
+                lock (_addresses) ids = [.. _addresses.Keys];
+                foreach (var id in ids.Where(id => running.GetValueOrDefault(id)?.IsCompleted ?? true))
+                    running[id] = KeepAsync(id, cancel);
+                await _met.WaitAsync(cancel);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task KeepAsync(string id, CancellationToken cancel)
+    {
+        var hello = new Hello { Protocol = OfferLimits.Protocol };
+        for (var attempts = 1; attempts <= AttemptsMax || isMember(id); attempts++)
+        {
+            string address;
+            lock (_addresses) address = _addresses[id];
+            var began = time.GetTimestamp();
+            using (var call = calls.Attend(address))
+            {
+                var peer = new Caller { Id = id, Name = address, IsWriter = true };
+                await open.RunAsync(
+                    id, stop => router.ServeAsync(call, peer, hello, new LinkMessage { Hello = hello }, stop), cancel);
+            }
+
+            if (time.GetElapsedTime(began) > OfferLimits.TurnMax) attempts = 1;
+            await Task.Delay(Pause.Delay(attempts), time, cancel);
+        }
+
+        lock (_addresses) _addresses.Remove(id);
+    }
+}

@@ -1,0 +1,40 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Serialization;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Writes what Weir's actors send between writers, and what they store: messages of <c>writers.proto</c>, each
+/// under a fixed word. No name of a type is read from the wire.</summary>
+internal sealed class ProtobufSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    /// <summary>Stored with each event: it never changes.</summary>
+    public override int Identifier => 0x77656972; // "weir"
+
+    /// <summary>The types that are bound to it.</summary>
+    public static IEnumerable<Type> Types =>
+        [typeof(LocateSlot), typeof(SlotLocated), typeof(ClusterDecision), typeof(DecisionSet)];
+
+    public override string Manifest(object o) => o switch
+    {
+        LocateSlot => "locate.v1",
+        SlotLocated => "located.v1",
+        ClusterDecision => "decision.v1",
+        DecisionSet => "decisions.v1",
+        _ => throw new SerializationException($"{o.GetType().Name} is no message of writers"),
+    };
+
+    public override byte[] ToBinary(object obj) =>
+        (obj is DecisionSet set ? set.ToMessage() : (IMessage)obj).ToByteArray();
+
+    public override object FromBinary(byte[] bytes, string manifest) => manifest switch
+    {
+        "locate.v1" => LocateSlot.Parser.ParseFrom(bytes),
+        "located.v1" => SlotLocated.Parser.ParseFrom(bytes),
+        "decision.v1" => ClusterDecision.Parser.ParseFrom(bytes),
+        "decisions.v1" => DecisionSet.Empty.With(ClusterDecisions.Parser.ParseFrom(bytes).Decisions),
+        _ => throw new SerializationException($"{manifest} is a message of a newer version of Weir"),
+    };
+}

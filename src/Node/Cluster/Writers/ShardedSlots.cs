@@ -1,0 +1,69 @@
+using System.Buffers.Text;
+using System.Globalization;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Places writer actors with Akka.Cluster.Sharding. A shard is a slot's number, so the actors of all endpoints
+/// and tenants of one host are on one writer.</summary>
+/// <param name="own">The node's own actor system, for stand-ins.</param>
+internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts) : ISlotPlacement
+{
+    /// <summary>Shards that move at a time when a writer comes. A move costs their lanes one offer.</summary>
+    private const int MovesMax = 16;
+
+    private volatile IActorRef? _region;
+
+    /// <summary>Starts this writer's part of the sharding.</summary>
+    /// <returns>Its region, for <see cref="Use"/>.</returns>
+    public IActorRef Start(ActorSystem cluster)
+    {
+        var shared = parts();
+        return ClusterSharding.Get(cluster).Start(
+            "writer",
+            id => WriterActor.CreateProps(shared, () => shared.Intake.Open(KeyOf(id))),
+            ClusterShardingSettings.Create(cluster), new Extractor(),
+            ShardAllocationStrategy.LeastShardAllocationStrategy(MovesMax, relativeLimit: 1),
+            new WriterActor.HandOver());
+    }
+
+    /// <param name="region">Null while this writer is a member of no cluster: nobody has to wait for an answer.</param>
+    public void Use(IActorRef? region) => _region = region;
+
+    public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
+    {
+        if (_region is not { } region) return null;
+        try
+        {
+            var owner = (await region.Ask<SlotLocated>(key.ToQuestion(), WriterLimits.LocateWithin, cancel)).Address;
+            return owner.Length == 0 || owner == parts().Address ? null : owner;
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    public void StandIn(Slot slot) =>
+        own.ActorOf(WriterActor.CreateProps(parts(), () => slot, WriterLimits.StandInFor));
+
+    private static SlotKey KeyOf(string entity) =>
+        SlotKey.Of(LocateSlot.Parser.ParseFrom(Base64Url.DecodeFromChars(entity)));
+
+    private sealed class Extractor : IMessageExtractor
+    {
+        public string? EntityId(object message) =>
+            message is LocateSlot asked ? Base64Url.EncodeToString(asked.ToByteArray()) : null;
+
+        public object EntityMessage(object message) => message;
+
+        public string? ShardId(object message) => EntityId(message) is { } entity ? ShardId(entity) : null;
+
+        public string ShardId(string entityId, object? messageHint = null) =>
+            KeyOf(entityId).Slot.ToString(CultureInfo.InvariantCulture);
+    }
+}

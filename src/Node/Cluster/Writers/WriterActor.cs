@@ -1,0 +1,97 @@
+using Akka;
+using Akka.Actor;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>What all writer actors of a node have.</summary>
+/// <param name="Address">Where hosts reach this writer.</param>
+/// <param name="Streams">Of the node's own actor system: pushes under way outlive that of the cluster.</param>
+internal sealed record WriterActorParts(Intake Intake, string Address, IMaterializer Streams);
+
+/// <summary>The writer of one slot, as an entity of the sharded cluster or as a stand-in. It runs the stream from the
+/// offers of hosts to the endpoint, and ends when no push of it is under way.</summary>
+/// <param name="open">Gives the slot; null when this writer cannot serve it.</param>
+/// <param name="life">How long it stands in; null for an entity, which ends when it is idle.</param>
+internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, TimeSpan? life) : UntypedActor, IWithTimers
+{
+    private Slot? _slot;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>The cluster moves the slot to another writer.</summary>
+    public sealed record HandOver : INoSerializationVerificationNeeded;
+
+    private sealed record LookWhetherIdle;
+
+    private sealed record Ended;
+
+    public static Props CreateProps(WriterActorParts parts, Func<Slot?> open, TimeSpan? life = null) =>
+        Props.Create(() => new WriterActor(parts, open, life));
+
+    protected override void PreStart()
+    {
+        if ((_slot = open()) is not { } slot) return;
+        var (destination, endpoint, tenant, number) = slot.Lane;
+        var lane = $"{destination} {endpoint} {tenant}".TrimEnd();
+        parts.Intake.Context.Supervisor.CreateChild($"{lane} #{number}", "writer", $"{destination} writer")
+            .RunAsync(_ => RunAsync(slot), RestartPolicy.Forever, CancellationToken.None)
+            .PipeTo(Self, success: () => new Ended(), failure: _ => new Ended());
+        if (life is { } standsFor) Timers.StartSingleTimer(nameof(HandOver), new HandOver(), standsFor);
+        else Timers.StartPeriodicTimer(nameof(LookWhetherIdle), new LookWhetherIdle(), WriterLimits.IdleMax);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case LocateSlot:
+                Sender.Tell(new SlotLocated { Address = _slot is { IsClosed: false } ? parts.Address : "" });
+                if (_slot is null) Context.Stop(Self);
+                break;
+            case HandOver when _slot is null:
+            case Ended:
+                Context.Stop(Self);
+                break;
+            case HandOver:
+            case LookWhetherIdle when _slot!.IdleFor >= WriterLimits.IdleMax:
+                _slot!.Close();
+                break;
+            case LookWhetherIdle: break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    protected override void PostStop()
+    {
+        if (_slot is null) return;
+        _slot.Close();
+        parts.Intake.Forget(_slot);
+    }
+
+    /// <summary>After a fault the offers go back to their hosts, whose next ones start another actor.</summary>
+    private async Task RunAsync(Slot slot)
+    {
+        try
+        {
+            await ChannelSource.FromReader(slot.Offers)
+                .Select(slot.Check)
+                .Via(new OfferBatches<Offer>(
+                    offer => offer.RequestBytes, slot.BatchBytes, WriterLimits.OffersMax, WriterLimits.PushGap))
+                .SelectAsyncUnordered(WriterLimits.PushesMax, async batch =>
+                {
+                    await slot.PushAsync(batch);
+                    return Done.Instance;
+                })
+                .RunWith(Sink.Ignore<Done>(), parts.Streams);
+        }
+        finally
+        {
+            await slot.CloseAsync();
+        }
+    }
+}

@@ -1,0 +1,184 @@
+using Akka.Actor;
+using Grpc.Core;
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Keeps a writer in the cluster of writers. It joins those that it remembers, or founds a cluster when none
+/// answers. When it is downed, or meets a larger cluster, it begins again with a new actor system.</summary>
+/// <param name="remembered">Addresses at which writers have been.</param>
+/// <seealso href="docs/decisions/0060-fleet.md"/>
+internal sealed class WriterCluster(
+    ClusterSettings settings, ShardedSlots slots, Decisions decisions, JournalHealth journal, WriterCalls calls,
+    Func<IEnumerable<string>> remembered, NodeEvents events, TimeProvider time)
+{
+    private static readonly Backoff LookPause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>A writer that has not joined after so long is shown.</summary>
+    private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(30);
+
+    private readonly Signal _changed = new();
+    private volatile IReadOnlyList<WriterMember> _members = [];
+    private volatile string _actorAddress = "";
+    private volatile IActorRef? _journal;
+    private volatile Outside? _outside = new(time.GetUtcNow(), "");
+
+    /// <summary>The members are others now.</summary>
+    public event Action<IReadOnlyList<WriterMember>>? MembersChanged;
+
+    /// <summary>A writer has been heard of, a member or not.</summary>
+    public event Action<WriterMember>? Met;
+
+    /// <summary>The cluster has given up a member: its id.</summary>
+    public event Action<string>? Lost;
+
+    public IReadOnlyList<WriterMember> Members => _members;
+
+    public Introduction Self => new()
+    {
+        Protocol = OfferLimits.Protocol, Id = settings.Id, Address = settings.Address.Advertised,
+        ActorAddress = _actorAddress, Members = { _members.Select(member => member.Id) },
+    };
+
+    /// <summary>Why it is a member of no cluster, with the remedy; null when it is one.</summary>
+    public (string Text, DateTimeOffset Since)? Trouble =>
+        _outside is { } outside && time.GetUtcNow() - outside.Since >= JoinWithin
+            ? ("this writer is in no cluster, and works for the hosts that call it; see whether its actor port "
+                + $"{settings.Address.ActorPort} is free, and it reaches those of the others{outside.Target}",
+                outside.Since)
+            : null;
+
+    /// <summary>Another writer has introduced itself.</summary>
+    public void Meet(Introduction other)
+    {
+        if (other.Id == settings.Id) return;
+        Met?.Invoke(new WriterMember(other.Id, other.Address));
+        if (_members.Count > 0 && ClusterChoice.Choose(Self, [other]) is not null) _changed.Set();
+    }
+
+    /// <returns>False when the decisions that are in force are not stored within some seconds.</returns>
+    public async Task<bool> FlushAsync()
+    {
+        try
+        {
+            return _journal is { } actor && await actor.Ask(new DecisionJournal.Flush(), AnswerWithin) is not null;
+        }
+        catch (AskTimeoutException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Leaves the cluster when it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            var system = await Task.Run(() => settings.CreateSystem(events.Log, time), cancel);
+            try
+            {
+                Start(system);
+                await FollowAsync(system, cancel);
+            }
+            finally
+            {
+                await EndAsync(system);
+            }
+        }
+    }
+
+    private void Start(ActorSystem system)
+    {
+        _journal = system.ActorOf(
+            DecisionJournal.CreateSupervisedProps(settings.Database.Id, decisions, journal), "journal");
+        system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");
+        var region = slots.Start(system);
+        Action<IReadOnlyList<WriterMember>> changed = members => NoteMembers(members, region);
+        Action<string> lost = id => Lost?.Invoke(id);
+        system.ActorOf(Props.Create(() => new MemberWatcher(changed, lost)), "members");
+        system.RegisterOnTermination(_changed.Set);
+        _actorAddress = Akka.Cluster.Cluster.Get(system).SelfAddress.ToString();
+    }
+
+    /// <summary>Returns when the writer has to begin again.</summary>
+    private async Task FollowAsync(ActorSystem system, CancellationToken cancel)
+    {
+        var (cluster, wasMember) = (Akka.Cluster.Cluster.Get(system), false);
+        for (var looks = 1; !cluster.IsTerminated && !(wasMember && _members.Count == 0); looks++)
+        {
+            string[] strangers =
+                [.. remembered().Except(_members.Select(one => one.Address).Append(settings.Address.Advertised))];
+            var others = (await Task.WhenAll(strangers.Select(one => AskAsync(one, cancel)))).OfType<Introduction>();
+            var self = Self;
+            wasMember |= self.Members.Count > 0;
+            if (ClusterChoice.Choose(self, others) is { } chosen)
+            {
+                if (wasMember) break;
+                if (_outside is { } outside) _outside = outside with { Target = $": it tries {chosen.ActorAddress}" };
+                cluster.Join(Address.Parse(chosen.ActorAddress));
+            }
+
+            var pause = strangers.Length == 0 && wasMember ? Timeout.InfiniteTimeSpan
+                : LookPause.Delay(wasMember ? looks : Math.Min(looks, 4));
+            if (await _changed.WaitAsync(pause, time, cancel)) looks = 0;
+        }
+
+        events.Log.Write(LogSeverity.Warn, "cluster",
+            "this writer was cut off from other writers: it joins them again, and works for hosts meanwhile");
+    }
+
+    private async Task<Introduction?> AskAsync(string address, CancellationToken cancel)
+    {
+        try
+        {
+            var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
+                Self, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
+            if (other.Id != settings.Id) Met?.Invoke(new WriterMember(other.Id, other.Address));
+            return other.ActorAddress.Length > 0 ? other : null;
+        }
+        catch (RpcException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+
+    private void NoteMembers(IReadOnlyList<WriterMember> members, IActorRef? region)
+    {
+        if (members.SequenceEqual(_members)) return;
+        _members = members;
+        _outside = members.Count > 0 ? null : _outside ?? new Outside(time.GetUtcNow(), "");
+        slots.Use(members.Count > 0 ? region : null);
+        MembersChanged?.Invoke(members);
+        _changed.Set();
+    }
+
+    private async Task EndAsync(ActorSystem system)
+    {
+        _actorAddress = "";
+        slots.Use(null);
+        // A writer alone has nobody to hand over to.
+        if (_members.Count > 1)
+        {
+            Task leaving = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
+            await leaving.WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else if (journal.Tried.IsCompleted && journal.Trouble is null && !system.WhenTerminated.IsCompleted)
+            await FlushAsync();
+
+        ((ExtendedActorSystem)system).Abort();
+        await system.WhenTerminated.WaitAsync(LeaveWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        NoteMembers([], null);
+    }
+
+    /// <param name="Target">Whom it tries to join, as the end of a sentence.</param>
+    private sealed record Outside(DateTimeOffset Since, string Target);
+}

@@ -1,0 +1,91 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Connections.Features;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Node.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Says who calls a writer, by the certificate of the connection. TLS lets anybody in, so that a node which is
+/// refused is told why.</summary>
+internal sealed class WriterDoor(Authority authority, Decisions decisions, RefusalEvents refusals, TimeProvider time)
+{
+    private static readonly Refusal Unknown = Refusals.Of("foreign_certificate",
+        "the writer refuses a node without a certificate of its cluster; on that node: `weir cluster leave --force`, "
+        + "then `weir cluster join`");
+
+    private static readonly Refusal NoOperator = Refusals.Of("operator_token",
+        "the writer refuses a wrong operator's token; `weir cluster token --operator` on a writer prints the right "
+        + "one");
+
+    private readonly byte[] _operator = RequestCredentials.HashOf(authority.OperatorToken);
+
+    /// <returns>Who calls, or why it is refused. A refusal is counted.</returns>
+    public (Caller? Caller, Refusal? Refusal) Admit(HttpContext context)
+    {
+        var (caller, expiresAt) = Read(context);
+        // A writer can issue its own certificate, so its dates would prove nothing.
+        var refusal = caller is null ? Unknown
+            : caller.IsWriter ? null
+            : decisions.IsRevoked(caller.Id) ? Refusals.Revoked
+            : expiresAt >= time.GetUtcNow() ? null
+            : Refusals.Of("expired_certificate",
+                $"the writer refuses the host, whose certificate expired at {expiresAt:u}; if the writer's clock is "
+                + "right: `weir cluster leave --force` and `weir cluster join` on the host");
+        if (refusal is null) return (caller, null);
+        refusals.Refused(refusal, caller?.Name ?? AddressOf(context));
+        return (null, refusal);
+    }
+
+    /// <returns>A new certificate for a host whose own is getting old; else null.</returns>
+    public LinkMessage? Renew(HttpContext context)
+    {
+        var (caller, expiresAt) = Read(context);
+        var now = time.GetUtcNow();
+        return caller is { IsWriter: false } && expiresAt - now < Authority.CertificateLife - Authority.RenewAfter
+            ? new LinkMessage
+            {
+                Certificate = authority.Issue(context.Connection.ClientCertificate!.PublicKey, caller.Clone(), now),
+            }
+            : null;
+    }
+
+    /// <summary>Lets a request about the fleet through when a member passes it on with the operator's token.</summary>
+    public Task CheckOperatorAsync(HttpContext context, RequestDelegate next)
+    {
+        if (!context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase))
+            return next(context);
+        var (caller, refusal) = Admit(context);
+        if (caller is not null)
+        {
+            if (CryptographicOperations.FixedTimeEquals(
+                RequestCredentials.TokenOf(context.Request), _operator)) return next(context);
+            refusals.Refused(refusal = NoOperator, caller.Name);
+        }
+
+        return AdminServer.TextAsync(context, StatusCodes.Status403Forbidden, refusal!.Text);
+    }
+
+    public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "";
+
+    /// <summary>The signature is checked once for a connection.</summary>
+    private Known Read(HttpContext context)
+    {
+        var items = context.Features.Get<IConnectionItemsFeature>()!.Items;
+        lock (items)
+        {
+            if (items.TryGetValue(this, out var kept)) return (Known)kept!;
+            var certificate = context.Connection.ClientCertificate;
+            var known = new Known(
+                NodeCertificates.Read(certificate, authority.PublicKey),
+                certificate?.NotAfter.ToUniversalTime() ?? DateTimeOffset.MinValue);
+            items[this] = known;
+            return known;
+        }
+    }
+
+    private sealed record Known(Caller? Caller, DateTimeOffset ExpiresAt);
+}

@@ -1,0 +1,23 @@
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>What a writer shows of itself in its metrics, for as long as the node runs.</summary>
+internal static class WriterGauges
+{
+    public static void Register(MetricRegistry metrics, Intake intake, MessageRouter router, WriterCluster cluster)
+    {
+        var hosts = metrics.Gauge("weir_fleet_hosts", "Hosts that report to this writer.").With();
+        var members = metrics.Gauge("weir_fleet_members", "Writers in this writer's cluster; 0: it is in none.").With();
+        var held = metrics.Gauge("weir_fleet_offered_bytes", "Compressed bytes of the offers that it holds.").With();
+        metrics.OnCollect(() =>
+        {
+            hosts.Set(router.HostCount);
+            members.Set(cluster.Members.Count);
+            held.Set(intake.Context.Budget.BytesHeld);
+        });
+        LaneGauges.Register(metrics, () => intake.Lanes);
+    }
+}

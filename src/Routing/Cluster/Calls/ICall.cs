@@ -1,0 +1,30 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Cluster.Calls;
+
+/// <summary>One side of a call between two nodes. One send and one receive may be under way at a time.</summary>
+internal interface ICall<in TSent, TReceived> : IDisposable
+{
+    /// <summary>Waits while the other side does not read. The message is the caller's again afterwards.</summary>
+    /// <exception cref="CallException">The call has ended.</exception>
+    ValueTask SendAsync(TSent message, CancellationToken cancel);
+
+    /// <exception cref="CallException">The call has ended.</exception>
+    ValueTask<TReceived> ReceiveAsync(CancellationToken cancel);
+}
+
+/// <summary>Calls writers. A call that does not come about fails at its first use.</summary>
+internal interface IWriterCalls
+{
+    /// <param name="address">As <c>host:port</c>.</param>
+    ICall<HostMessage, WriterMessage> Offer(string address);
+
+    /// <inheritdoc cref="Offer"/>
+    ICall<LinkMessage, LinkMessage> Attend(string address);
+
+    /// <summary>Sends the bytes of an offer when it is their turn.</summary>
+    Task UploadAsync(Func<Task> send);
+}
+
+/// <summary>A call did not come about, broke, or was ended by the other side.</summary>
+internal sealed class CallException(string reason) : IOException(reason);

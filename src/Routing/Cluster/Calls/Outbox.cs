@@ -1,0 +1,98 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Calls;
+
+/// <summary>The messages that wait for one link. Nobody waits for a node that does not read: its link ends.</summary>
+internal sealed class Outbox(long bytesMax)
+{
+    private const int MessageBytes = 64; // what a message takes besides its content
+
+    private readonly Queue<(LinkMessage Message, int Bytes)> _waiting = new();
+    private readonly Signal _more = new();
+    private readonly Signal _emptied = new();
+    private long _bytes;
+    private Action? _overflow;
+
+    /// <summary>More came than it holds.</summary>
+    public bool HasOverflowed { get; private set; }
+
+    /// <summary>Any thread; never waits.</summary>
+    /// <param name="message">Not changed afterwards: several links may share it.</param>
+    public bool TryPost(LinkMessage message)
+    {
+        var bytes = MessageBytes + (message.Envelope?.Message.Length ?? 0);
+        lock (_waiting)
+        {
+            HasOverflowed |= _bytes + bytes > bytesMax;
+            if (!HasOverflowed)
+            {
+                _bytes += bytes;
+                _waiting.Enqueue((message, bytes));
+            }
+        }
+
+        if (HasOverflowed) _overflow?.Invoke();
+        else _more.Set();
+        return !HasOverflowed;
+    }
+
+    /// <summary>Returns when all that was posted has been sent.</summary>
+    public async ValueTask FlushAsync(CancellationToken cancel)
+    {
+        while (Volatile.Read(ref _bytes) > 0) await _emptied.WaitAsync(cancel);
+    }
+
+    /// <summary>Sends what is posted and hands on what comes, until the call ends.</summary>
+    /// <exception cref="CallException">Why it has ended.</exception>
+    public async Task RunAsync(
+        ICall<LinkMessage, LinkMessage> call, Func<LinkMessage, CancellationToken, ValueTask> take,
+        CancellationToken cancel)
+    {
+        // Not disposed: a late post may still cancel it. It has no timer, and the link below is undone.
+        var ended = new CancellationTokenSource();
+        await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), ended);
+        _overflow = () => _ = ended.CancelAsync(); // who posts may hold a lock
+        var sending = SendAsync(call, ended);
+        try
+        {
+            while (true) await take(await call.ReceiveAsync(ended.Token), ended.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CallException(HasOverflowed ? "it does not read" : "the connection broke");
+        }
+        finally
+        {
+            ended.Cancel();
+            await sending.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    private async Task SendAsync(ICall<LinkMessage, LinkMessage> call, CancellationTokenSource ended)
+    {
+        try
+        {
+            while (!HasOverflowed)
+            {
+                (LinkMessage Message, int Bytes) next;
+                bool isTaken;
+                lock (_waiting) isTaken = _waiting.TryDequeue(out next);
+                if (!isTaken)
+                {
+                    _emptied.Set();
+                    await _more.WaitAsync(ended.Token);
+                    continue;
+                }
+
+                await call.SendAsync(next.Message, ended.Token);
+                lock (_waiting) _bytes -= next.Bytes;
+            }
+        }
+        finally
+        {
+            ended.Cancel();
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Calls;
+
+/// <summary>Counts and logs what a writer refuses, on its side or on that of the host. Any thread.</summary>
+internal sealed class RefusalEvents(NodeEvents node, TimeProvider time)
+{
+    /// <summary>A refused host asks again and again, so the log tells of each reason so often at the most.</summary>
+    private static readonly TimeSpan LogEvery = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<(string Side, string Reason), long> _loggedAt = [];
+
+    private readonly MetricFamily _refusals = node.Metrics.Counter(
+        "weir_fleet_refusals_total", "What this node refused as a writer, or was refused as a host.", "side", "reason");
+
+    /// <param name="caller">Name or address of who was refused.</param>
+    public void Refused(Refusal refusal, string caller) => Note("writer", refusal, new LogField("host", caller));
+
+    public void WasRefused(Refusal refusal, string writer) => Note("host", refusal, new LogField("writer", writer));
+
+    private void Note(string side, Refusal refusal, LogField peer)
+    {
+        _refusals.With(side, refusal.Reason).Increment();
+        lock (_loggedAt)
+        {
+            if (_loggedAt.TryGetValue((side, refusal.Reason), out var at) && time.GetElapsedTime(at) < LogEvery) return;
+            _loggedAt[(side, refusal.Reason)] = time.GetTimestamp();
+        }
+
+        node.Log.Write(LogSeverity.Warn, "cluster", refusal.Text, peer, new LogField("reason", refusal.Reason));
+    }
+}

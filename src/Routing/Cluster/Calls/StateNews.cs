@@ -1,0 +1,40 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Cluster.Calls;
+
+/// <summary>Tells whether a node's state is worth a report: a node of a fleet reports only what has changed.</summary>
+internal sealed class StateNews(TimeProvider time)
+{
+    private NodeState? _reported;
+    private long _reportedAt;
+
+    /// <summary>Shortest time between two reports.</summary>
+    public TimeSpan Gap { get; set; }
+
+    /// <returns>True when it is to be reported; it then counts as reported.</returns>
+    public bool TryReport(NodeState state)
+    {
+        var plain = WithoutNoise(state);
+        if (plain.Equals(_reported)) return false;
+        if (_reported is not null && !state.IsDraining && time.GetElapsedTime(_reportedAt) < Gap) return false;
+        (_reported, _reportedAt) = (plain, time.GetTimestamp());
+        return true;
+    }
+
+    /// <summary>Clocks always change, and averages take minutes to reach zero.</summary>
+    private static NodeState WithoutNoise(NodeState state)
+    {
+        var plain = state.Clone();
+        plain.Sequence = plain.UptimeMs = plain.ClockMs = 0;
+        foreach (var lane in plain.Lanes) lane.BytesPerSecond = Round(lane.BytesPerSecond);
+        if (plain.Traffic is { } rates)
+        {
+            (rates.ReadLines, rates.ReadBytes) = (Round(rates.ReadLines), Round(rates.ReadBytes));
+            (rates.DeliveredLines, rates.DeliveredBytes) = (Round(rates.DeliveredLines), Round(rates.DeliveredBytes));
+        }
+
+        return plain;
+
+        static double Round(double rate) => Math.Round(rate, 1);
+    }
+}

@@ -1,0 +1,208 @@
+using System.Threading.Channels;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>What a host does with the words of its writer.</summary>
+internal interface IHostLinkEvents
+{
+    /// <summary>Names of this host's own endpoints for which something waits.</summary>
+    IEnumerable<string> OwnEndpoints { get; }
+
+    /// <param name="isNewLink">It is the writer's first word.</param>
+    void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink);
+
+    void TakeCertificate(ByteString certificate);
+}
+
+/// <summary>A host's call to one writer. The host reports over it, is asked, and learns the directory. No line that is
+/// delivered depends on it.</summary>
+internal sealed class HostLink(
+    IWriterCalls calls, WriterAddresses addresses, RefusalEvents refusals, TimeProvider time, Random random)
+    : INodeMessages
+{
+    private const int InboxMax = 64;
+    private const long OutboxBytesMax = 2L * MembershipLimits.MessageBytesMax;
+
+    private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
+
+    /// <summary>A notice is repeated while it holds.</summary>
+    private static readonly TimeSpan NoticeShownFor = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly StateNews _news = new(time);
+    private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
+    private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // with their starts
+    private Outbox? _outbox;
+    private LinkMessage? _state; // the newest, whether it was reported or not
+    private (string Text, DateTimeOffset Since)? _trouble = ("no writer has answered yet", time.GetUtcNow());
+    private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
+
+    /// <summary>Why there is no link, with the remedy; null while there is one.</summary>
+    public (string Text, DateTimeOffset Since)? Trouble
+    {
+        get
+        {
+            lock (_gate) return _trouble;
+        }
+    }
+
+    /// <summary>What the writer has lately found wrong with this host.</summary>
+    public (Refusal Notice, DateTimeOffset Since)? Notice
+    {
+        get
+        {
+            lock (_gate)
+                return _notice is var (notice, since, at) && time.GetElapsedTime(at) < NoticeShownFor
+                    ? (notice, since) : null;
+        }
+    }
+
+    public void NoteTrouble(string text)
+    {
+        lock (_gate) _trouble = (text, _trouble?.Since ?? time.GetUtcNow());
+    }
+
+    /// <summary>A host answers writers, and tells them how it is. It asks nobody, and tells other hosts
+    /// nothing.</summary>
+    public async ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
+    {
+        var wrapped = new LinkMessage
+        {
+            Envelope = new Envelope { To = node ?? "", Message = UnsafeByteOperations.UnsafeWrap(message) },
+        };
+        var told = node is null ? NodeMessage.Parser.ParseFrom(message.Span) : null;
+        if (told is { State: null, Goodbye: null }) return true;
+        Outbox? outbox;
+        lock (_gate)
+        {
+            if (told is not null) _state = told.State is null ? null : wrapped;
+            if (told?.State is { } state && !_news.TryReport(state)) return true;
+            outbox = _outbox;
+            if (outbox is null || !outbox.TryPost(wrapped)) return false;
+        }
+
+        if (told?.Goodbye is not null) await outbox.FlushAsync(cancel);
+        return true;
+    }
+
+    public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
+
+    /// <summary>Keeps a link to some writer until it is cancelled.</summary>
+    public async Task RunAsync(IHostLinkEvents host, CancellationToken cancel)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            var address = addresses.Choose() ?? throw new InvalidOperationException("a token names a writer");
+            try
+            {
+                await AttendAsync(address, host, cancel);
+            }
+            catch (CallException failure)
+            {
+                if (Trouble is null) failures = 1;
+                NoteTrouble($"no writer answers: {address}: {failure.Message}; see whether the writers run, and "
+                    + "whether this host can reach their port");
+            }
+            catch (RefusedException refused)
+            {
+                NoteTrouble(refused.Message);
+            }
+
+            addresses.NoteFailure(address);
+            await ForgetPeersAsync(cancel);
+            await Task.Delay(Pause.Delay(failures, random), time, cancel);
+        }
+    }
+
+    private async Task AttendAsync(string address, IHostLinkEvents host, CancellationToken cancel)
+    {
+        using var call = calls.Attend(address);
+        var outbox = new Outbox(OutboxBytesMax);
+        // Not disposed: a lane may still cancel it.
+        var lost = new CancellationTokenSource(OfferLimits.TurnMax, time);
+        await using var linked = cancel.UnsafeRegister(static end => ((CancellationTokenSource)end!).Cancel(), lost);
+        // A lane notices sooner than the pings of the connection that a writer stands still.
+        void End(string failed) => _ = failed == address ? lost.CancelAsync() : null;
+        addresses.Failed += End;
+        var hello = new Hello { Protocol = OfferLimits.Protocol, OwnEndpoints = { host.OwnEndpoints } };
+        outbox.TryPost(new LinkMessage { Hello = hello });
+        lock (_gate) _outbox = outbox;
+        Report();
+        try
+        {
+            await outbox.RunAsync(call, (message, stop) =>
+            {
+                lost.CancelAfter(Timeout.InfiniteTimeSpan);
+                return TakeAsync(message, address, host, stop);
+            }, lost.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CallException("it says nothing");
+        }
+        finally
+        {
+            addresses.Failed -= End;
+            lock (_gate) _outbox = null;
+        }
+    }
+
+    private async ValueTask TakeAsync(
+        LinkMessage message, string address, IHostLinkEvents host, CancellationToken cancel)
+    {
+        switch (message.BodyCase)
+        {
+            case LinkMessage.BodyOneofCase.Envelope:
+                NotePeer(NodeMessage.Parser.ParseFrom(message.Envelope.Message));
+                await _inbox.Writer.WriteAsync(message.Envelope.Message.Memory, cancel);
+                break;
+            case LinkMessage.BodyOneofCase.Directory:
+                addresses.NoteWorking(address);
+                host.TakeDirectory(message.Directory, address, isNewLink: Trouble is not null);
+                lock (_gate) (_trouble, _news.Gap) = (null, TimeSpan.FromMilliseconds(message.Directory.ReportGapMs));
+                break;
+            case LinkMessage.BodyOneofCase.Certificate:
+                host.TakeCertificate(message.Certificate);
+                break;
+            case LinkMessage.BodyOneofCase.Prompt:
+                Report();
+                break;
+            case LinkMessage.BodyOneofCase.Notice:
+                refusals.WasRefused(message.Notice, address);
+                var since = Notice?.Since ?? time.GetUtcNow();
+                lock (_gate) _notice = (message.Notice, since, time.GetTimestamp());
+                break;
+            case LinkMessage.BodyOneofCase.Refusal:
+                refusals.WasRefused(message.Refusal, address);
+                throw new RefusedException(message.Refusal.Text);
+        }
+    }
+
+    private void Report()
+    {
+        lock (_gate)
+            if (_state is { } state) _outbox?.TryPost(state);
+    }
+
+    /// <summary>A host hears of the hosts that share work with it.</summary>
+    private void NotePeer(NodeMessage message)
+    {
+        if (message.State is not null) _peers[message.From] = message.StartedAtMs;
+        else if (message.Goodbye is not null) _peers.Remove(message.From);
+    }
+
+    private async ValueTask ForgetPeersAsync(CancellationToken cancel)
+    {
+        foreach (var (id, startedAt) in _peers)
+            await _inbox.Writer.WriteAsync(Members.LossOf(id, startedAt).ToByteArray(), cancel);
+        _peers.Clear();
+    }
+
+    private sealed class RefusedException(string text) : Exception(text);
+}

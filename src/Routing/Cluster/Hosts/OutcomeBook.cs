@@ -1,0 +1,75 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>Enters what became of offered fragments: in the spool with its dead letters, in metrics and log.</summary>
+internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
+{
+    private readonly Metric _entries = context.Events.Metrics.Counter(
+        "weir_fleet_finished_entries_total", "Entries of this node whose outcome a writer has told.", "component_id")
+        .With(lane.Key.Destination);
+
+    private readonly Metric _bytes = context.Events.Metrics.Counter(
+        "weir_fleet_finished_bytes_total", "Compressed bytes of these entries.", "component_id")
+        .With(lane.Key.Destination);
+
+    /// <summary>Bytes that count against <see cref="OfferLimits.BytesMax"/>.</summary>
+    public static int SizeOf(Fragment fragment) => Math.Max(fragment.Body.Length, fragment.Facts.UncompressedLength);
+
+    /// <summary>Acknowledges the first fragments, and removes them from the list.</summary>
+    /// <returns>Their bytes.</returns>
+    public int Finish(List<Fragment> inFlight, int count, Outcome outcome)
+    {
+        var finished = inFlight[..count];
+        var (entries, bytes) = (finished.Sum(one => (long)one.Facts.Entries), finished.Sum(one => one.Body.Length));
+        List<DeadLetter> letters =
+        [
+            .. outcome.Letters.Where(one => (uint)one.Fragment < count)
+                .Select(one => LetterOf(one, finished[one.Fragment])),
+        ];
+        lane.Acknowledge(
+            finished, letters, one => outcome.Finished[finished.IndexOf(one)] is { Length: > 0 } word ? word : null);
+        inFlight.RemoveRange(0, count);
+        _entries.Add(entries);
+        _bytes.Add((long)bytes);
+        if (letters.Count == 0) context.Events.Delivered();
+        return bytes;
+    }
+
+    /// <summary>Makes a dead letter of the first fragment when no writer could take it.</summary>
+    public bool TryRefuseFirst(List<Fragment> inFlight)
+    {
+        var first = inFlight[0];
+        var (reason, detail) = !PushBody.IsWhole(first) ? (DropReason.Damaged, $"fragment {first.Id} is damaged")
+            : SizeOf(first) > OfferLimits.BytesMax
+                ? (DropReason.LineTooLong, $"a writer takes fragments of at most {OfferLimits.BytesMax} bytes")
+            : lane.Key.Tenant.Length > OfferLimits.NameLengthMax
+                ? (DropReason.TenantTooLong, $"the tenant's name has more than {OfferLimits.NameLengthMax} characters")
+            : ("", "");
+        if (reason.Length == 0) return false;
+        context.LaneEvents.EntriesDropped(
+            lane.Key.Destination, lane.Key.Endpoint, lane.Key.Tenant, reason, first.Facts.Entries,
+            first.Facts.LineBytes);
+        lane.Acknowledge([first], [LetterOf(new OfferedLetter { Reason = reason, Detail = detail }, first)]);
+        inFlight.RemoveAt(0);
+        return true;
+    }
+
+    private DeadLetter LetterOf(OfferedLetter refused, Fragment fragment)
+    {
+        var (facts, body) = refused.Body.IsEmpty
+            ? (fragment.Facts, fragment.Body.ToArray()) : (refused.Contents.ToFacts(), refused.Body.Memory);
+        lane.Refusals.Add(facts.Entries, refused.Reason, refused.Status, refused.Detail);
+        context.Refusals.Add(lane.Key, refused.Reason, refused.Status, refused.Detail, facts.Entries);
+        return new DeadLetter(
+            lane.Key, facts, body, refused.Reason, refused.Status, refused.Detail, context.Time.GetUtcNow())
+        {
+            Account = fragment.Account,
+        };
+    }
+}

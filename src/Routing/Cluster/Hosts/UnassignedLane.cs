@@ -1,0 +1,28 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>Says why fragments wait for a destination as a whole. It is stopped when the endpoints are known.</summary>
+/// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
+internal sealed class UnassignedLane(ILaneQueue lane, Func<string?> linkTrouble, WriterContext context)
+    : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
+{
+    private const string Undefined =
+        "no writer has endpoints for this destination; give it some in the configuration of the writers";
+
+    /// <summary>The first contact takes less.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(3);
+
+    private readonly ILaneQueue _lane = lane;
+
+    protected override async ValueTask DeliverAsync(CancellationToken cancel)
+    {
+        if (!IsInDoubt) _lane.NoteBegun(InFlight[0].Id - 1);
+        while (true)
+        {
+            await DelayAsync(LookEvery, cancel);
+            Progress.Troubled(LaneState.Retrying, linkTrouble() ?? Undefined, LookEvery);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>The addresses at which a host may find a writer, and how they did. Any thread.</summary>
+internal sealed class WriterAddresses(TimeProvider time, Random random)
+{
+    // Behind a load balancer no writer's own address ever works, and each try of one costs a lane some seconds.
+    private static readonly Backoff Avoidance = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5));
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, (int Failures, long At)> _failed = new(StringComparer.Ordinal);
+    private string[] _known = [];
+    private string? _working;
+
+    /// <summary>An address has failed. Not under a lock.</summary>
+    public event Action<string>? Failed;
+
+    public void Replace(IEnumerable<string> addresses)
+    {
+        lock (_gate)
+        {
+            _known = [.. addresses.Distinct(StringComparer.Ordinal)];
+            random.Shuffle(_known); // hosts spread over the writers
+            foreach (var gone in _failed.Keys.Except(_known).ToList()) _failed.Remove(gone);
+        }
+    }
+
+    /// <summary>Whether it has failed so lately that another one is better.</summary>
+    public bool IsAvoided(string address)
+    {
+        lock (_gate) return AvoidedFor(address) > TimeSpan.Zero;
+    }
+
+    /// <param name="preferred">Taken unless it is avoided.</param>
+    /// <returns>Null when none is known.</returns>
+    public string? Choose(string? preferred = null)
+    {
+        lock (_gate)
+        {
+            if (preferred is not null && AvoidedFor(preferred) <= TimeSpan.Zero) return preferred;
+            // Of those that have failed, each gets its turn: any of them may be the first to come back.
+            return _working ?? _known.MinBy(one => _failed.TryGetValue(one, out var last) ? last.At : long.MinValue);
+        }
+    }
+
+    public void NoteWorking(string address)
+    {
+        lock (_gate)
+        {
+            _failed.Remove(address);
+            _working = address;
+        }
+    }
+
+    public void NoteFailure(string address)
+    {
+        lock (_gate)
+        {
+            // Lanes that fail together count once.
+            var more = AvoidedFor(address) > TimeSpan.Zero ? 0 : 1;
+            _failed[address] = (_failed.GetValueOrDefault(address).Failures + more, time.GetTimestamp());
+            if (_working == address) _working = null;
+        }
+
+        Failed?.Invoke(address);
+    }
+
+    private TimeSpan AvoidedFor(string address) => _failed.TryGetValue(address, out var last)
+        ? Avoidance.Delay(last.Failures) - time.GetElapsedTime(last.At) : TimeSpan.Zero;
+}

@@ -1,0 +1,73 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>What operators have decided, as one writer knows it: paused lanes, limits of tenants, enrolled and revoked
+/// hosts. Writers that have heard the same decisions have the same table, in whatever order they came. Any
+/// thread.</summary>
+internal sealed class Decisions(TimeProvider time)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, ClusterDecision> _all = new(StringComparer.Ordinal);
+
+    /// <summary>A decision has come in force. Not under a lock.</summary>
+    public event Action<ClusterDecision>? Changed;
+
+    public IReadOnlyList<ClusterDecision> All
+    {
+        get
+        {
+            lock (_gate) return [.. _all.Values];
+        }
+    }
+
+    /// <summary>What it is about.</summary>
+    public static string SubjectOf(ClusterDecision decision) => decision.WhatCase switch
+    {
+        ClusterDecision.WhatOneofCase.Lane => $"lane/{decision.Lane.Id}",
+        ClusterDecision.WhatOneofCase.Tenant => $"tenant/{decision.Tenant.Name}",
+        ClusterDecision.WhatOneofCase.Enrolled => $"host/{decision.Enrolled.Id}",
+        ClusterDecision.WhatOneofCase.Revoked => $"host/{decision.Revoked.Id}",
+        _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on
+    };
+
+    /// <param name="other">About the same subject; null: there is none.</param>
+    public static bool Wins(ClusterDecision one, ClusterDecision? other)
+    {
+        if (other is null) return true;
+        var order = (one.Revoked is not null, one.AtMs).CompareTo((other.Revoked is not null, other.AtMs));
+        // Of two in the same millisecond all writers have to choose the same.
+        return order > 0
+            || (order == 0 && !one.Equals(other) && string.CompareOrdinal(one.ToString(), other.ToString()) > 0);
+    }
+
+    public ClusterDecision? Find(string subject)
+    {
+        lock (_gate) return _all.GetValueOrDefault(subject);
+    }
+
+    public bool IsRevoked(string host) => Find($"host/{host}")?.Revoked is not null;
+
+    /// <summary>An operator's word, now. Whatever the clocks say, it is later than what the operator knew.</summary>
+    public ClusterDecision Decide(ClusterDecision decision)
+    {
+        decision.AtMs = Math.Max(
+            time.GetUtcNow().ToUnixTimeMilliseconds(), (Find(SubjectOf(decision))?.AtMs ?? 0) + 1);
+        Merge(decision);
+        return decision;
+    }
+
+    /// <summary>Takes a decision from the journal or from another writer.</summary>
+    /// <param name="decision">Not changed afterwards.</param>
+    public void Merge(ClusterDecision decision)
+    {
+        var subject = SubjectOf(decision);
+        lock (_gate)
+        {
+            if (!Wins(decision, _all.GetValueOrDefault(subject))) return;
+            _all[subject] = decision;
+        }
+
+        Changed?.Invoke(decision);
+    }
+}

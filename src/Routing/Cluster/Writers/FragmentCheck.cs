@@ -1,0 +1,33 @@
+using System.Buffers;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Fragments of many hosts are joined without being encoded again. So each has to stand by itself: a Snappy
+/// copy that reaches before its block would read another host's lines, and a field that is longer than its message
+/// would swallow them.</summary>
+internal static class FragmentCheck
+{
+    /// <returns>Null when it may be joined with others.</returns>
+    public static string? FindFault(Fragment fragment)
+    {
+        var facts = fragment.Facts;
+        if (!PushBody.IsWhole(fragment)) return "it does not have the length that it states";
+        var buffer = ArrayPool<byte>.Shared.Rent(facts.UncompressedLength);
+        try
+        {
+            var request = buffer.AsSpan(0, facts.UncompressedLength);
+            if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out var length) || length != request.Length)
+                return "it is no Snappy block by itself";
+            return RequestParts.TryCount(FragmentKinds.Of(fragment.Key.Destination), request, out _)
+                ? null : "it is no whole request";
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>What a writer knows of the lanes of hosts: which have a call, and the last outcome of each. So a lost
+/// answer is given again, not pushed again. Any thread.</summary>
+internal sealed class HostLanes
+{
+    // What an outcome takes besides its dead letters, and for each fragment.
+    private const int OutcomeBytes = 400;
+    private const int FragmentBytes = 24;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Key, Shared> _turns = [];
+    private readonly Dictionary<string, Shared> _uploads = new(StringComparer.Ordinal);
+    private readonly Dictionary<Key, LinkedListNode<Remembered>> _outcomes = [];
+    private readonly LinkedList<Remembered> _byAge = [];
+    private long _bytes;
+
+    /// <summary>Call it when a call begins, and dispose the result when its offer has ended.</summary>
+    public Use Open(string host, Proposal proposal)
+    {
+        var key = new Key(host, proposal.Destination, proposal.Endpoint, proposal.Tenant, proposal.Partition);
+        lock (_gate)
+            return new Use(this, key, Share(_turns, key, 1), Share(_uploads, host, Calls.OfferLimits.UploadsMax));
+    }
+
+    private static ByteGate Share<T>(Dictionary<T, Shared> all, T key, int countMax)
+        where T : notnull
+    {
+        if (!all.TryGetValue(key, out var shared)) all[key] = shared = new Shared(new ByteGate(0, countMax));
+        shared.Users++;
+        return shared.Gate;
+    }
+
+    private static void Unshare<T>(Dictionary<T, Shared> all, T key)
+        where T : notnull
+    {
+        if (--all[key].Users == 0) all.Remove(key);
+    }
+
+    private void Forget(LinkedListNode<Remembered> node)
+    {
+        _byAge.Remove(node);
+        _outcomes.Remove(node.Value.Lane);
+        _bytes -= node.Value.Bytes;
+    }
+
+    /// <summary>One call's hold on a lane.</summary>
+    /// <param name="uploads">Shared by all lanes of the host.</param>
+    internal sealed class Use(HostLanes lanes, Key key, ByteGate turn, ByteGate uploads) : IDisposable
+    {
+        private bool _hasTurn;
+
+        public ByteGate Uploads => uploads;
+
+        /// <summary>Waits until the offer before has ended. That of a call which broke ends at once, or with its
+        /// push.</summary>
+        public async Task AwaitTurnAsync(CancellationToken cancel)
+        {
+            await turn.EnterAsync(0, cancel);
+            _hasTurn = true;
+        }
+
+        /// <returns>The outcome, when the proposal begins with the very fragments that were finished last.</returns>
+        public Outcome? Recall(Proposal proposal) =>
+            Last is { } last
+                && proposal.Fragments.Take(last.Finished.Length).Select(NameOf).SequenceEqual(last.Finished)
+                ? last.Outcome.Clone() : null;
+
+        /// <summary>Whether this writer has finished the fragments, so that no other one has reason to push them.
+        /// A host that has restarted may propose them in other groups.</summary>
+        public bool HasFinished(Proposal proposal) => Last?.Finished[^1].Id >= proposal.Fragments[^1].Id;
+
+        public void Remember(Proposal proposal, Outcome outcome)
+        {
+            if (outcome.Finished.Count == 0) return;
+            var bytes = OutcomeBytes + outcome.Finished.Count * FragmentBytes + outcome.CalculateSize();
+            var remembered = new Remembered(
+                key, [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)], outcome, bytes);
+            lock (lanes._gate)
+            {
+                if (lanes._outcomes.TryGetValue(key, out var former)) lanes.Forget(former);
+                lanes._outcomes[key] = lanes._byAge.AddLast(remembered);
+                for (lanes._bytes += bytes; lanes._bytes > WriterLimits.OutcomeBytesMax;)
+                    lanes.Forget(lanes._byAge.First!);
+            }
+        }
+
+        public void Dispose()
+        {
+            if (_hasTurn) turn.Exit(0);
+            lock (lanes._gate)
+            {
+                Unshare(lanes._turns, key);
+                Unshare(lanes._uploads, key.Host);
+            }
+        }
+
+        private Remembered? Last
+        {
+            get
+            {
+                lock (lanes._gate) return lanes._outcomes.GetValueOrDefault(key)?.Value;
+            }
+        }
+
+        // A host that was set back to a copy of its spool uses ids again, for other bytes.
+        private static (long Id, int Length, uint Checksum) NameOf(ProposedFragment fragment) =>
+            (fragment.Id, fragment.Length, fragment.Checksum);
+    }
+
+    internal readonly record struct Key(string Host, string Destination, string Endpoint, string Tenant, int Partition);
+
+    private sealed record Remembered(
+        Key Lane, (long Id, int Length, uint Checksum)[] Finished, Outcome Outcome, int Bytes);
+
+    private sealed class Shared(ByteGate gate)
+    {
+        public ByteGate Gate => gate;
+
+        public int Users { get; set; }
+    }
+}

@@ -1,0 +1,64 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>A host speaks for itself, under the name that it was enrolled with. It cannot ask other nodes, read their
+/// lines, pause a lane or pass for a writer.</summary>
+internal static class HostRights
+{
+    private static readonly Refusal OtherId = Refusals.Of("other_name",
+        "the writer refuses a message of a host in the name of another node; see what runs on that host, and "
+        + "`weir cluster revoke` it");
+
+    private static readonly Refusal NoOperator = Refusals.Of("not_an_operator",
+        "the writer refuses a host that asks other nodes; that takes an operator's token");
+
+    /// <summary>Takes out of a state what only a writer may say, and names its endpoints for operators.</summary>
+    /// <returns>Null when the host may send it.</returns>
+    public static Refusal? Confine(NodeMessage message, Envelope envelope, Caller host, Directories directories)
+    {
+        if (message.From != host.Id) return OtherId;
+        var isAddressed = envelope.To.Length > 0;
+        switch (message.BodyCase)
+        {
+            case NodeMessage.BodyOneofCase.Answer or NodeMessage.BodyOneofCase.TailLines when isAddressed:
+            case NodeMessage.BodyOneofCase.Goodbye when !isAddressed:
+                return null;
+            case NodeMessage.BodyOneofCase.State when !isAddressed:
+                if (envelope.Message.Length > MembershipLimits.StateBytesMax)
+                    return Refusals.OfMalformed("too_large", $"a state of {envelope.Message.Length} bytes");
+                Confine(message.State, host, directories);
+                return null;
+            default:
+                return NoOperator;
+        }
+    }
+
+    private static void Confine(NodeState state, Caller host, Directories directories)
+    {
+        (state.Name, state.Broker, state.ShardCount) = (host.Name, null, 0);
+        state.Roles.Clear();
+        state.Roles.Add(NodeSelf.Agent);
+        state.Pauses.Clear();
+        state.Shards.Clear();
+        foreach (var destination in state.Destinations) destination.Endpoints.Clear();
+        Reveal(state, directories.Reveal);
+    }
+
+    /// <summary>Then a lane has the same id on the host and on the writers, which pause and retry it.</summary>
+    public static void Reveal(NodeState state, Func<string, string> reveal)
+    {
+        foreach (var lane in state.Lanes)
+        {
+            var (hidden, shown) = ($": {lane.Endpoint}", reveal(lane.Endpoint));
+            if (shown == lane.Endpoint) continue;
+            lane.Endpoint = shown;
+            // A destination begins its health with the endpoint that is in trouble.
+            foreach (var troubles in (ReadOnlySpan<IList<string>>)[state.Unhealthy, state.Degraded])
+                for (var i = 0; i < troubles.Count; i++)
+                    troubles[i] = troubles[i].Replace(hidden, $": {shown}", StringComparison.Ordinal);
+        }
+    }
+}

@@ -1,0 +1,213 @@
+using System.Diagnostics.CodeAnalysis;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The writer of a node: its endpoints, and the slots that are open here. Any thread.</summary>
+/// <param name="hide">Gives the name by which hosts know an endpoint, from its destination and its own name.</param>
+internal sealed class Intake(
+    IntakeContext context, TenantGates gates, ISlotPlacement placement, IWriterCalls calls,
+    Func<string, string, string> hide, int slotCount) : IClusterWriters, IShardOwners
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, DestinationSettings> _destinations = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Destination, string Hidden), EndpointSettings> _endpoints = [];
+    private readonly Dictionary<SlotKey, Slot> _slots = [];
+    private readonly Queue<(SlotKey Key, Deadline Due)> _closed = new();
+    private volatile bool _isStopping;
+
+    /// <summary>Its endpoints are others now. Not under a lock.</summary>
+    public event Action? Changed;
+
+    public IntakeContext Context => context;
+
+    public IWriterCalls Calls => calls;
+
+    public HostLanes HostLanes { get; } = new();
+
+    public int SlotCount => slotCount;
+
+    public bool IsStopping => _isStopping;
+
+    /// <summary>By the id of a host.</summary>
+    public Func<string, bool> IsRevoked { get; init; } = _ => false;
+
+    /// <summary>Gives the address of another writer that has an endpoint which this one has not; null for
+    /// none.</summary>
+    public Func<SlotKey, string?> FindOtherWriter { get; set; } = _ => null;
+
+    public IReadOnlyList<(string Destination, EndpointSettings Endpoint)> Endpoints
+    {
+        get
+        {
+            lock (_gate) return [.. _destinations.SelectMany(one => one.Value.Endpoints.Select(it => (one.Key, it)))];
+        }
+    }
+
+    /// <summary>One for each endpoint and tenant, with the worst trouble of its slots.</summary>
+    public IReadOnlyList<LaneStatus> Lanes =>
+    [
+        .. OpenSlots().Select(slot => slot.Status).GroupBy(status => status.Lane with { Partition = 0 }).Select(lane =>
+            lane.MaxBy(status => status.State)! with
+            {
+                Lane = lane.Key, InFlightFragments = lane.Sum(status => status.InFlightFragments),
+            }),
+    ];
+
+    public IReadOnlyList<OwnedShard> Owned =>
+    [
+        .. OpenSlots().GroupBy(slot => (slot.Key.Destination, slot.Key.Slot)).Select(shard => new OwnedShard(
+            shard.Key.Destination, shard.Key.Slot, 0, shard.Sum(slot => slot.OffersInHand), TimeSpan.Zero,
+            shard.Min(slot => slot.OpenedAt), 0)),
+    ];
+
+    /// <summary>Slots of endpoints that have changed are closed. Their hosts offer again.</summary>
+    public async ValueTask ApplyAsync(string destination, DestinationSettings settings)
+    {
+        lock (_gate)
+        {
+            _destinations[destination] = settings;
+            _endpoints.Clear();
+            foreach (var (id, endpoint) in Endpoints)
+                foreach (var name in endpoint.FormerNames.Append(endpoint.Name))
+                    _endpoints[(id, hide(id, name))] = endpoint;
+            context.Budget.Divide([.. Endpoints.Select(one => (one.Destination, one.Endpoint.Name))]);
+        }
+
+        Changed?.Invoke();
+        await CloseAsync(slot => slot.Key.Destination == destination && !settings.Endpoints.Contains(slot.Endpoint));
+    }
+
+    public ValueTask RemoveAsync(string destination, CancellationToken cancel) =>
+        ApplyAsync(destination, new DestinationSettings());
+
+    /// <summary>Sends hosts to other writers from now on, and finishes the pushes that are under way.</summary>
+    public ValueTask StopAsync()
+    {
+        lock (_gate) _isStopping = true;
+        return CloseAsync(_ => true);
+    }
+
+    /// <summary>A writer holds nothing that could wait for an endpoint that is gone.</summary>
+    public ValueTask<long> DiscardAsync(string lane, CancellationToken cancel) => ValueTask.FromResult(0L);
+
+    /// <inheritdoc cref="DiscardAsync"/>
+    public ValueTask<IReadOnlyDictionary<string, int>> CountEmptyAsync(CancellationToken cancel) =>
+        ValueTask.FromResult<IReadOnlyDictionary<string, int>>(new Dictionary<string, int>());
+
+    /// <summary>The cluster moves slots by itself.</summary>
+    public int Rebalance() => 0;
+
+    /// <summary>Lets hosts go on at once whose lane an operator has resumed.</summary>
+    public void LookAgain()
+    {
+        foreach (var slot in OpenSlots()) slot.LookAgain();
+    }
+
+    public EndpointSettings? FindEndpoint(string destination, string hidden)
+    {
+        lock (_gate) return _endpoints.GetValueOrDefault((destination, hidden));
+    }
+
+    /// <param name="endpoint">Null: this writer does not know it, and so not its own tenant.</param>
+    /// <returns>Null when the host may offer this.</returns>
+    public Refusal? FindRefusal(Caller host, Proposal proposal, EndpointSettings? endpoint)
+    {
+        if (IsRevoked(host.Id)) return Refusals.Revoked;
+        var tenant = proposal.Tenant.Length > 0 ? proposal.Tenant : endpoint?.TenantId;
+        return tenant is null || host.Tenants.Count == 0 || host.Tenants.Contains(tenant)
+            ? null : Refusals.OfTenant(tenant);
+    }
+
+    /// <returns>The address of another writer that owns it; null when this one is to serve it.</returns>
+    public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
+    {
+        lock (_gate)
+        {
+            if (_isStopping || _slots.GetValueOrDefault(key) is { IsClosed: false }) return null;
+        }
+
+        return await placement.LocateAsync(key, cancel);
+    }
+
+    /// <summary>Finds the slot here, or stands in for its owner.</summary>
+    public bool TryServe(
+        SlotKey key, [NotNullWhen(true)] out Slot? slot, [NotNullWhen(false)] out Refusal? refusal)
+    {
+        refusal = null;
+        lock (_gate)
+        {
+            if (_slots.TryGetValue(key, out slot) && (!slot.IsClosed || _isStopping)) return true;
+            slot = Create(key);
+            if (slot is null)
+            {
+                refusal = FindEndpoint(key.Destination, key.Endpoint) is null ? Refusals.NoEndpoint
+                    : Refusals.Of("full", "the writer stops, or has as many tenants as it can; add a writer");
+                return false;
+            }
+        }
+
+        placement.StandIn(slot);
+        return true;
+    }
+
+    /// <summary>Opens a slot that the cluster has placed here. The caller runs it, and closes it.</summary>
+    /// <returns>Null when this writer cannot serve it.</returns>
+    public Slot? Open(SlotKey key)
+    {
+        Slot? former, slot;
+        lock (_gate)
+        {
+            former = _slots.GetValueOrDefault(key);
+            slot = Create(key);
+        }
+
+        former?.Close();
+        return slot;
+    }
+
+    /// <summary>Call it when the actor of a slot has ended.</summary>
+    public void Forget(Slot slot)
+    {
+        lock (_gate)
+        {
+            if (_slots.GetValueOrDefault(slot.Key) == slot) _slots.Remove(slot.Key);
+            // The counters of a tenant outlive a handover, and a slot that only stood in.
+            _closed.Enqueue((slot.Key, new Deadline(context.Time, WriterLimits.IdleMax)));
+            while (_closed.Peek().Due.Left <= TimeSpan.Zero && _closed.Dequeue().Key is var key)
+            {
+                context.Events.Lanes.Remove([(key.Destination, key.Tenant)]);
+                gates.Lanes.Remove([(key.Destination, key.Tenant)]);
+            }
+        }
+    }
+
+    /// <summary>Call it under the lock.</summary>
+    private Slot? Create(SlotKey key)
+    {
+        if (_isStopping || _slots.Count >= WriterLimits.SlotsMax
+            || FindEndpoint(key.Destination, key.Endpoint) is not { } endpoint) return null;
+        context.Events.Lanes.Add(key.Destination, key.Tenant);
+        gates.Lanes.Add(key.Destination, key.Tenant);
+        var tenant = gates.Of(new(key.Destination, endpoint.Name, key.Tenant, 0), endpoint);
+        return _slots[key] = new Slot(key, endpoint, tenant, context);
+    }
+
+    private Slot[] OpenSlots()
+    {
+        lock (_gate) return [.. _slots.Values.Where(slot => !slot.IsClosed)];
+    }
+
+    private async ValueTask CloseAsync(Func<Slot, bool> which)
+    {
+        Slot[] closing;
+        lock (_gate) closing = [.. _slots.Values.Where(which)];
+        foreach (var slot in closing) slot.Close();
+        foreach (var slot in closing) await slot.CloseAsync();
+    }
+}

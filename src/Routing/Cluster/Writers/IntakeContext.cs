@@ -1,0 +1,16 @@
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>What the slots of a writer share.</summary>
+internal sealed record IntakeContext(NodeEvents Events, TimeProvider Time, Random Random, RefusalEvents Refused)
+    : WriterContext(new Supervisor("writer", "writer", Events, Time), Events, Time)
+{
+    public WriterBudget Budget { get; init; } = new(WriterLimits.BudgetBytes);
+
+    /// <summary>Tells this run of the writer from all others.</summary>
+    public ulong Incarnation { get; } = (ulong)Random.NextInt64() | 1;
+}

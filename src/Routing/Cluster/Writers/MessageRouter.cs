@@ -1,0 +1,230 @@
+using System.Threading.Channels;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Carries the messages of nodes on a writer. A host's state goes to all writers; a request goes to its node,
+/// over at most one other writer. Hosts may report and answer, and nothing else.</summary>
+internal sealed class MessageRouter(string self, Directories directories, RefusalEvents refusals, TimeProvider time)
+    : INodeMessages
+{
+    private const int InboxMax = 1024;
+
+    /// <summary>A host is sent requests and directories, which are small.</summary>
+    private const long HostOutboxBytesMax = 4L << 20;
+
+    /// <summary>Another writer is sent the states of all hosts at once: 100,000 of 1 KiB.</summary>
+    private const long WriterOutboxBytesMax = 256L << 20;
+
+    /// <summary>All hosts of a writer together report about so often a second at the most.</summary>
+    private const int ReportsPerSecond = 250;
+
+    /// <summary>A report may have been on its way for some seconds.</summary>
+    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly NodeRoutes _routes = new(time);
+    private readonly StateNews _news = new(time);
+    private readonly HashSet<Link> _hosts = [];
+    private readonly HashSet<Link> _writers = [];
+    private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
+    private ByteString? _ownState;
+
+    public int HostCount => _hosts.Count;
+
+    public async ValueTask<bool> SendAsync(string? node, ReadOnlyMemory<byte> message, CancellationToken cancel)
+    {
+        var bytes = UnsafeByteOperations.UnsafeWrap(message);
+        if (node is not null)
+            lock (_gate) return _routes.LinkOf(node)?.TryPost(node, bytes) ?? false;
+        var told = NodeMessage.Parser.ParseFrom(bytes);
+        Link[] writers;
+        lock (_gate)
+        {
+            if (told is not { State: null, Goodbye: null }) _ownState = told.State is null ? null : bytes;
+            if (told.State is { } state && !_news.TryReport(state)) return true;
+            PostToWriters(bytes);
+            if (IsForHosts(told)) PostToHosts(bytes);
+            writers = told.Goodbye is null ? [] : [.. _writers];
+        }
+
+        foreach (var writer in writers) await writer.Outbox.FlushAsync(cancel);
+        return true;
+    }
+
+    public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
+
+    /// <summary>Serves a link until it ends.</summary>
+    /// <param name="peer">As its certificate says.</param>
+    /// <param name="first">What is sent before all else; null for nothing.</param>
+    public async Task ServeAsync(
+        ICall<LinkMessage, LinkMessage> call, Caller peer, Hello hello, LinkMessage? first, CancellationToken cancel)
+    {
+        var link = new Link(peer, peer.IsWriter ? WriterOutboxBytesMax : HostOutboxBytesMax)
+        {
+            OwnEndpoints = hello.OwnEndpoints,
+        };
+        if (first is not null) link.Outbox.TryPost(first);
+        Open(link);
+        try
+        {
+            await link.Outbox.RunAsync(call, (message, stop) => TakeAsync(link, message, stop), cancel);
+        }
+        catch (Exception ended) when (ended is CallException or OperationCanceledException)
+        {
+            if (link.Outbox.HasOverflowed)
+                refusals.Refused(Refusals.OfMalformed("not_reading", "a node that does not read"), peer.Name);
+        }
+        finally
+        {
+            IReadOnlyList<NodeMessage> losses;
+            lock (_gate)
+            {
+                (peer.IsWriter ? _writers : _hosts).Remove(link);
+                losses = _routes.LossesOf(link);
+            }
+
+            foreach (var loss in losses)
+                if (Deliver(link, loss) is { } bytes) await HandOnAsync(bytes);
+        }
+    }
+
+    /// <summary>This writer reads no more messages: they are passed on, or dropped.</summary>
+    public void StopReading() => _inbox.Writer.TryComplete();
+
+    /// <summary>Tells all hosts the directory as it is now.</summary>
+    public void TellDirectory()
+    {
+        lock (_gate)
+        {
+            var common = DirectoryFor([]);
+            foreach (var host in _hosts)
+                host.Outbox.TryPost(host.OwnEndpoints.Count == 0 ? common : DirectoryFor(host.OwnEndpoints));
+        }
+    }
+
+    private void Open(Link link)
+    {
+        lock (_gate)
+        {
+            if (!link.Peer.IsWriter)
+            {
+                _hosts.Add(link);
+                link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints));
+                return;
+            }
+
+            _writers.Add(link);
+            if (_ownState is not null) link.TryPost("", _ownState);
+            foreach (var host in _routes.OwnHosts()) link.TryPost("", host.ToByteString());
+        }
+    }
+
+    private LinkMessage DirectoryFor(IReadOnlyList<string> ownEndpoints)
+    {
+        var directory = directories.For(ownEndpoints);
+        directory.ReportGapMs = _hosts.Count / ReportsPerSecond * 1000L;
+        return new LinkMessage { Directory = directory };
+    }
+
+    private async ValueTask TakeAsync(Link link, LinkMessage wrapped, CancellationToken cancel)
+    {
+        if (wrapped.Envelope is not { } envelope) return; // of a later version
+        if (Read(link, envelope) is not { } message) return;
+        if (message.State is not null && !link.Peer.IsWriter)
+        {
+            await PaceAsync(link, cancel);
+            var ahead = TimeSpan.FromMilliseconds(
+                Math.Clamp(message.State.ClockMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+                - time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (ahead.Duration() > ClockDifferenceMax) Notify(link, Refusals.OfClock(ahead));
+        }
+
+        if (envelope.To.Length > 0 && envelope.To != self)
+        {
+            // From a writer to a host of this one, or back. Never between two hosts, or two other writers.
+            lock (_gate)
+                if (_routes.LinkOf(envelope.To) is { } next && next.Peer.IsWriter != link.Peer.IsWriter)
+                    next.TryPost(envelope.To, envelope.Message);
+        }
+        else if (Deliver(link, message) is { } bytes) await HandOnAsync(bytes);
+    }
+
+    /// <summary>Waits while this writer is behind with what nodes say.</summary>
+    private async ValueTask HandOnAsync(ByteString message)
+    {
+        while (await _inbox.Writer.WaitToWriteAsync())
+            if (_inbox.Writer.TryWrite(message.Memory)) return;
+    }
+
+    /// <returns>Null when the sender may not say this.</returns>
+    private NodeMessage? Read(Link link, Envelope envelope)
+    {
+        Refusal? refusal;
+        try
+        {
+            var message = NodeMessage.Parser.ParseFrom(envelope.Message);
+            refusal = link.Peer.IsWriter ? null : HostRights.Confine(message, envelope, link.Peer, directories);
+            if (refusal is null) return message;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            refusal = Refusals.OfMalformed("malformed", "a message that it cannot read");
+        }
+
+        Notify(link, refusal);
+        return null;
+    }
+
+    /// <summary>Notes who is where, and passes on what concerns others.</summary>
+    /// <returns>The message for this writer; null when it is outdated.</returns>
+    private ByteString? Deliver(Link link, NodeMessage message)
+    {
+        var bytes = message.ToByteString();
+        lock (_gate)
+        {
+            var arrival = message.State is not null ? _routes.Take(link, message)
+                : message.Goodbye is null || _routes.TryRemove(link, message) ? NodeRoutes.Arrival.Known
+                : NodeRoutes.Arrival.Stale;
+            if (arrival == NodeRoutes.Arrival.Stale) return null;
+            if (arrival == NodeRoutes.Arrival.Twin)
+                foreach (var twin in _hosts.Where(host => host.Peer.Id == message.From)) Notify(twin, Refusals.Twin);
+            if (link.Peer.IsWriter && IsForHosts(message)) PostToHosts(bytes);
+            if (!link.Peer.IsWriter && message is not { State: null, Goodbye: null }) PostToWriters(bytes);
+        }
+
+        if (link.Peer.IsWriter && message.From == link.Peer.Id && message is not { State: null, Goodbye: null })
+            directories.NoteWriter(message.From, message.State);
+        return bytes;
+    }
+
+    /// <summary>A host that reports all the time is read more slowly.</summary>
+    private async ValueTask PaceAsync(Link link, CancellationToken cancel)
+    {
+        if (link.ReportedAt is { } at && MembershipLimits.PublishGapMin / 2 - time.GetElapsedTime(at) is var left
+            && left > TimeSpan.Zero) await Task.Delay(left, time, cancel);
+        link.ReportedAt = time.GetTimestamp();
+    }
+
+    private void Notify(Link link, Refusal refusal)
+    {
+        refusals.Refused(refusal, link.Peer.Name);
+        link.Outbox.TryPost(new LinkMessage { Notice = refusal });
+    }
+
+    private static bool IsForHosts(NodeMessage message) => message is not { TailOrder: null, TailEnd: null };
+
+    private void PostToWriters(ByteString message)
+    {
+        foreach (var writer in _writers) writer.TryPost("", message);
+    }
+
+    private void PostToHosts(ByteString message)
+    {
+        foreach (var host in _hosts) host.TryPost("", message);
+    }
+}

@@ -1,0 +1,114 @@
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>A call of a host or of another writer that is open.</summary>
+internal sealed class Link(Caller peer, long outboxBytesMax)
+{
+    public Caller Peer => peer;
+
+    public Outbox Outbox { get; } = new(outboxBytesMax);
+
+    /// <summary>Of a host: see <see cref="Directories.For"/>.</summary>
+    public IReadOnlyList<string> OwnEndpoints { get; init; } = [];
+
+    /// <summary>When the last state came over it; null: none has.</summary>
+    public long? ReportedAt { get; set; }
+
+    public bool TryPost(string to, ByteString message) =>
+        Outbox.TryPost(new LinkMessage { Envelope = new Envelope { To = to, Message = message } });
+}
+
+/// <summary>Over which link each node is reached, and what it said last. One caller at a time.</summary>
+internal sealed class NodeRoutes(TimeProvider time)
+{
+    private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _sharers = new(StringComparer.Ordinal); // nodes with clustered components
+
+    public enum Arrival : byte
+    {
+        /// <summary>A newer state has come another way.</summary>
+        Stale,
+
+        Known,
+
+        /// <summary>A run of the node that another one had replaced still speaks: two processes have its id.</summary>
+        Twin,
+    }
+
+    public Link? LinkOf(string node) => _routes.GetValueOrDefault(node)?.Link;
+
+    public Arrival Take(Link link, NodeMessage message)
+    {
+        var former = _routes.GetValueOrDefault(message.From);
+        var isSameRun = former?.Last.StartedAtMs == message.StartedAtMs;
+        if (isSameRun && message.State.Sequence < former!.Last.State.Sequence) return Arrival.Stale;
+        var isTwin = !isSameRun && former?.ReplacedRun == message.StartedAtMs;
+        // A process that has ended does not answer this; a copy does.
+        if (former is { Link.Peer.IsWriter: false } && !isSameRun && !isTwin)
+            former.Link.Outbox.TryPost(new LinkMessage { Prompt = true });
+        _routes[message.From] = new Route(
+            link, message, time.GetTimestamp(), isSameRun ? former!.ReplacedRun : former?.Last.StartedAtMs);
+        if (!message.State.Clustered.Equals(former?.Last.State.Clustered) || former.Link != link
+            || former.Last.State.IsDraining != message.State.IsDraining) ShareWork(link, message);
+        return isTwin ? Arrival.Twin : Arrival.Known;
+    }
+
+    /// <returns>False when the node is reached over another link by now.</returns>
+    public bool TryRemove(Link link, NodeMessage goodbye)
+    {
+        if (LinkOf(goodbye.From) != link) return false;
+        _routes.Remove(goodbye.From);
+        if (_sharers.Remove(goodbye.From))
+            foreach (var other in OwnSharers()) other.Link.TryPost("", goodbye.ToByteString());
+        return true;
+    }
+
+    /// <returns>That each node behind the link is lost.</returns>
+    public IReadOnlyList<NodeMessage> LossesOf(Link link)
+    {
+        var behind = link.Peer.IsWriter ? _routes.Values
+            : _routes.TryGetValue(link.Peer.Id, out var one) ? [one] : Enumerable.Empty<Route>();
+        return [.. behind.Where(it => it.Link == link).Select(it => Members.LossOf(it.Last.From, it.Last.StartedAtMs))];
+    }
+
+    /// <summary>The states of the hosts that report to this writer, with their clocks as they are now.</summary>
+    public IEnumerable<NodeMessage> OwnHosts() => _routes.Values.Where(route => !route.Link.Peer.IsWriter)
+        .Select(route =>
+        {
+            var (aged, age) = (route.Last.Clone(), (long)time.GetElapsedTime(route.At).TotalMilliseconds);
+            aged.State.UptimeMs += age;
+            aged.State.ClockMs += age;
+            return aged;
+        });
+
+    /// <summary>Hosts that divide the work of a component have to know of each other. They learn nothing
+    /// else.</summary>
+    private void ShareWork(Link link, NodeMessage message)
+    {
+        if (message.State.Roles.Contains(NodeSelf.Writer)) return;
+        if (!_sharers.Remove(message.From) && message.State.Clustered.Count == 0) return;
+        foreach (var other in OwnSharers()) other.Link.TryPost("", Slim(message));
+        if (!link.Peer.IsWriter)
+            foreach (var other in _sharers) link.TryPost("", Slim(_routes[other].Last));
+        _sharers.Add(message.From);
+    }
+
+    private IEnumerable<Route> OwnSharers() =>
+        _sharers.Select(id => _routes[id]).Where(route => !route.Link.Peer.IsWriter);
+
+    private static ByteString Slim(NodeMessage whole) => new NodeMessage
+    {
+        From = whole.From, StartedAtMs = whole.StartedAtMs,
+        State = new NodeState
+        {
+            Sequence = whole.State.Sequence, Name = whole.State.Name, Roles = { NodeSelf.Agent },
+            IsDraining = whole.State.IsDraining, Clustered = { whole.State.Clustered },
+        },
+    }.ToByteString();
+
+    private sealed record Route(Link Link, NodeMessage Last, long At, long? ReplacedRun);
+}

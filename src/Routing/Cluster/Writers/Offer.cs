@@ -1,0 +1,153 @@
+using System.Buffers;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The fragments that a host has offered, from the demand to their outcome. The host still has them.</summary>
+/// <remarks>Its slot's lock guards all but the lease and the check.</remarks>
+internal sealed class Offer
+{
+    private static long _lastAccount;
+
+    private readonly Lock _memory = new(); // the buffer is not given back while it is checked
+    private readonly TimeProvider _time;
+    private readonly string?[] _outcomes; // null: not finished
+    private readonly List<OfferedLetter> _letters = [];
+    private readonly TaskCompletionSource<Outcome> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private byte[]? _buffer;
+    private long _leasedAt;
+    private long _begunTo = long.MinValue;
+    private volatile bool _isRevoked;
+
+    /// <param name="proposal">Its sizes are within the limits.</param>
+    public Offer(Caller host, Proposal proposal, Admission room, TimeProvider time)
+    {
+        (Host, Proposal, Room, _time) = (host, proposal, room, time);
+        (Bytes, RequestBytes) = (BytesOf(proposal), RequestBytesOf(proposal));
+        _buffer = ArrayPool<byte>.Shared.Rent(Bytes);
+        _outcomes = new string?[proposal.Fragments.Count];
+        var key = new FragmentKey(proposal.Destination, proposal.Tenant, proposal.Partition);
+        var (fragments, offset) = (new List<Fragment>(proposal.Fragments.Count), 0);
+        var accounts = new Dictionary<long, long>();
+        foreach (var proposed in proposal.Fragments)
+        {
+            // A dead letter has entries of one account, so of one host.
+            if (!accounts.TryGetValue(proposed.Account, out var account))
+                accounts[proposed.Account] = account = Interlocked.Increment(ref _lastAccount);
+            fragments.Add(new Fragment(key, [], proposed.Contents.ToFacts(), _buffer.AsMemory(offset, proposed.Length))
+            {
+                Id = proposed.Id, Account = account,
+            });
+            offset += proposed.Length;
+        }
+
+        Fragments = fragments;
+    }
+
+    public Caller Host { get; }
+
+    public Proposal Proposal { get; }
+
+    /// <summary>Its share of the writer's budget.</summary>
+    public Admission Room { get; }
+
+    public IReadOnlyList<Fragment> Fragments { get; }
+
+    /// <summary>Compressed.</summary>
+    public int Bytes { get; }
+
+    public int RequestBytes { get; }
+
+    /// <summary>Where the bytes of the fragments go as they arrive.</summary>
+    public Memory<byte> Bodies => _buffer.AsMemory(0, Bytes);
+
+    /// <summary>A push of this writer has begun with fragments of it that are not finished.</summary>
+    public bool HasBegun => Unfinished.Any(fragment => fragment.Id <= _begunTo);
+
+    public bool IsInDoubt => Proposal.IsInDoubt || HasBegun;
+
+    /// <summary>Null while it waits for one.</summary>
+    public Pusher? Pusher { get; set; }
+
+    public Task<Outcome> Ended => _ended.Task;
+
+    public bool IsFinished => Array.TrueForAll(_outcomes, outcome => outcome is not null);
+
+    public IEnumerable<Fragment> Unfinished => Fragments.Where((_, i) => _outcomes[i] is null);
+
+    /// <summary>For how long a push may still begin. Once it was found over, it stays so.</summary>
+    public TimeSpan LeaseLeft =>
+        _isRevoked ? TimeSpan.Zero : OfferLimits.Lease - _time.GetElapsedTime(Volatile.Read(ref _leasedAt));
+
+    public static int BytesOf(Proposal proposal) => proposal.Fragments.Sum(one => one.Length);
+
+    public static int RequestBytesOf(Proposal proposal) =>
+        proposal.Fragments.Sum(one => one.Contents.UncompressedLength);
+
+    /// <param name="sentAt">When the heartbeat was sent that the host has answered.</param>
+    public void Renew(long sentAt) => Volatile.Write(ref _leasedAt, sentAt);
+
+    public void Revoke() => _isRevoked = true;
+
+    /// <summary>Whether the bytes are those that the host has proposed.</summary>
+    public bool HasArrivedWhole() =>
+        Fragments.Zip(Proposal.Fragments).All(pair => Crc32C.Of(pair.First.Body.Span) == pair.Second.Checksum);
+
+    /// <summary>Finishes each fragment as a dead letter that could harm the others in its push.</summary>
+    /// <returns>What is wrong with the first of them; null when there is none.</returns>
+    public string? Check()
+    {
+        string? first = null;
+        lock (_memory)
+        {
+            for (var i = 0; _buffer is not null && i < Fragments.Count; i++)
+            {
+                if (FragmentCheck.FindFault(Fragments[i]) is not { } fault) continue;
+                first ??= fault;
+                Refuse(Fragments[i], new OfferedLetter
+                {
+                    Reason = DropReason.Damaged, Detail = $"fragment {Fragments[i].Id} is damaged: {fault}",
+                });
+                _outcomes[i] = "";
+            }
+        }
+
+        return first;
+    }
+
+    /// <summary>A push with the fragment begins.</summary>
+    public void Begin(Fragment fragment) => _begunTo = Math.Max(_begunTo, fragment.Id);
+
+    /// <param name="outcome">The ledger's word; null: it was delivered, or became dead letters.</param>
+    public void Finish(Fragment fragment, string? outcome) => _outcomes[PlaceOf(fragment)] = outcome ?? "";
+
+    public void Refuse(Fragment fragment, OfferedLetter letter)
+    {
+        letter.Fragment = PlaceOf(fragment);
+        _letters.Add(letter);
+    }
+
+    /// <summary>Gives the memory back, and tells the outcome. No push of it is under way.</summary>
+    public void End()
+    {
+        var outcome = new Outcome { IsRestInDoubt = HasBegun };
+        lock (_memory)
+        {
+            if (_buffer is null) return;
+            ArrayPool<byte>.Shared.Return(_buffer);
+            _buffer = null;
+            outcome.Finished.Add(_outcomes.TakeWhile(one => one is not null));
+            outcome.Letters.Add(_letters.Where(letter => letter.Fragment < outcome.Finished.Count));
+        }
+
+        _isRevoked = true;
+        Room.Dispose();
+        _ended.SetResult(outcome);
+    }
+
+    private int PlaceOf(Fragment fragment) => Fragments.TakeWhile(one => !ReferenceEquals(one, fragment)).Count();
+}

@@ -1,0 +1,192 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>A writer's side of one offer: from the host's proposal to the outcome.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal sealed class OfferCall(
+    TimedCall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel)
+{
+    /// <summary>An offer begins to wait for a batch with at least so much of its lease.</summary>
+    private static readonly TimeSpan LeaseMin = OfferLimits.Lease - OfferLimits.HeartbeatEvery / 2;
+
+    private readonly IntakeContext _context = intake.Context;
+    private Caller _host = caller;
+    private EndpointSettings? _endpoint;
+    private Slot? _slot;
+
+    /// <summary>Returns when the call is over, and nothing of its offer is left on this writer.</summary>
+    /// <param name="cancel">The call has broken.</param>
+    public static async Task RunAsync(
+        ICall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel)
+    {
+        using var timed = new TimedCall<WriterMessage, HostMessage>(
+            call, OfferLimits.TurnMax, intake.Context.Time, cancel);
+        try
+        {
+            await new OfferCall(timed, caller, intake, cancel).RunAsync();
+        }
+        catch (CallException failure) when (!cancel.IsCancellationRequested)
+        {
+            intake.Context.Refused.Refused(Refusals.Of("silent",
+                $"the writer gives up an offer of a host: {failure.Message}; the host offers it again; if this goes "
+                + "on, look at the host and the network to it"), caller.Name);
+        }
+        catch (Exception broken) when (broken is CallException or OperationCanceledException)
+        {
+            // The host has the fragments, and calls again.
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        var proposal = (await call.ReceiveAsync()).Proposal;
+        if (_host.IsWriter && proposal?.RelayedFor is { } relayed) _host = relayed;
+        var last = ProposalCheck.FindFault(proposal) is { } fault ? Refuse(fault) : await AnswerAsync(proposal!);
+        if (last is not null) await SendAsync(last);
+    }
+
+    /// <returns>The last message; null when another writer has said it.</returns>
+    private async Task<WriterMessage?> AnswerAsync(Proposal proposal)
+    {
+        _endpoint = intake.FindEndpoint(proposal.Destination, proposal.Endpoint);
+        if (intake.FindRefusal(_host, proposal, _endpoint) is { } refusal) return Refuse(refusal);
+        using var lane = intake.HostLanes.Open(_host.Id, proposal);
+        await WaitAsync(lane.AwaitTurnAsync);
+        if (lane.Recall(proposal) is { } known) return new WriterMessage { Outcome = known };
+        var key = SlotKey.Of(proposal, _host.Id, intake.SlotCount);
+        if (await intake.LocateAsync(key, cancel) is { } owner)
+        {
+            if (!proposal.WantsRelay) return new WriterMessage { MovedTo = owner };
+            if (await OfferRelay.TryPassOnAsync(
+                call, proposal, _host, intake.Calls.Offer(owner), _context.Time, cancel))
+                return null;
+        }
+
+        if (intake.IsStopping) return new WriterMessage { MovedTo = "" };
+        if (!intake.TryServe(key, out _slot, out refusal))
+        {
+            var refused = Refuse(refusal);
+            return intake.FindOtherWriter(key) is { } other ? new WriterMessage { MovedTo = other } : refused;
+        }
+
+        if (proposal.IsLeased && proposal.LeasedTo != _context.Incarnation && !lane.HasFinished(proposal))
+            return new WriterMessage { IsLeased = true };
+        return await ServeAsync(proposal, _slot, lane);
+    }
+
+    private async Task<WriterMessage> ServeAsync(Proposal proposal, Slot slot, HostLanes.Use lane)
+    {
+        Offer? offer = null;
+        try
+        {
+            try
+            {
+                await WaitAsync(async stop => offer = await slot.AdmitAsync(_host, proposal, lane.Uploads, stop));
+                if (slot.IsClosed) return new WriterMessage { Outcome = new Outcome() };
+                if (await ReceiveAsync(offer!) is { } fault) return Refuse(fault);
+            }
+            finally
+            {
+                if (offer is not null) lane.Uploads.Exit(0);
+            }
+
+            if (offer!.LeaseLeft < LeaseMin && await BeatAsync(offer) is { } early) return Refuse(early);
+            slot.Add(offer);
+            for (var ended = EndedAsync(offer); !await IsDoneWithinAsync(ended, OfferLimits.HeartbeatEvery);)
+                if (await BeatAsync(offer) is { } fault) return Refuse(fault);
+            return new WriterMessage { Outcome = await offer.Ended };
+        }
+        finally
+        {
+            if (offer is not null)
+            {
+                slot.Revoke(offer);
+                lane.Remember(proposal, await offer.Ended);
+            }
+        }
+
+        // A simulation orders only what is awaited in its own context.
+        static async Task EndedAsync(Offer offer) => await offer.Ended;
+    }
+
+    /// <summary>Demands the bytes of an offer, and reads them.</summary>
+    /// <returns>Null when they have arrived.</returns>
+    private async ValueTask<Refusal?> ReceiveAsync(Offer offer)
+    {
+        var demandedAt = _context.Time.GetTimestamp();
+        await SendAsync(new WriterMessage { Demands = true });
+        for (var left = offer.Bodies; left.Length > 0;)
+        {
+            var chunk = (await call.ReceiveAsync()).Chunk;
+            if (chunk.IsEmpty || chunk.Length > left.Length) return ProposalCheck.Undemanded;
+            chunk.Memory.CopyTo(left);
+            left = left[chunk.Length..];
+        }
+
+        offer.Renew(demandedAt);
+        return offer.HasArrivedWhole() ? null : Refusals.Of("checksum",
+            "the writer refuses a fragment that has changed on its way; the host offers it again; if this goes on, "
+            + "test the memory of both");
+    }
+
+    /// <returns>Null when the host has answered.</returns>
+    private async ValueTask<Refusal?> BeatAsync(Offer offer)
+    {
+        if (intake.IsRevoked(_host.Id)) return Refusals.Revoked;
+        var sentAt = _context.Time.GetTimestamp();
+        await SendAsync(new WriterMessage { Heartbeat = true });
+        if (!(await call.ReceiveAsync()).IsAlive) return ProposalCheck.Undemanded;
+        offer.Renew(sentAt);
+        return null;
+    }
+
+    /// <summary>Tells the host how its lane is, for as long as something takes.</summary>
+    private async ValueTask WaitAsync(Func<CancellationToken, Task> begin)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var work = begin(over.Token);
+        try
+        {
+            if (_slot?.Trouble is not null && !work.IsCompleted) await SendAsync(new WriterMessage { Waits = true });
+            while (!await IsDoneWithinAsync(work, OfferLimits.WaitsEvery))
+            {
+                await SendAsync(new WriterMessage { Waits = true });
+                _slot?.LookAgain();
+            }
+        }
+        finally
+        {
+            over.Cancel();
+            await work.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        await work;
+    }
+
+    private async ValueTask<bool> IsDoneWithinAsync(Task work, TimeSpan longest)
+    {
+        await work.WaitAsync(longest, _context.Time, cancel).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        cancel.ThrowIfCancellationRequested();
+        return work.IsCompleted;
+    }
+
+    private WriterMessage Refuse(Refusal refusal)
+    {
+        _context.Refused.Refused(refusal, _host.Name);
+        return new WriterMessage { Refusal = refusal };
+    }
+
+    private ValueTask SendAsync(WriterMessage message)
+    {
+        message.Incarnation = _context.Incarnation;
+        message.PushTimeoutMs = (long)(_endpoint?.Timeout.TotalMilliseconds ?? 0);
+        if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
+            message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());
+        return call.SendAsync(message);
+    }
+}

@@ -1,0 +1,52 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Passes the call of a host that cannot reach the owner on to it. The lease is still between those
+/// two.</summary>
+internal static class OfferRelay
+{
+    /// <param name="toOwner">It is disposed here.</param>
+    /// <returns>False when the owner does not answer this writer either, and the host has heard nothing.</returns>
+    /// <exception cref="CallException">One of the two calls has ended.</exception>
+    public static async Task<bool> TryPassOnAsync(
+        TimedCall<WriterMessage, HostMessage> host, Proposal proposal, Caller caller,
+        ICall<HostMessage, WriterMessage> toOwner, TimeProvider time, CancellationToken cancel)
+    {
+        using var owner = new TimedCall<HostMessage, WriterMessage>(toOwner, OfferLimits.TurnMax, time, cancel);
+        var passed = proposal.Clone();
+        (passed.RelayedFor, passed.WantsRelay) = (caller, false);
+        WriterMessage said;
+        try
+        {
+            await owner.SendAsync(new HostMessage { Proposal = passed });
+            said = await owner.ReceiveAsync();
+        }
+        catch (CallException)
+        {
+            return false;
+        }
+
+        if (said.BodyCase == WriterMessage.BodyOneofCase.MovedTo) return false;
+        for (; ; said = await owner.ReceiveAsync())
+        {
+            said.IsRelayed = true;
+            await host.SendAsync(said);
+            if (said.Heartbeat) await owner.SendAsync(await host.ReceiveAsync());
+            else if (said.Demands) await PassBytesAsync(host, owner, Offer.BytesOf(proposal));
+            else if (!said.Waits) return true;
+        }
+    }
+
+    private static async Task PassBytesAsync(
+        TimedCall<WriterMessage, HostMessage> host, TimedCall<HostMessage, WriterMessage> owner, int bytes)
+    {
+        while (bytes > 0)
+        {
+            var message = await host.ReceiveAsync();
+            await owner.SendAsync(message);
+            bytes = message.Chunk.IsEmpty ? 0 : bytes - message.Chunk.Length; // the owner refuses what is no chunk
+        }
+    }
+}

@@ -1,0 +1,224 @@
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Puts one batch of offers at a time before the same <see cref="LaneWriter"/> that a node alone has. It is
+/// that writer's queue, and the leases are its gate.</summary>
+/// <remarks>When a lease ends, the lane's writer is interrupted and begins again with the other offers.</remarks>
+internal sealed class Pusher : ILaneQueue, IPushGate
+{
+    private static readonly PushTurn Interrupted = new(TimeSpan.FromMilliseconds(1));
+
+    private readonly Slot _slot;
+    private readonly IPushGate _tenant;
+    private readonly LaneWriter _writer;
+
+    // Under the slot's lock.
+    private readonly List<Offer> _offers = [];
+    private readonly Dictionary<Fragment, Offer> _taken = [];
+    private CancellationTokenSource _interruption = new(); // not disposed: a late caller may cancel it
+    private bool _isPushing;
+    private bool _isInterrupted;
+
+    public Pusher(Slot slot, IPushGate tenant, IntakeContext context)
+    {
+        (_slot, _tenant) = (slot, tenant);
+        Refusals = new LaneRefusals(slot.Lane, context.Time);
+        _writer = new LaneWriter(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
+    }
+
+    public LaneKey Key => _slot.Lane;
+
+    public LaneRefusals Refusals { get; }
+
+    public bool IsBusy { get; private set; }
+
+    public bool IsEmpty => !IsBusy;
+
+    public bool IsTroubled => IsBusy && !_writer.IsDraining;
+
+    public LaneStatus Status => _writer.Status;
+
+    public bool IsOpen
+    {
+        get
+        {
+            lock (_slot.Gate) return HoldLeases() && _tenant.IsOpen;
+        }
+    }
+
+    /// <summary>Call it under the slot's lock.</summary>
+    public void Begin(IReadOnlyList<Offer> batch)
+    {
+        IsBusy = true;
+        _offers.AddRange(batch.Where(offer => !offer.Ended.IsCompleted));
+        foreach (var offer in _offers) offer.Pusher = this;
+    }
+
+    /// <summary>Returns when all offers of the batch have ended. After a fault they go back to their hosts.</summary>
+    public async Task RunAsync()
+    {
+        try
+        {
+            while (TryGoOn(out var interrupted))
+            {
+                try
+                {
+                    await _writer.DeliverNextAsync(interrupted);
+                }
+                catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
+                {
+                    // The next body is built without the offers whose lease has ended.
+                }
+            }
+        }
+        finally
+        {
+            lock (_slot.Gate)
+            {
+                foreach (var offer in _offers) _slot.End(offer);
+                _offers.Clear();
+                IsBusy = false;
+            }
+        }
+    }
+
+    /// <summary>Stops the lane's writer, but not in the middle of a push: its answer is worth waiting for.</summary>
+    public void Interrupt()
+    {
+        CancellationTokenSource interruption;
+        lock (_slot.Gate)
+        {
+            _isInterrupted = true;
+            if (_isPushing) return;
+            interruption = _interruption;
+        }
+
+        interruption.Cancel();
+    }
+
+    public ValueTask<bool> TakeAsync(List<Fragment> taken, int lineBytesMax, CancellationToken cancel)
+    {
+        lock (_slot.Gate)
+        {
+            var (bytes, isInDoubt) = (0L, _offers[0].IsInDoubt);
+            foreach (var (offer, fragment) in _offers.Where(offer => offer.IsInDoubt == isInDoubt)
+                .SelectMany(offer => offer.Unfinished.Select(fragment => (offer, fragment))))
+            {
+                bytes += fragment.Facts.LineBytes;
+                if (taken.Count > 0 && bytes > lineBytesMax) break;
+                taken.Add(fragment);
+                _taken[fragment] = offer;
+            }
+
+            return ValueTask.FromResult(isInDoubt);
+        }
+    }
+
+    public void Acknowledge(
+        List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null)
+    {
+        lock (_slot.Gate)
+        {
+            var isJoined = _taken.Values.DistinctBy(offer => offer.Host.Id).Count() > 1;
+            // Entries whose host is not known must not get lost, nor go to another host: each keeps all of its own.
+            if (letters.FirstOrDefault(one => one.Account == 0 && one.Facts.Entries > 0) is { } stray)
+            {
+                foreach (var fragment in fragments)
+                    _taken[fragment].Refuse(fragment, Describe(stray with { Body = default }, isJoined));
+            }
+            else
+            {
+                foreach (var letter in letters)
+                {
+                    if (fragments.Find(one => one.Account == letter.Account) is { } fragment)
+                        _taken[fragment].Refuse(fragment, Describe(letter, isJoined));
+                }
+            }
+
+            foreach (var fragment in fragments)
+                if (_taken.Remove(fragment, out var offer)) offer.Finish(fragment, outcomeOf?.Invoke(fragment));
+        }
+    }
+
+    public void Rewind(List<Fragment> fragments)
+    {
+        lock (_slot.Gate) _taken.Clear();
+    }
+
+    public void Release() => _slot.Stall(_writer.Status, _writer.UntilNextAttempt);
+
+    public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog()
+    {
+        lock (_slot.Gate) return (_taken.Count, 0, TimeSpan.Zero);
+    }
+
+    public PushTurn Enter(int lineBytes)
+    {
+        lock (_slot.Gate)
+        {
+            if (HoldLeases())
+            {
+                var turn = _tenant.Enter(lineBytes);
+                _isPushing = turn.Wait <= TimeSpan.Zero;
+                if (_isPushing)
+                    foreach (var (fragment, offer) in _taken) offer.Begin(fragment);
+                return turn;
+            }
+        }
+
+        Interrupt();
+        return Interrupted;
+    }
+
+    public void Leave(int lineBytes)
+    {
+        _tenant.Leave(lineBytes);
+        bool isInterrupted;
+        lock (_slot.Gate) (_isPushing, isInterrupted) = (false, _isInterrupted);
+        if (isInterrupted) Interrupt();
+    }
+
+    /// <summary>Ends the offers that are finished or have lost their lease.</summary>
+    /// <returns>False when none is left.</returns>
+    private bool TryGoOn(out CancellationToken interrupted)
+    {
+        lock (_slot.Gate)
+        {
+            foreach (var offer in _offers.FindAll(one => one.IsFinished || one.LeaseLeft <= TimeSpan.Zero))
+            {
+                _offers.Remove(offer);
+                _slot.End(offer);
+            }
+
+            if (_isInterrupted) (_interruption, _isInterrupted) = (new CancellationTokenSource(), false);
+            interrupted = _interruption.Token;
+            return _offers.Count > 0;
+        }
+    }
+
+    /// <summary>Call it under the lock.</summary>
+    private bool HoldLeases()
+    {
+        foreach (var offer in _taken.Values)
+        {
+            if (offer.LeaseLeft > TimeSpan.Zero) continue;
+            offer.Revoke();
+            _isInterrupted = true;
+        }
+
+        return !_isInterrupted;
+    }
+
+    private OfferedLetter Describe(DeadLetter letter, bool isJoined) => new()
+    {
+        Body = UnsafeByteOperations.UnsafeWrap(letter.Body), Contents = letter.Facts.ToContents(),
+        Reason = letter.Reason, Status = letter.StatusCode,
+        Detail = HostTexts.OfLetter(letter, isJoined, _slot.Endpoint.Host),
+    };
+}

@@ -1,0 +1,253 @@
+using System.Threading.Channels;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The state and the rules of one writer actor: the offers of many hosts for one endpoint and tenant. Any
+/// thread.</summary>
+/// <remarks>Its actor reads <see cref="Offers"/>, has each one checked, makes batches and pushes them, up to
+/// <see cref="WriterLimits.PushesMax"/> at a time.</remarks>
+internal sealed class Slot
+{
+    private static readonly TimeSpan RestMin = TimeSpan.FromSeconds(1);
+
+    private readonly IntakeContext _context;
+    private readonly IPushGate _tenant;
+    private readonly string _laneId;
+    private readonly ByteGate _room;
+    private readonly ByteGate _flowing;
+    private readonly Channel<Offer> _offers = Channel.CreateUnbounded<Offer>(); // the room bounds it
+    private readonly HashSet<Offer> _inHand = [];
+    private readonly List<Pusher> _pushers = [];
+    private readonly ChangeSignal _changed = new();
+    private (LaneStatus Trouble, Deadline Until)? _rest;
+    private long _usedAt;
+    private volatile bool _isClosed;
+
+    /// <param name="tenant">The limit that all slots of the endpoint and tenant share.</param>
+    public Slot(SlotKey key, EndpointSettings endpoint, IPushGate tenant, IntakeContext context)
+    {
+        (Key, Endpoint, _tenant, _context) = (key, endpoint, tenant, context);
+        Lane = new LaneKey(key.Destination, endpoint.Name, key.Tenant, key.Slot);
+        _laneId = LanePauses.IdOf(Lane);
+        _room = new ByteGate(
+            (long)WriterLimits.BatchesMax * BatchBytes, WriterLimits.BatchesMax * WriterLimits.OffersMax);
+        _flowing = context.Budget.PartOf(key.Destination, endpoint.Name);
+        _usedAt = context.Time.GetTimestamp();
+        OpenedAt = context.Time.GetUtcNow();
+    }
+
+    public SlotKey Key { get; }
+
+    /// <summary>With the endpoint's own name. Its partition is the slot.</summary>
+    public LaneKey Lane { get; }
+
+    public EndpointSettings Endpoint { get; }
+
+    public DateTimeOffset OpenedAt { get; }
+
+    /// <summary>Bytes of the requests that make a full batch.</summary>
+    public int BatchBytes => Math.Max(Endpoint.BatchBytes, OfferLimits.LineBytesMax);
+
+    /// <summary>Ends when the slot is closed.</summary>
+    public ChannelReader<Offer> Offers => _offers.Reader;
+
+    /// <summary>Guards the slot, its pushers and its offers.</summary>
+    public Lock Gate { get; } = new();
+
+    public bool IsClosed => _isClosed;
+
+    public int OffersInHand
+    {
+        get
+        {
+            lock (Gate) return _inHand.Count;
+        }
+    }
+
+    public TimeSpan IdleFor
+    {
+        get
+        {
+            lock (Gate)
+                return _inHand.Count > 0 || Trouble is not null ? TimeSpan.Zero : _context.Time.GetElapsedTime(_usedAt);
+        }
+    }
+
+    /// <summary>Why it has no demand; null while the endpoint takes pushes.</summary>
+    public LaneStatus? Trouble
+    {
+        get
+        {
+            if (_context.Pauses.IsPaused(_laneId)) return StatusOf(LaneState.Paused);
+            lock (Gate)
+            {
+                if (_rest is var (trouble, until) && until.Left > TimeSpan.Zero) return trouble;
+                return _pushers.Find(pusher => pusher.IsTroubled)?.Status;
+            }
+        }
+    }
+
+    /// <summary>Without a backlog or a rate: the hosts count those, and they would count twice.</summary>
+    public LaneStatus Status
+    {
+        get
+        {
+            lock (Gate)
+            {
+                var status = Trouble ?? StatusOf(_inHand.Count > 0 ? LaneState.Sending : LaneState.Idle);
+                return StatusOf(status.State) with
+                {
+                    InFlightFragments = _inHand.Sum(offer => offer.Fragments.Count), LastError = status.LastError,
+                    NextAttemptAt = status.NextAttemptAt, LookupsOffFor = Endpoint.Lookup?.OffFor ?? TimeSpan.Zero,
+                };
+            }
+        }
+    }
+
+    /// <summary>Waits until there is demand for an offer, or the slot is closed.</summary>
+    /// <param name="uploads">Limits the offers of one host that are on their way: it may never send them.</param>
+    /// <returns>The offer without its bytes. The caller revokes it in the end, and leaves
+    /// <paramref name="uploads"/>.</returns>
+    public async Task<Offer> AdmitAsync(Caller host, Proposal proposal, ByteGate uploads, CancellationToken cancel)
+    {
+        for (var seen = _changed.Version; !_isClosed && Trouble is not null; seen = _changed.Version)
+            await _changed.WaitAsync(seen, cancel);
+        var room = new Admission(
+            _context.Budget, Offer.BytesOf(proposal), Math.Min(Offer.RequestBytesOf(proposal), BatchBytes));
+        var isHostIn = false;
+        try
+        {
+            await room.EnterSlotAsync(_room, cancel);
+            await uploads.EnterAsync(0, cancel);
+            isHostIn = true;
+            await room.EnterBudgetAsync(_flowing, cancel);
+            return new Offer(host, proposal, room, _context.Time);
+        }
+        catch (OperationCanceledException)
+        {
+            if (isHostIn) uploads.Exit(0);
+            room.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Wakes those who wait for demand when a pause or a rest is over, which nobody tells.</summary>
+    public void LookAgain()
+    {
+        if (Trouble is null) _changed.Set();
+    }
+
+    /// <summary>Takes an offer whose bytes have arrived.</summary>
+    public void Add(Offer offer)
+    {
+        lock (Gate)
+        {
+            _inHand.Add(offer);
+            if (!_offers.Writer.TryWrite(offer)) End(offer);
+        }
+    }
+
+    /// <summary>Call it before an offer goes into a batch.</summary>
+    public Offer Check(Offer offer)
+    {
+        if (offer.Check() is { } fault)
+        {
+            _context.Refused.Refused(
+                Refusals.OfMalformed("damaged", $"a fragment, which its host keeps as a dead letter: {fault}"),
+                offer.Host.Name);
+        }
+
+        return offer;
+    }
+
+    /// <summary>Returns when all offers of the batch have ended.</summary>
+    public async Task PushAsync(IReadOnlyList<Offer> batch)
+    {
+        Pusher? pusher;
+        lock (Gate)
+        {
+            pusher = _pushers.Find(one => !one.IsBusy);
+            if (pusher is null) _pushers.Add(pusher = new Pusher(this, _tenant, _context));
+            pusher.Begin(batch);
+        }
+
+        await pusher.RunAsync();
+        _changed.Set();
+    }
+
+    /// <summary>Ends an offer as soon as no push of it is under way.</summary>
+    public void Revoke(Offer offer)
+    {
+        offer.Revoke();
+        Pusher? pusher;
+        lock (Gate)
+        {
+            pusher = offer.Pusher;
+            if (pusher is null) End(offer);
+        }
+
+        pusher?.Interrupt();
+    }
+
+    /// <summary>The endpoint takes nothing for a while. Its offers leave their room to other tenants, or go back to
+    /// their hosts when too much waits so.</summary>
+    /// <param name="rest">Until the next attempt.</param>
+    public void Stall(LaneStatus trouble, TimeSpan rest)
+    {
+        lock (Gate)
+        {
+            if (_inHand.All(offer => offer.Room.TryStall())) return;
+            _rest = (trouble, new Deadline(_context.Time, rest > RestMin ? rest : RestMin));
+        }
+
+        RevokeAll();
+    }
+
+    /// <summary>Takes no more offers, and gives back those that it has. Pushes under way are finished.</summary>
+    public void Close()
+    {
+        lock (Gate)
+        {
+            if (_isClosed) return;
+            _isClosed = true;
+            _offers.Writer.Complete();
+        }
+
+        RevokeAll();
+        _changed.Set();
+    }
+
+    /// <summary>Closes it, and returns when no push is under way.</summary>
+    public async Task CloseAsync()
+    {
+        Close();
+        Offer[] offers;
+        lock (Gate) offers = [.. _inHand];
+        foreach (var offer in offers) await offer.Ended;
+    }
+
+    /// <summary>Call it under the lock.</summary>
+    public void End(Offer offer)
+    {
+        offer.Pusher = null;
+        offer.End();
+        _inHand.Remove(offer);
+        _usedAt = _context.Time.GetTimestamp();
+    }
+
+    private void RevokeAll()
+    {
+        Offer[] offers;
+        lock (Gate) offers = [.. _inHand];
+        foreach (var offer in offers) offer.Revoke(); // all first: a pusher would go on with the others
+        foreach (var offer in offers) Revoke(offer);
+    }
+
+    private LaneStatus StatusOf(LaneState state) => new(Lane, state, 0, 0, TimeSpan.Zero, 0, 0, "", null);
+}
