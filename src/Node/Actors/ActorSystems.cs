@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Weir.Routing.Foundation.Ports;
@@ -28,10 +29,11 @@ internal static class ActorSystems
     public static ActorSystem Create(
         string name, Config settings, IProcessLog log, TimeProvider time, ActorSystemSetup? setup = null)
     {
-        var start = BootstrapSetup.Create().WithConfig(settings.WithFallback(ConfigurationFactory.ParseString(Common)));
-        var system = ActorLog.WriteTo(
-            log, () => ActorSystem.Create(name, (setup ?? ActorSystemSetup.Empty).WithSetup(start)));
+        var all = settings.WithFallback(ConfigurationFactory.ParseString(Common));
+        // Not ActorSystem.Create: with a setup it also reads app.config, and that fails in a native build.
+        var system = ActorLog.WriteTo(log, () => new ActorSystemImpl(name, all, setup ?? ActorSystemSetup.Empty));
         if (system.Scheduler is TimerScheduler scheduler) scheduler.Time = time;
+        system.Start();
         return system;
     }
 
