@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Ports;
 
@@ -8,29 +7,18 @@ namespace Weir.Node.Broker;
 internal sealed class QueueMover(
     BrokerConnection connection, QueueDeclarations queues, Publisher publisher, BrokerEvents events, TimeProvider time)
 {
-    /// <summary>A queue that was not there is looked for again: a node of a former version makes its own.</summary>
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMinutes(2);
-
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
-
-    private readonly ConcurrentDictionary<string, long> _absent = new(StringComparer.Ordinal);
 
     /// <summary>Returns when the queue is empty, or where there is none.</summary>
     /// <returns>Whether there is one.</returns>
     /// <exception cref="BrokerSessionLostException">What was not moved is where it was.</exception>
     public async ValueTask<bool> MoveAsync(string from, string to, CancellationToken cancel)
     {
-        if (_absent.TryGetValue(from, out var at) && time.GetElapsedTime(at) < LookAgainAfter) return false;
         try
         {
             var open = await connection.GetAsync(cancel);
-            if (!await queues.ExistsAsync(open, from, cancel))
-            {
-                _absent[from] = time.GetTimestamp();
-                return false;
-            }
-
+            if (!await queues.ExistsAsync(open, from, cancel)) return false;
             await using var reader = await QueueReader.OpenAsync(open, from, cancel);
             var moved = await MoveAsync(reader, to, cancel);
             if (moved > 0) events.QueueMoved(from, to, moved);

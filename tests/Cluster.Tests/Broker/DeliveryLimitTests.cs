@@ -96,6 +96,7 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
     {
         await using var client = fixture.Broker.Connect();
         var (former, queue) = (fixture.Broker.NewQueue(), fixture.Broker.NewQueue());
+        Assert.False(await client.Broker.MoveAsync(former, queue, default)); // an agent makes it later
         await DeclareAsync(client, former, FormerSettings());
         for (var i = 0; i < Messages; i++) await client.PutAsync(former, BrokerClient.Message(i));
         await client.Broker.DeclareAsync(queue, QueueUse.Shard, default);

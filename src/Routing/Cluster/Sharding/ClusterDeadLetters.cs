@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Weir.Protocol.Fragments;
@@ -27,6 +28,10 @@ public sealed class ClusterDeadLetters(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
+    // A page asks every few seconds, and the broker logs each question for a queue that does not exist.
+    private static readonly TimeSpan FindFormerEvery = TimeSpan.FromMinutes(2);
+
+    private readonly ConcurrentDictionary<string, long> _withoutFormer = new(StringComparer.Ordinal);
     private readonly HandoverNotes _ledger = new(ledger);
 
     private const int AttemptsMax = 3;
@@ -165,7 +170,9 @@ public sealed class ClusterDeadLetters(
         string queue, Func<FragmentMessage, CancellationToken, ValueTask<Fate>> see, CancellationToken cancel)
     {
         await broker.DeclareAsync(queue, QueueUse.DeadLetters, cancel);
-        await broker.MoveAsync(names.FormerOf(queue), queue, cancel);
+        var isDue = !_withoutFormer.TryGetValue(queue, out var at) || time.GetElapsedTime(at) >= FindFormerEvery;
+        if (isDue && !await broker.MoveAsync(names.FormerOf(queue), queue, cancel))
+            _withoutFormer[queue] = time.GetTimestamp();
         await using var session = await broker.OpenSessionAsync(cancel);
         await session.ConsumeAsync(queue, QueueUse.DeadLetters, cancel);
         var look = new DeadLetterLook(broker, session, queue);

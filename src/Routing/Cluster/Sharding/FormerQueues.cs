@@ -6,20 +6,29 @@ internal sealed class FormerQueues(ShardId shard, ShardContext context)
     /// <summary>Runs until it is cancelled.</summary>
     public async Task MoveAsync(CancellationToken cancel)
     {
-        var names = context.Names;
-        List<string> queues =
-            [names.ParkedIndex(shard.Destination, shard.Shard), names.Shard(shard.Destination, shard.Shard)];
+        var (names, nodes) = (context.Names, context.FormerNodes);
+        var own = names.Shard(shard.Destination, shard.Shard);
+        List<string> queues = [names.ParkedIndex(shard.Destination, shard.Shard), own];
         // This one belongs to the destination: one of its owners moves it.
         if (shard.Shard == 0) queues.Add(names.DeadLetters(shard.Destination));
         while (true)
         {
-            var seen = context.FormerNodes.Changed.Version;
-            var isAny = context.FormerNodes.AreThere; // it makes its queue with its first fragment
-            foreach (var queue in queues) isAny |= await context.InheritAsync(queue, cancel);
-            // Asking for a queue that does not exist costs a channel: the shards do not ask at the same time.
-            var pause = isAny ? ShardLimits.InheritEvery
-                : ShardLimits.FindFormerWithin * (1 + context.Random.NextDouble()) / 2;
-            await PauseAsync(pause, seen, cancel);
+            // Asking for a queue that does not exist costs a channel: it is rare, and shards do not ask at one time.
+            var (seen, began) = (nodes.Changed.Version, context.Time.GetTimestamp());
+            var round = ShardLimits.FindFormerWithin * (1 + context.Random.NextDouble()) / 2;
+            List<string> watched = [];
+            foreach (var queue in queues)
+            {
+                // An agent makes its queue with its first fragment.
+                if (await context.InheritAsync(queue, cancel) || (queue == own && nodes.AreThere)) watched.Add(queue);
+            }
+
+            do
+            {
+                await PauseAsync(watched.Count > 0 ? ShardLimits.InheritEvery : round, seen, cancel);
+                foreach (var queue in watched) await context.InheritAsync(queue, cancel);
+            }
+            while (nodes.Changed.Version == seen && context.Time.GetElapsedTime(began) < round);
         }
     }
 
