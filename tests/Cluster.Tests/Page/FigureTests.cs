@@ -64,7 +64,7 @@ public sealed class FigureTests : SinkTrial
         {
             for (var tries = 0; tries < 240 && !await wanted.IsVisibleAsync(); tries++)
             {
-                await File.AppendAllLinesAsync(log, [line]);
+                await File.AppendAllLinesAsync(log, [line, line]); // of one alone, the sentence has no number
                 await Task.Delay(250);
             }
         }

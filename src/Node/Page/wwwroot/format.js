@@ -17,7 +17,8 @@ export function bytes(number) {
 
 export const rate = number => `${bytes(number)}/s`;
 
-export const share = part => (part > 0 && part < 0.01 ? '< 1 %' : `${Math.round(part * 100)} %`);
+export const share = part => (part > 0 && part < 0.01 ? '< 1 %'
+  : part > 0.99 && part < 1 ? '> 99 %' : `${Math.round(part * 100)} %`);
 
 export function duration(seconds) {
   if (seconds < 1) return 'under 1 s';

@@ -97,8 +97,9 @@ export function Tree({ value, name }) {
   if (entries.length === 0)
     return html`<div class="leaf">${label} <span class="value">${Array.isArray(value) ? '[ ]' : '{ }'}</span></div>`;
   const children = entries.map(([key, child]) => html`<${Tree} key=${key} name=${key} value=${child} />`);
+  const size = Array.isArray(value) ? `[${entries.length}]` : `{${entries.length}}`; // a bare number reads as a value
   return name === undefined ? html`<div class="tree">${children}</div>` : html`
-    <details class="branch"><summary>${label} <span class="value">${entries.length}</span></summary>${children}
+    <details class="branch"><summary>${label} <span class="value">${size}</span></summary>${children}
     </details>`;
 }
 
