@@ -299,8 +299,11 @@ public sealed class SqliteSpool : ISpool
             // The mark of a new row may be that of a lane which had the row before.
             var marks = Array.ConvertAll(
                 lanes, lane => _parts.Index.Find(lane) is { Fragments: > 0 } known ? _parts.Marks.Of(known.Id) : 0);
+            // One below all its fragments says nothing, but would put older ones of those lanes in doubt.
+            var begun = _parts.Marks.Of(from.Id);
+            if (begun < _parts.Reader.SpanOf(from).FirstId) begun = 0;
             _parts.Index.Assign(from, endpoints);
-            foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, Math.Max(mark, _parts.Marks.Of(from.Id)));
+            foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, Math.Max(mark, begun));
         }
     }
 

@@ -30,6 +30,32 @@ public sealed class LedgerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Lines_that_waited_for_a_destination_are_given_to_each_of_its_endpoints_for_good()
+    {
+        var (handed, waiting) = (Fragment(1, LaneKey.Broker), Fragment(1, LaneKey.Writers));
+        var later = Fragment(1, LaneKey.Broker);
+        await _rig.Spool.CommitAsync(
+            new SpoolTransaction { Fragments = [handed, later, waiting], Notes = [Read(33, 6000)] }, default);
+        _rig.Spool.NoteSending(SpoolRig.LaneOf(LaneKey.Broker), handed.Id);
+        _rig.Spool.NoteSending(SpoolRig.LaneOf(LaneKey.Writers), waiting.Id - 1); // not begun
+
+        await _rig.Spool.AssignAsync(SpoolRig.LaneOf(LaneKey.Broker), ["a", "b"], default);
+        await _rig.Spool.AssignAsync(SpoolRig.LaneOf(LaneKey.Writers), ["a", "b"], default);
+        var lanes = await _rig.Spool.ListBacklogsAsync(default);
+        await _rig.ReopenAsync();
+        var read = await _rig.ReadAllAsync();
+        await _rig.AcknowledgeAsync(read);
+
+        Assert.Equal(
+            [("a", 3L, handed.Id), ("b", 3L, handed.Id)],
+            lanes.Select(lane => (lane.Lane.Endpoint, lane.Fragments, lane.BegunTo)).Order());
+        Assert.Equal([handed.Id, later.Id, waiting.Id], read.Select(fragment => fragment.Id));
+        Assert.Equal(["copied 33 6000", "delivered 33 6000", "read 33 6000", "waiting 33 6000"], await ReadAsync());
+        await _rig.AcknowledgeAsync(read, "b");
+        Assert.Equal(0, _rig.Spool.Usage.Fragments);
+    }
+
+    [Fact]
     public async Task A_dead_letter_counts_for_its_source_until_it_is_sent_again_or_discarded()
     {
         var fragment = Fragment(1);

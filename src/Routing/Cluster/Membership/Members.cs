@@ -147,8 +147,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             {
                 IsLinked = AreLinked,
             };
-            // The report of one of thousands of hosts changes no count.
-            if (!AreLinked || isNew || known!.IsWriter) Recount();
+            RecountFor(_known[message.From]);
         }
 
         if (isNew && message.From != self.Id) _events.MemberJoined(message.From, state.Name, state.Version);
@@ -170,7 +169,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             known.Unlink(time);
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
-            Recount();
+            RecountFor(known);
         }
 
         if (message.From != self.Id) _events.MemberLost(message.From, known.State.Name, hasLeft: true);
@@ -274,6 +273,12 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     {
         _known.Remove(known.Id);
         _stateBytes -= known.Bytes;
+    }
+
+    /// <summary>Linked hosts come and go in thousands, and decide nothing: <see cref="Expire"/> counts them.</summary>
+    private void RecountFor(KnownNode changed)
+    {
+        if (!AreLinked || changed.IsWriter || changed.Id == self.Id) Recount();
     }
 
     private void Recount()

@@ -33,6 +33,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     private readonly HashSet<Link> _writers = [];
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
     private ByteString? _ownState;
+    private int _toldOf; // hosts, when all were last told how often to report
 
     public int HostCount => _hosts.Count;
 
@@ -101,6 +102,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
     {
         lock (_gate)
         {
+            _toldOf = _hosts.Count;
             var common = DirectoryFor([]);
             foreach (var host in _hosts)
                 host.Outbox.TryPost(host.OwnEndpoints.Count == 0 ? common : DirectoryFor(host.OwnEndpoints));
@@ -114,7 +116,9 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
             if (!link.Peer.IsWriter)
             {
                 _hosts.Add(link);
-                link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints));
+                // All are told again when there are twice as many as when they were told last.
+                if (_hosts.Count >= Math.Max(2 * _toldOf, ReportsPerSecond)) TellDirectory();
+                else link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints));
                 return;
             }
 

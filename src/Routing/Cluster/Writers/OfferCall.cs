@@ -12,6 +12,10 @@ internal sealed class OfferCall(
     /// <summary>An offer begins to wait for a batch with at least so much of its lease.</summary>
     private static readonly TimeSpan LeaseMin = OfferLimits.Lease - OfferLimits.HeartbeatEvery / 2;
 
+    /// <summary>What hosts wait for the push to an endpoint without a timeout. One that takes longer may come
+    /// twice.</summary>
+    private static readonly TimeSpan UnlimitedPush = TimeSpan.FromMinutes(1);
+
     private readonly IntakeContext _context = intake.Context;
     private Caller _host = caller;
     private EndpointSettings? _endpoint;
@@ -184,7 +188,8 @@ internal sealed class OfferCall(
     private ValueTask SendAsync(WriterMessage message)
     {
         message.Incarnation = _context.Incarnation;
-        message.PushTimeoutMs = (long)(_endpoint?.Timeout.TotalMilliseconds ?? 0);
+        if (_endpoint is { Timeout: var timeout })
+            message.PushTimeoutMs = (long)(timeout > TimeSpan.Zero ? timeout : UnlimitedPush).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());
         return call.SendAsync(message);

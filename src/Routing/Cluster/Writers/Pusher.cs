@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -10,6 +11,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>Puts one batch of offers at a time before the same <see cref="LaneWriter"/> that a node alone has. It is
 /// that writer's queue, and the leases are its gate.</summary>
 /// <remarks>When a lease ends, the lane's writer is interrupted and begins again with the other offers.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "Its token source has no timer, and a late caller may cancel it")]
 internal sealed class Pusher : ILaneQueue, IPushGate
 {
     private static readonly PushTurn Interrupted = new(TimeSpan.FromMilliseconds(1));
@@ -21,7 +23,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     // Under the slot's lock.
     private readonly List<Offer> _offers = [];
     private readonly Dictionary<Fragment, Offer> _taken = [];
-    private CancellationTokenSource _interruption = new(); // not disposed: a late caller may cancel it
+    private CancellationTokenSource _interruption = new();
     private bool _isPushing;
     private bool _isInterrupted;
 
