@@ -6,7 +6,7 @@ namespace Weir.Routing.Tests.Cluster.Fleet;
 /// <summary>An endpoint with moods, a process of its own: what was sent to it arrives, whatever becomes of the
 /// sender.</summary>
 /// <param name="canRead">Whether it answers queries, so that pushes of unknown outcome are looked up.</param>
-internal sealed class FleetEndpoint(string name, FleetSimulation fleet, bool canRead, Random random)
+internal sealed class FleetEndpoint(string name, IFleetWorld fleet, bool canRead, Random random)
 {
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(10);
 
@@ -15,6 +15,9 @@ internal sealed class FleetEndpoint(string name, FleetSimulation fleet, bool can
     public string Name => name;
 
     public bool CanRead => canRead;
+
+    /// <summary>Some pushes take nearly their whole timeout before they are stored.</summary>
+    public bool IsSlowAtTimes { get; init; }
 
     /// <summary>Answers nothing at all.</summary>
     public bool IsAway { get; set; }
@@ -55,6 +58,8 @@ internal sealed class FleetEndpoint(string name, FleetSimulation fleet, bool can
     private async Task<PushAnswer> AnswerAsync(string writer, ReceivedPush push)
     {
         await Task.Delay(TimeSpan.FromMilliseconds(random.Next(50)), fleet.Time);
+        if (IsSlowAtTimes && !fleet.IsCalm && random.Next(5) == 0)
+            await Task.Delay(TimeSpan.FromMilliseconds(random.Next(9000)), fleet.Time);
         switch (fleet.IsCalm ? -1 : random.Next(30))
         {
             case 0: return ScriptedPushClient.Status(429) with { RetryAfter = TimeSpan.FromSeconds(random.Next(4)) };

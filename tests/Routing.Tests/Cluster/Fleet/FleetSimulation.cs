@@ -9,7 +9,7 @@ namespace Weir.Routing.Tests.Cluster.Fleet;
 
 /// <summary>One seed's life of a cluster of twenty nodes: crashes, partitions, nodes that stand still and believe wrong
 /// things, slow disks, lost confirms, redeliveries, endpoints with moods; then calm, until all is delivered.</summary>
-internal sealed partial class FleetSimulation
+internal sealed partial class FleetSimulation : IFleetWorld
 {
     public const string Id = "loki.write.default";
     public const int Shards = 4;

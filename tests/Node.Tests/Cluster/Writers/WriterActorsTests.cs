@@ -1,0 +1,127 @@
+using System.Net;
+using Akka.Actor;
+using Akka.Streams;
+using Akka.TestKit.Xunit2;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Writers;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Cluster.Writers;
+
+/// <summary>Akka's own part of writers, with their real settings: TLS, sharding, distributed data, a journal.</summary>
+public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-default = 60s"), IAsyncLifetime
+{
+    private readonly Authority _authority = Authority.Create(slots: 16);
+    private readonly string _folder = Directory.CreateTempSubdirectory("weir-writers-").FullName;
+    private readonly List<ActorSystem> _systems = [];
+
+    [Fact]
+    public async Task Two_writers_agree_on_one_actor_for_each_slot_share_decisions_and_hand_over_at_a_stop()
+    {
+        var (one, other) = (Start("one"), Start("other"));
+        foreach (var writer in new[] { one, other })
+            Akka.Cluster.Cluster.Get(writer.System).Join(Akka.Cluster.Cluster.Get(one.System).SelfAddress);
+
+        await AwaitAssertAsync(async () =>
+        {
+            var owners = await OwnersAsync(one);
+            Assert.Equal(owners, await OwnersAsync(other));
+            Assert.Equal(["one", "other"], owners.Distinct().Order());
+            Assert.Equal(4, one.Intake.Owned.Count + other.Intake.Owned.Count);
+        }, TimeSpan.FromSeconds(60));
+        one.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
+        await AwaitAssertAsync(() => Assert.True(other.Decisions.IsRevoked("stolen")), TimeSpan.FromSeconds(60));
+        _ = CoordinatedShutdown.Get(other.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
+
+        await AwaitAssertAsync(async () =>
+        {
+            Assert.Equal(["one"], (await OwnersAsync(one)).Distinct());
+            Assert.Empty(other.Intake.Owned);
+        }, TimeSpan.FromSeconds(60));
+    }
+
+    [Fact]
+    public async Task Decisions_come_back_from_the_journal_and_those_made_without_it_are_stored_when_it_is_back()
+    {
+        var first = Start("one");
+        await first.Health.Tried.WaitAsync(Signals.Patience);
+        first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "l", IsPaused = true } });
+        first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "l", IsPaused = false } });
+        first.Journal.Tell(new DecisionJournal.Flush(), TestActor);
+        await ExpectMsgAsync<DecisionJournal.Flush>();
+        await first.Journal.GracefulStop(Signals.Patience);
+        first.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
+        var health = HealthOf(new RecordingLog());
+        var again = first.System.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", first.Decisions, health));
+        await health.Tried.WaitAsync(Signals.Patience);
+        await again.Ask(new DecisionJournal.Flush(), Signals.Patience);
+
+        var restarted = Start("one");
+        await restarted.Health.Tried.WaitAsync(Signals.Patience);
+
+        Assert.Null(restarted.Health.Trouble);
+        Assert.Equal(
+            first.Decisions.All.OrderBy(Decisions.SubjectOf), restarted.Decisions.All.OrderBy(Decisions.SubjectOf));
+        Assert.Equal(2, restarted.Decisions.All.Count);
+    }
+
+    [Fact]
+    public void No_message_between_writers_is_written_as_JSON()
+    {
+        var serialization = ((ExtendedActorSystem)Start("one").System).Serialization;
+
+        Assert.IsType<ProtobufSerializer>(serialization.FindSerializerFor(new LocateSlot()));
+        Assert.Throws<System.Runtime.Serialization.SerializationException>(() =>
+            serialization.Serialize(new Version()));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var system in _systems) ((ExtendedActorSystem)system).Abort();
+        await Task.WhenAll(_systems.Select(system => system.WhenTerminated)).WaitAsync(Signals.Patience);
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<string[]> OwnersAsync(Writer asked) => await Task.WhenAll(Enumerable.Range(0, 4).Select(
+        async slot => (await asked.Region.Ask<SlotLocated>(
+            new SlotKey(DeliveryFixture.Id, "a", "", slot).ToQuestion(), TimeSpan.FromSeconds(2))).Address));
+
+    private static JournalHealth HealthOf(RecordingLog log) => new("", new(log, new()), TimeProvider.System);
+
+    private Writer Start(string name)
+    {
+        var (time, log) = (TimeProvider.System, new RecordingLog());
+        var member = Membership.Create(Path.Combine(_folder, name));
+        Directory.CreateDirectory(member.Folder);
+        member.Change(stored => stored.Certificate =
+            _authority.Issue(member.PublicKey, new Caller { IsWriter = true }, time.GetUtcNow()));
+        var address = new WriterAddress(new IPEndPoint(IPAddress.Loopback, 1), "127.0.0.1", 1, LoopbackPort.Pick());
+        var system = new ClusterSettings(
+            member.Id, address, JournalDatabase.Of(null, member), member.OpenCertificate()!, _authority.PublicKey)
+            .CreateSystem(log, time);
+        _systems.Add(system);
+        var events = new NodeEvents(log, new MetricRegistry());
+        Intake? intake = null;
+        var slots = new ShardedSlots(Sys, () => new WriterActorParts(intake!, name, Sys.Materializer()));
+        intake = new Intake(
+            new IntakeContext(events, time, new Random(1), new(events, time)), new TenantGates(time), slots, null!,
+            (_, endpoint) => endpoint, 16);
+        _ = intake.ApplyAsync(
+            DeliveryFixture.Id, DeliveryFixture.Settings(DeliveryFixture.Endpoint(new ScriptedPushClient()))).AsTask();
+        var (decisions, health) = (new Decisions(time), HealthOf(log));
+        system.ActorOf(Props.Create(() => new DecisionGossip(decisions)));
+        return new Writer(
+            system, slots.Start(system), intake, decisions, health,
+            system.ActorOf(DecisionJournal.CreateSupervisedProps("decisions", decisions, health)));
+    }
+
+    private sealed record Writer(
+        ActorSystem System, IActorRef Region, Intake Intake, Decisions Decisions, JournalHealth Health,
+        IActorRef Journal);
+}

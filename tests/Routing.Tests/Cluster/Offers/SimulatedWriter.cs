@@ -1,0 +1,139 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Routing.Tests.Cluster.Offers;
+
+/// <summary>A writer over all its lives. In the place of Akka it believes what it is told about owners, and makes
+/// batches by chance.</summary>
+internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random) : ISlotPlacement
+{
+    private readonly List<Slot> _placed = [];
+
+    public string Id => id;
+
+    public SimulatedProcess Process { get; private set; } = new(fleet.Schedule);
+
+    public bool IsAlive { get; private set; }
+
+    public Intake Intake { get; private set; } = null!;
+
+    public TenantGates Gates { get; private set; } = null!;
+
+    public RecordingLog Log { get; } = new();
+
+    public MetricRegistry Metrics { get; private set; } = new();
+
+    /// <summary>Among whom it believes the slots to be shared out; none: its cluster does not answer.</summary>
+    public IReadOnlyList<string> Believed { get; private set; } = [];
+
+    public void Start()
+    {
+        (Process, IsAlive, Metrics) = (new SimulatedProcess(fleet.Schedule), true, new MetricRegistry());
+        _placed.Clear();
+        var events = new NodeEvents(Log, Metrics);
+        var context = new IntakeContext(events, fleet.Time, new Random(random.Next()), new(events, fleet.Time))
+        {
+            Budget = new WriterBudget(fleet.BudgetBytes),
+        };
+        Gates = new TenantGates(fleet.Time);
+        Intake = new Intake(
+            context, Gates, this, fleet.Network.CallsOf(new Caller { Id = id, IsWriter = true }), OfferFleet.Hide,
+            OfferFleet.Slots)
+        {
+            IsRevoked = fleet.Revoked.Contains,
+        };
+        // It has no slot to wait for, so this ends at once.
+        _ = Intake.ApplyAsync(fleet.Destination, new DestinationSettings { Endpoints = fleet.Connect(id) }).AsTask();
+    }
+
+    /// <summary>As by <c>kill -9</c>.</summary>
+    public void Kill()
+    {
+        IsAlive = false;
+        Process.Kill();
+    }
+
+    /// <summary>As by SIGTERM.</summary>
+    public void Stop()
+    {
+        var (process, intake) = (Process, Intake);
+        _ = process.Run(async () =>
+        {
+            await intake.StopAsync();
+            await Task.Delay(TimeSpan.FromMilliseconds(200), fleet.Time); // the outcomes leave
+            if (process != Process) return;
+            Kill();
+            fleet.Network.Reset(id);
+        });
+    }
+
+    /// <summary>It hands over the slots that it believes to be others' now.</summary>
+    public void Believe(IReadOnlyList<string> writers)
+    {
+        Believed = writers;
+        _ = Process.Run(() =>
+        {
+            foreach (var slot in _placed.FindAll(one => OwnerOf(one.Key) != id)) slot.Close();
+            return Task.CompletedTask;
+        });
+    }
+
+    public void Serve(ICall<WriterMessage, HostMessage> call, Caller caller, CancellationToken broken)
+    {
+        var intake = Intake;
+        fleet.Run(Process, () => OfferCall.RunAsync(call, caller, intake, broken));
+    }
+
+    public async ValueTask<string?> LocateAsync(SlotKey key, CancellationToken cancel)
+    {
+        if (OwnerOf(key) is not { } owner) await Task.Delay(WriterLimits.LocateWithin, fleet.Time, cancel);
+        else if (owner != id) return owner;
+        else if (Intake.Open(key) is { } slot)
+        {
+            _placed.Add(slot);
+            fleet.Run(Process, () => RunAsync(slot));
+        }
+
+        return null;
+    }
+
+    public void StandIn(Slot slot)
+    {
+        fleet.Run(Process, () => RunAsync(slot));
+        fleet.Run(Process, async () =>
+        {
+            await Task.Delay(WriterLimits.StandInFor, fleet.Time);
+            slot.Close();
+        });
+    }
+
+    public double Count(string reason) => Metrics.Counter("weir_fleet_refusals_total", "", "side", "reason").Series
+        .Where(series => series.LabelValues[1] == reason).Sum(series => series.Value);
+
+    private string? OwnerOf(SlotKey key) => Believed.Count > 0 ? Believed[key.Slot % Believed.Count] : null;
+
+    private async Task RunAsync(Slot slot)
+    {
+        var (intake, pushes) = (Intake, new ByteGate(0, WriterLimits.PushesMax));
+        while (await slot.Offers.WaitToReadAsync())
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(fleet.GatherMs ?? random.Next(400)), fleet.Time);
+            await pushes.EnterAsync(0, default);
+            var batch = new List<Offer>();
+            while (slot.Offers.TryRead(out var offer)) batch.Add(slot.Check(offer));
+            fleet.Run(Process, async () =>
+            {
+                await slot.PushAsync(batch);
+                pushes.Exit(0);
+            });
+        }
+
+        await slot.CloseAsync();
+        _placed.Remove(slot);
+        intake.Forget(slot);
+    }
+}
