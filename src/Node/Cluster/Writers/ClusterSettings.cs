@@ -23,7 +23,8 @@ internal sealed record ClusterSettings(
     public const string IdRole = "id-", AddressRole = "at-";
 
     // Slower than Akka's defaults, which cost an idle writer three times as much. No lane waits for any of it: a
-    // writer stands in for an owner that the cluster does not name.
+    // writer stands in for an owner that the cluster does not name. Each connection wakes twice in its piggyback
+    // timeout, which has to stay below the resend interval.
     private const string Timing = """
         akka.cluster {
           gossip-interval = 2s
@@ -41,11 +42,13 @@ internal sealed record ClusterSettings(
             retry-interval = 1s
             rebalance-interval = 5s
             handoff-timeout = 45s
-            distributed-data { gossip-interval = 3s, notify-subscribers-interval = 10s }
+            distributed-data { gossip-interval = 10s, notify-subscribers-interval = 10s }
           }
         }
         akka.remote {
           retry-gate-closed-for = 1s
+          system-message-ack-piggyback-timeout = 2s
+          resend-interval = 4s
           watch-failure-detector.heartbeat-interval = 10s
           watch-failure-detector.unreachable-nodes-reaper-interval = 10s
           dot-netty.tcp {
