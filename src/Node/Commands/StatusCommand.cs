@@ -74,8 +74,6 @@ internal static class StatusCommand
     {
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var destinations = await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel);
-        var live = cluster.Members
-            .Where(member => member.Condition is MemberCondition.Alive or MemberCondition.Late).ToList();
         if (await client.FindOverviewAsync(cancel) is { } overview) ProblemText.Print(overview, client.Screen);
         else
         {
@@ -84,9 +82,7 @@ internal static class StatusCommand
         }
 
         client.Screen.WriteLine();
-        client.Screen.WriteLine($"{Many(live.Count, "node")}, "
-            + $"{Many(live.Count(member => member.Roles.Contains(NodeSelf.Writer)), "writer")}"
-            + (IsFleetWithoutBroker(cluster) ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}"));
+        foreach (var line in ProblemText.Wrap(Describe(cluster), client.Screen.Width)) client.Screen.WriteLine(line);
         client.Screen.WriteLine();
         NodesCommand.Print(cluster.Members, client.Screen);
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
@@ -95,8 +91,22 @@ internal static class StatusCommand
     }
 
     /// <summary>A node alone is agent and writer.</summary>
-    public static bool IsFleetWithoutBroker(ClusterAnswer cluster) => cluster is { Broker: null, Shards.Count: 0 }
-        && cluster.Members is not [{ Roles.Count: 2 }];
+    public static bool IsFleetWithoutBroker(IReadOnlyList<MemberView> members) =>
+        members is not [{ Roles.Count: 2 }] && members.All(member => member.Broker is null);
+
+    private static string Describe(ClusterAnswer cluster)
+    {
+        if (cluster is { Broker: null, Members: [{ Roles: [NodeSelf.Agent] }] })
+        {
+            return "This is one host of a cluster. To see all, ask a writer, or put the token that "
+                + "`weir cluster token --operator` prints there into WEIR_TOKEN.";
+        }
+
+        var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
+        var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));
+        return $"{Many(live.Count, "node")}, {Many(writers, "writer")}"
+            + (cluster.Broker is { } broker ? $", {ShardsOf(cluster)}, broker: {BrokerOf(broker, cluster)}" : "");
+    }
 
     private static string ShardsOf(ClusterAnswer cluster)
     {
@@ -105,9 +115,8 @@ internal static class StatusCommand
         return Many(cluster.Shards.Count, "shard") + (orphans > 0 ? $" ({orphans} without an owner)" : "");
     }
 
-    private static string BrokerOf(ClusterAnswer cluster)
+    private static string BrokerOf(BrokerView broker, ClusterAnswer cluster)
     {
-        if (cluster.Broker is not { } broker) return "none";
         var connected = broker.Nodes.Count > 0 ? string.Join(", ", broker.Nodes) : "not connected";
         if (broker.Alarms.Count > 0) connected += $"; ALARM: {string.Join(", ", broker.Alarms)}";
         if (broker.Disconnected.Count > 0)

@@ -12,8 +12,18 @@ internal sealed class ClockProblems : IProblemKind
     /// <summary>Messages may be on their way for some seconds.</summary>
     private static readonly TimeSpan DifferenceMax = TimeSpan.FromSeconds(30);
 
-    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.TroublesOf(TroubleKind.Clock)
-        .Select(trouble => Create(facts, trouble.Node, trouble.Message, trouble.Since)).Concat(FindDifferent(facts));
+    public IEnumerable<Problem> Find(ClusterFacts facts)
+    {
+        var different = FindDifferent(facts).ToList();
+        var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
+        // A host's writer tells it of the same difference.
+        return facts.TroublesOf(TroubleKind.Clock)
+            .Where(trouble => trouble.Component == "clock" || !named.Contains(facts.Names.Of(trouble.Node)))
+            .Select(trouble => Create(
+                facts, trouble.Node, trouble.Component == "clock" ? trouble.Message : Advice.Of(trouble.Message).Cause,
+                trouble.Since))
+            .Concat(different);
+    }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"the clock of {Amount.Of(found.Select(one => one.Node).Distinct().Count(), "node")} is wrong";

@@ -64,7 +64,7 @@ internal sealed class ClusterFacts
 
     public DeadLettersView DeadLetters { get; }
 
-    public bool HasBroker => Shown.Any(member => member.State.Broker is not null) || Shards.Count > 0;
+    public bool HasBroker => Shown.Any(member => member.State.Broker is not null);
 
     /// <summary>Null where not all nodes have told.</summary>
     public RecentLines? Lines { get; init; }
@@ -88,7 +88,7 @@ internal sealed class ClusterFacts
         {
             "configuration" => TroubleKind.Configuration,
             "cluster.broker" => TroubleKind.Broker,
-            "clock" => TroubleKind.Clock,
+            "clock" or "cluster.clock" => TroubleKind.Clock,
             _ => id.StartsWith("lane.", StringComparison.Ordinal) || IsHeldBack(trouble) || IsOfLane(trouble)
                 || trouble.Message.StartsWith("no live writer", StringComparison.Ordinal)
                 ? TroubleKind.Consequence : TroubleKind.Other,

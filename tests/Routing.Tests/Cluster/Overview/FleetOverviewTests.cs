@@ -78,6 +78,20 @@ public sealed class FleetOverviewTests
         Assert.Equal((ProblemLevel.Warning, "1 component should be looked at."), (overview.Level, overview.Sentence));
     }
 
+    [Theory]
+    [InlineData(1, "its clock differs")]
+    [InlineData(3, "it is 5 min behind that of n1")]
+    public void A_wrong_clock_of_a_host_is_named_once(int nodesInView, string cause)
+    {
+        Member[] members = [.. Enumerable.Range(0, nodesInView).Select(number => Node($"n{number}"))];
+        members[0].State.ClockMs -= 300_000;
+        members[0].State.Degraded.Add("cluster.clock: its clock differs; set it");
+
+        var problem = Assert.Single(Of(members).Problems);
+
+        Assert.Equal(("clock", cause), (problem.Subject, problem.Cause));
+    }
+
     private static ClusterOverview Of(params Member[] members) =>
         ClusterOverview.Of(members[0].Id, members, new LanePauses(new ManualTime()), Now, null);
 

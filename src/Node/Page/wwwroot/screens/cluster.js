@@ -78,6 +78,16 @@ function Shards({ shards, names }) {
     </section>`;
 }
 
+/**
+ * @param {{ members: { roles: string[] }[], broker: object | null }} cluster
+ * @returns {string}
+ */
+function describe({ members, broker }) {
+  if (members.length !== 1) return `${many(members.length, 'node')}, as this one knows them.`;
+  return broker || members[0].roles.includes('writer') ? 'One node. No other has joined it.'
+    : 'This is one host of a cluster. The page of a writer shows all of it.';
+}
+
 export function Cluster({ path: [wanted] }) {
   const { data: cluster, failure, refresh } = useAnswer('/api/v1/cluster', 3);
   const [search, setSearch] = useState('');
@@ -106,8 +116,7 @@ export function Cluster({ path: [wanted] }) {
       }}>Drain<//>`, 'act'],
   ];
   return html`
-    <${Title} note=${cluster.members.length === 1 ? 'One node. No other has joined it.'
-      : `${many(cluster.members.length, 'node')}, as this one knows them.`}>Cluster<//>
+    <${Title} note=${describe(cluster)}>Cluster<//>
     <${Failure} failure=${failure} />
     ${wanted ? html`<p class="tools"><a href=${href('cluster')}>Show all nodes</a></p>`
       : cluster.members.length > 5 && html`
