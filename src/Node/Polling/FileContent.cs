@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Polling;
@@ -11,26 +12,11 @@ internal static class FileContent
 
     /// <exception cref="ComponentException">It cannot be read, or is too large.</exception>
     public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel) =>
-        (await ReadFileAsync(path, cancel)).Text;
+        TextDecoding.Decode(await ReadBytesAsync(path, cancel), out _);
 
     /// <inheritdoc cref="ReadAsync(string, CancellationToken)"/>
-    public static async ValueTask<SourceFile> ReadFileAsync(string path, CancellationToken cancel)
-    {
-        try
-        {
-            await using var file = new FileStream(
-                path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 4096, useAsync: true);
-            return SourceFile.Decode(path, await ReadAsync(path, file, cancel));
-        }
-        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
-        {
-            throw new ComponentException($"{path} cannot be read: there is no such file");
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            throw new ComponentException($"{path} cannot be read: {unreadable.Message}");
-        }
-    }
+    public static async ValueTask<SourceFile> ReadFileAsync(string path, CancellationToken cancel) =>
+        SourceFile.Decode(path, await ReadBytesAsync(path, cancel));
 
     /// <summary>Reads a stream to its end.</summary>
     /// <exception cref="ComponentException">It is longer than <see cref="BytesMax"/>.</exception>
@@ -46,5 +32,23 @@ internal static class FileContent
         }
 
         return content.ToArray();
+    }
+
+    private static async ValueTask<byte[]> ReadBytesAsync(string path, CancellationToken cancel)
+    {
+        try
+        {
+            await using var file = new FileStream(
+                path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 4096, useAsync: true);
+            return await ReadAsync(path, file, cancel);
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new ComponentException($"{path} cannot be read: there is no such file");
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            throw new ComponentException($"{path} cannot be read: {unreadable.Message}");
+        }
     }
 }

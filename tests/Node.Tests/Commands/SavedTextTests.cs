@@ -63,6 +63,16 @@ public sealed class SavedTextTests : IDisposable
     }
 
     [Fact]
+    public async Task A_comment_ends_where_lines_end_with_a_carriage_return_alone()
+    {
+        File.WriteAllText(_path, "// one\ra   = 1\r");
+
+        var (code, _) = await FormatAsync();
+
+        Assert.Equal((0, "// one\na = 1\n"), (code, File.ReadAllText(_path)));
+    }
+
+    [Fact]
     public async Task Fmt_refuses_a_file_of_gigabytes()
     {
         await using (var sparse = File.OpenWrite(_path)) sparse.SetLength(3L << 30);

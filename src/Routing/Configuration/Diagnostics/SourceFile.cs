@@ -43,8 +43,13 @@ public sealed class SourceFile
 
     /// <summary>Decodes a file's bytes as <see cref="TextDecoding"/> does. Those that are no text become
     /// U+FFFD.</summary>
-    public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8) =>
-        new(name, TextDecoding.Decode(utf8, out var isGarbled)) { IsGarbled = isGarbled };
+    public static SourceFile Decode(string name, ReadOnlySpan<byte> utf8)
+    {
+        var text = TextDecoding.Decode(utf8, out var isGarbled);
+        // Where lines end with CR alone, the first comment would take the whole file.
+        if (!text.Contains('\n', StringComparison.Ordinal)) text = text.Replace('\r', '\n');
+        return new SourceFile(name, text) { IsGarbled = isGarbled };
+    }
 
     /// <summary>Reports the first bytes that were no text: an error, or a warning if only comments have some.</summary>
     /// <param name="endOfComment">The offset behind the comment that an offset is in; null: it is in none.</param>
