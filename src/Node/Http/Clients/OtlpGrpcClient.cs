@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -101,11 +100,12 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
 
         var status = new RpcStatus((RpcCode)code, Uri.UnescapeDataString(ValueOf(headers, "grpc-message")));
         if (status.Code != RpcCode.Ok) return AnswerOf(status with { RetryAfter = DelayIn(headers) });
-        return bytes.Length >= GrpcFrame.HeaderBytes
-            && ExportResponse.TryRead(bytes.AsSpan(GrpcFrame.HeaderBytes), out var answer) && answer.Rejected > 0
-            ? new(PushOutcome.Answered, OtlpAnswers.PartialSuccess, default,
-                $"{answer.Rejected} were rejected: {answer.Message}")
-            : AnswerOf(status);
+        if (bytes.Length < GrpcFrame.HeaderBytes) return AnswerOf(status);
+        // grpc-go compresses its answer as the request was, whatever grpc-accept-encoding says.
+        var message = GrpcFrame.TryRead(bytes, out var frame) ? bytes[GrpcFrame.HeaderBytes..] : null;
+        if (message is { Length: > 0 } && frame.IsCompressed)
+            message = OtlpAnswer.Decompress(message, ValueOf(response.Headers, "grpc-encoding"));
+        return message is null ? OtlpAnswer.Unreadable : OtlpAnswer.FindRejected(message) ?? AnswerOf(status);
     }
 
     private static TimeSpan? DelayIn(HttpHeaders headers)

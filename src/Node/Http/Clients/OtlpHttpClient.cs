@@ -2,7 +2,6 @@ using System.Net;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
-using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -13,6 +12,9 @@ namespace Weir.Node.Http.Clients;
 internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider time) : IPlainPushClient
 {
     private const string ContentType = "application/x-protobuf";
+
+    // Loki's status for a tenant or stream that it takes nothing of.
+    private const int Blocked = 260;
 
     private readonly PushExchange _exchange = new(
         new LokiServerOptions
@@ -50,18 +52,21 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
         var status = (int)response.StatusCode;
         var bytes = await PushExchange.ReadBytesAsync(response, cancel);
         var retryAfter = PushExchange.RetryAfter(response);
-        if (response.Content.Headers.ContentType?.MediaType != ContentType)
-            return new(PushOutcome.Answered, status, retryAfter, PushExchange.TextOf(bytes));
-        if (!response.IsSuccessStatusCode)
+        var isSuccess = response.IsSuccessStatusCode && status != Blocked;
+        if (bytes.Length > 0 && response.Content.Headers.ContentEncoding.FirstOrDefault() is { } encoding
+            && encoding != "identity")
         {
-            return RpcStatus.TryRead(bytes, out var refusal)
-                ? new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, refusal.Message)
-                : new(PushOutcome.Answered, status, retryAfter, "");
+            var message = OtlpAnswer.Decompress(bytes, encoding);
+            if (message is null && isSuccess) return OtlpAnswer.Unreadable;
+            bytes = message ?? [];
         }
 
-        return ExportResponse.TryRead(bytes, out var answer) && answer.Rejected > 0
-            ? new(PushOutcome.Answered, OtlpAnswers.PartialSuccess, default,
-                $"{answer.Rejected} were rejected: {answer.Message}")
-            : new(PushOutcome.Answered, status, default, "");
+        var isMessage = response.Content.Headers.ContentType?.MediaType == ContentType;
+        if (isSuccess && isMessage)
+            return OtlpAnswer.FindRejected(bytes) ?? new(PushOutcome.Answered, status, default, "");
+        // Loki answers a Status under another type. It begins with its code or its text, as no text for people does.
+        if (!isSuccess && (isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
+            return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message));
+        return new(PushOutcome.Answered, status, retryAfter, PushExchange.TextOf(bytes));
     }
 }

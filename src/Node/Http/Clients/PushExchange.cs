@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Net;
 using System.Text;
 using Weir.Routing.Configuration.Http;
@@ -12,7 +13,7 @@ namespace Weir.Node.Http.Clients;
 internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : IDisposable
 {
     /// <summary>Read of an answer at the most.</summary>
-    private const int AnswerBytesMax = 64 * 1024;
+    public const int AnswerBytesMax = 64 * 1024;
 
     private readonly LokiServer _server = new(options, http, time);
 
@@ -22,11 +23,12 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
     /// <param name="read">Makes an answer of a response.</param>
     /// <param name="rented">Memory of the shared pool that the body is in: it is given back. Null: it is the
     /// caller's.</param>
+    /// <param name="attempts">Earlier ones with this body. Mimir chooses its <c>Retry-After</c> by them.</param>
     /// <inheritdoc cref="IPushClient.PushAsync"/>
     public async ValueTask<PushAnswer> SendAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant,
         Func<HttpResponseMessage, CancellationToken, Task<PushAnswer>> read, Func<bool>? mayLeave,
-        CancellationToken cancel, byte[]? rented = null)
+        CancellationToken cancel, byte[]? rented = null, int attempts = 0)
     {
         using var content = new PushContent(body, options, mayLeave) { Rented = rented };
         if (!LokiServer.IsTenant(tenant)) return new(PushOutcome.NotSent, 0, default, LokiServer.NoTenant);
@@ -36,6 +38,8 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         using var request = _server.Request(HttpMethod.Post, _server.Url, tenant);
         request.Content = content;
+        if (attempts > 0)
+            request.Headers.TryAddWithoutValidation("Retry-Attempt", attempts.ToString(CultureInfo.InvariantCulture));
         if (IsHttp2Only)
             (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
         try

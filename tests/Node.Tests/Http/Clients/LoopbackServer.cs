@@ -33,8 +33,10 @@ internal sealed class LoopbackServer : IAsyncDisposable
 
     /// <param name="answer">Null answers 204.</param>
     /// <param name="https">Null for plain HTTP.</param>
+    /// <param name="isHttp2">HTTP/2 from the first byte, as gRPC asks.</param>
     public static async Task<LoopbackServer> StartAsync(
-        Func<HttpContext, Task>? answer = null, Action<HttpsConnectionAdapterOptions>? https = null)
+        Func<HttpContext, Task>? answer = null, Action<HttpsConnectionAdapterOptions>? https = null,
+        bool isHttp2 = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -42,6 +44,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
         {
             listen.Protocols = https is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
+            if (isHttp2) listen.Protocols = HttpProtocols.Http2;
             if (https is not null) listen.UseHttps(https);
         }));
         var server = new LoopbackServer(builder.Build(), https is null ? "http" : "https");
