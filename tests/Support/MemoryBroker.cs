@@ -16,6 +16,9 @@ public sealed class MemoryBroker(TimeProvider time, Random random)
     /// <summary>Of the messages of a queue that is no parked one; fuller is refused.</summary>
     public long QueueBytesMax { get; set; } = long.MaxValue;
 
+    /// <summary>Of one message.</summary>
+    public int MessageBytesMax { get; set; } = int.MaxValue;
+
     /// <summary>Fragments in a consumer's hand at the most, where a test has too few for the true bound to matter. A
     /// change breaks what <see cref="BrokerLimits.InHandMax"/> promises.</summary>
     public int InHandMax { get; set; } = int.MaxValue;

@@ -87,6 +87,7 @@ public sealed class MemoryBrokerClient(MemoryBroker broker, string node) : IBrok
         lock (broker.Gate)
         {
             if (!IsConnected || broker.IsBlocked) return Task.FromResult(PublishOutcome.NotSent);
+            if (message.Length > broker.MessageBytesMax) return Task.FromResult(PublishOutcome.TooLarge);
             _outbox.Enqueue((queue, message.ToArray(), done));
             if (_isSending) return done.Task;
             _isSending = true;

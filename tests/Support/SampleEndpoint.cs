@@ -8,7 +8,7 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Support;
 
 /// <summary>Takes remote write as Prometheus 2.42 does: all of a request or nothing of it, and of each series only
-/// samples that are newer than the last, or the last itself.</summary>
+/// samples that are newer than the last, or the last itself. Or as Mimir does.</summary>
 /// <param name="next">The status of the next push, asked each time. What is no 204 stores nothing; but 0: it stores,
 /// and the answer is lost.</param>
 public sealed class SampleEndpoint(Func<int> next) : IPushClient
@@ -27,6 +27,23 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
 
     /// <summary>Awaited before each answer.</summary>
     public Func<CancellationToken, Task> Answering { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>It keeps the valid samples of a request, and names the first one that it refuses.</summary>
+    public bool IsMimir { get; init; }
+
+    /// <summary>Older samples are refused, also those that it has.</summary>
+    public long Oldest { get; init; } = long.MinValue;
+
+    /// <summary>Series whose labels break a limit.</summary>
+    public Func<string, bool> IsInvalid { get; init; } = _ => false;
+
+    public int SeriesMax { get; init; } = int.MaxValue;
+
+    /// <summary>Stands before it, and may answer without it.</summary>
+    public Func<Func<PushAnswer>, PushAnswer> Gateway { get; init; } = forward => forward();
+
+    /// <summary>What pushes said of earlier attempts.</summary>
+    public List<int> Attempts { get; } = [];
 
     /// <summary>Each sample once, as <c>up{job="a"} 1 1000</c>.</summary>
     public IReadOnlyList<string> Stored
@@ -49,9 +66,17 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
     {
         var block = body.SelectMany(piece => piece.ToArray()).ToArray();
         Metadata.AddRange(MetadataOf(block));
-        var answer = Take(Decode(block));
+        var answer = Gateway(() => Take(Decode(block)));
         await Answering(cancel);
         return answer;
+    }
+
+    public ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
+        Func<bool>? mayLeave = null)
+    {
+        lock (_gate) Attempts.Add(attempts);
+        return PushAsync(body, tenant, cancel, mayLeave);
     }
 
     public void Dispose()
@@ -123,29 +148,52 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
             Pushes.Add(samples.Count);
             var status = next();
             if (status is not (0 or 204)) return new(PushOutcome.Answered, status, TimeSpan.Zero, "scripted");
-            var stored = TryStore(samples);
+            var refusal = Store(samples);
             return status == 0 ? new(PushOutcome.Unknown, 0, TimeSpan.Zero, "the connection broke")
-                : new(PushOutcome.Answered, stored ? 204 : 400, TimeSpan.Zero, stored ? "" : OutOfOrder);
+                : new(PushOutcome.Answered, refusal is null ? 204 : 400, TimeSpan.Zero, refusal ?? "");
         }
     }
 
-    private bool TryStore(IReadOnlyList<(string Series, long Timestamp, double Value)> samples)
+    /// <returns>The first refusal.</returns>
+    private string? Store(IReadOnlyList<(string Series, long Timestamp, double Value)> samples)
     {
-        // As Prometheus, which compares with what was committed before the request.
-        foreach (var (series, timestamp, value) in samples)
+        // Both compare with what was committed before the request.
+        var known = _last.Keys.ToHashSet();
+        var refusals = samples.Select(sample => Check(sample.Series, sample.Timestamp, sample.Value, known)).ToList();
+        var first = refusals.Find(refusal => refusal is not null);
+        if (first is not null && !IsMimir) return first;
+        foreach (var ((series, timestamp, value), refusal) in samples.Zip(refusals))
         {
-            if (_last.TryGetValue(series, out var last)
-                && (timestamp < last.Timestamp || (timestamp == last.Timestamp && !value.Equals(last.Value))))
-                return false;
-        }
-
-        foreach (var (series, timestamp, value) in samples)
-        {
+            if (refusal is not null) continue;
             if (_last.TryGetValue(series, out var last) && last.Timestamp == timestamp) continue;
             _last[series] = (timestamp, value);
             _stored.Add(string.Create(CultureInfo.InvariantCulture, $"{series} {value} {timestamp}"));
         }
 
-        return true;
+        return first;
     }
+
+    private string? Check(string series, long timestamp, double value, HashSet<string> known)
+    {
+        if (IsInvalid(series))
+        {
+            return !IsMimir ? "invalid labels" : "received a series whose label value length exceeds the limit, "
+                + $"label: 'l', value: 'v' (truncated) series: '{NameOf(series)}' (err-mimir-label-value-too-long)";
+        }
+
+        if (!known.Contains(series) && known.Count >= SeriesMax)
+            return $"per-user series limit of {SeriesMax} exceeded (err-mimir-max-series-per-user)";
+        known.Add(series);
+        if (timestamp < Oldest) return IsMimir ? Refusal("sample-timestamp-too-old", series) : "out of bounds";
+        if (!_last.TryGetValue(series, out var last) || timestamp > last.Timestamp) return null;
+        if (timestamp == last.Timestamp && value.Equals(last.Value)) return null;
+        return IsMimir ? Refusal("sample-out-of-order", series) : OutOfOrder;
+    }
+
+    private static string Refusal(string kind, string series) =>
+        $"the sample has been rejected (err-mimir-{kind}). The affected sample is from series {NameOf(series)}";
+
+    /// <summary>Older versions write the name among the labels.</summary>
+    private static string NameOf(string series) =>
+        series.Contains('{', StringComparison.Ordinal) ? series : $"{{__name__=\"{series}\"}}";
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using RabbitMQ.Client.Events;
@@ -32,7 +33,7 @@ internal static class BrokerFault
         if (chain.OfType<OperationInterruptedException>().FirstOrDefault()?.ShutdownReason is { } closed)
             return Describe(closed, address);
         if (chain.OfType<AuthenticationException>().FirstOrDefault() is { } tls)
-            return $"TLS with {address} fails: {tls.Message}; check tls_config (ca_file, server_name)";
+            return $"TLS with {address} fails: {FailureText.Of(tls)}; check tls_config (ca_file, server_name)";
         if (chain.OfType<SocketException>().FirstOrDefault() is { } socket)
         {
             return $"{address} cannot be reached: {socket.Message}; check that the broker runs there and that the "
@@ -48,6 +49,17 @@ internal static class BrokerFault
                 + "(rabbitmqctl add_vhost), give the user its rights there (rabbitmqctl set_permissions), or change "
                 + "the end of the broker's URL"
             : $"{address}: {closed.ReplyText}";
+
+    /// <summary>The largest message that the broker takes, when it has closed a channel for a larger one:
+    /// <c>message size 9 is larger than configured max size 8</c>.</summary>
+    public static long? MessageBytesMaxIn(ShutdownEventArgs? closed)
+    {
+        const string Limit = " max size ";
+        if (closed is not { ReplyCode: PreconditionFailed, ReplyText: var text }) return null;
+        var at = text.IndexOf(Limit, StringComparison.Ordinal);
+        return at >= 0 && long.TryParse(text.AsSpan(at + Limit.Length), CultureInfo.InvariantCulture, out var bytes)
+            ? bytes : null;
+    }
 
     private static IEnumerable<Exception> ChainOf(Exception? fault)
     {

@@ -61,12 +61,14 @@ internal sealed class ConfirmWindow(long bytesMax, int countMax)
     }
 
     /// <summary>The channel ended: no more answers come.</summary>
-    public void Abandon()
+    /// <param name="messageBytesMax">Set when the broker has ended it for a message above this size.</param>
+    public void Abandon(long? messageBytesMax = null)
     {
         lock (_gate)
         {
             _isAbandoned = true;
-            foreach (var sent in _sent.Values) sent.Outcome.SetResult(PublishOutcome.Unknown);
+            foreach (var sent in _sent.Values)
+                sent.Outcome.SetResult(sent.Bytes > messageBytesMax ? PublishOutcome.TooLarge : PublishOutcome.Unknown);
             _sent.Clear();
             _bytes = 0;
         }

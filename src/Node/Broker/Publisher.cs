@@ -23,6 +23,9 @@ internal sealed class Publisher : IDisposable
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromMilliseconds(250);
 
+    // Each message that is too large ends the channel for all lanes. After this time the limit may have been raised.
+    private static readonly TimeSpan SizeLimitLasts = TimeSpan.FromSeconds(10);
+
     private readonly BrokerConnection _connection;
     private readonly BrokerEvents _events;
     private readonly TimeProvider _time;
@@ -32,6 +35,7 @@ internal sealed class Publisher : IDisposable
     private readonly Signal _changed = new();
     private readonly Signal _toLook = new(); // a message left, or the channel ended
     private volatile OpenChannel? _open;
+    private volatile SizeLimit? _sizeLimit;
 
     /// <param name="declareAgain">Makes a queue that is gone; false when that is not possible now.</param>
     public Publisher(
@@ -124,7 +128,7 @@ internal sealed class Publisher : IDisposable
         finally
         {
             _open = null;
-            window.Abandon();
+            Abandon(channel, window);
             _changed.Set();
         }
     }
@@ -133,6 +137,8 @@ internal sealed class Publisher : IDisposable
     private async ValueTask<Task<PublishOutcome>> SendAsync(
         string queue, ReadOnlyMemory<byte> message, string? type, CancellationToken cancel)
     {
+        if (_sizeLimit is { } limit && message.Length > limit.Bytes && _time.GetElapsedTime(limit.At) < SizeLimitLasts)
+            return Task.FromResult(PublishOutcome.TooLarge);
         if (_missing.ContainsKey(queue))
         {
             if (!await _declareAgain(queue, cancel)) return Task.FromResult(PublishOutcome.NotSent);
@@ -156,7 +162,7 @@ internal sealed class Publisher : IDisposable
     }
 
     /// <summary>The client copies the message on its way to the socket.</summary>
-    private static async ValueTask WriteAsync(
+    private async ValueTask WriteAsync(
         OpenChannel open, string queue, ReadOnlyMemory<byte> message, string? type, ulong tag)
     {
         var properties = new BasicProperties
@@ -172,8 +178,15 @@ internal sealed class Publisher : IDisposable
         }
         catch (Exception fault) when (BrokerFault.IsOne(fault))
         {
-            open.Window.Abandon(); // the channel is gone: of none of them an answer comes
+            Abandon(open.Channel, open.Window); // the channel is gone: of none of them an answer comes
         }
+    }
+
+    private void Abandon(IChannel channel, ConfirmWindow window)
+    {
+        var bytesMax = BrokerFault.MessageBytesMaxIn(channel.CloseReason);
+        if (bytesMax is { } bytes) _sizeLimit = new SizeLimit(bytes, _time.GetTimestamp());
+        window.Abandon(bytesMax);
     }
 
     private Task Answer(ConfirmWindow window, ulong tag, bool upTo, PublishOutcome outcome)
@@ -197,4 +210,6 @@ internal sealed class Publisher : IDisposable
     }
 
     private sealed record OpenChannel(IChannel Channel, ConfirmWindow Window);
+
+    private sealed record SizeLimit(long Bytes, long At);
 }

@@ -64,6 +64,32 @@ public sealed class PublishTests(BrokerFixture fixture)
     }
 
     [Fact]
+    public async Task A_message_above_the_limit_of_the_broker_is_too_large_and_smaller_ones_go_on()
+    {
+        // A channel reads the limit when it is opened.
+        const string SetLimit = "application:set_env(rabbit, max_message_size, {0}).";
+        await fixture.Server.ControlAsync("eval", SetLimit.Replace("{0}", "65536", StringComparison.Ordinal));
+        await using var client = fixture.Connect();
+        var queue = fixture.NewQueue();
+        try
+        {
+            await client.FillAsync(queue, 1);
+        }
+        finally
+        {
+            await fixture.Server.ControlAsync("eval", SetLimit.Replace("{0}", "134217728", StringComparison.Ordinal));
+        }
+
+        var large = BrokerClient.Message(7, 100 * Kibibyte);
+        var first = await client.Broker.PublishAsync(queue, large, default).WaitAsync(Patience);
+        await client.PutAsync(queue, BrokerClient.Message(1));
+
+        Assert.Equal(PublishOutcome.TooLarge, first);
+        await using var session = await client.ConsumeAsync(queue);
+        Assert.Equal([0, 1], await BrokerClient.TakeAsync(session, 2));
+    }
+
+    [Fact]
     public async Task A_queue_that_is_gone_is_made_again()
     {
         await using var client = fixture.Connect();

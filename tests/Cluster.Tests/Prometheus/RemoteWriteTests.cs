@@ -68,6 +68,25 @@ public sealed class RemoteWriteTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Samples_that_are_too_old_do_not_count_as_delivered_after_a_failure_of_a_proxy()
+    {
+        using (var direct = new SampleSender(new Uri(_prometheus.Address, "/api/v1/write"), 1, minutesAgo: 0))
+            await direct.SendAsync(1); // from now on it takes nothing that is an hour older
+        await using var endpoint = await TroubledEndpoint.StartAsync(_prometheus.Address);
+        var pushes = 0;
+        endpoint.Mood = () => Interlocked.Increment(ref pushes) == 1 ? SinkMood.Fail : SinkMood.Accept;
+        await using var weir = WeirProcess.Start(Write(Samples(new Uri(endpoint.Url, "/api/v1/write"))), Storage);
+        using var old = new SampleSender(new Uri($"http://127.0.0.1:{_port}/api/v1/metrics/write"), 100, 120);
+
+        await old.SendAsync(1);
+        await weir.SaidAsync("unconfirmed");
+
+        Assert.Equal(100, await weir.MetricAsync("prometheus_remote_storage_samples_failed_total"));
+        Assert.Equal(0, await weir.MetricAsync("prometheus_remote_storage_samples_total"));
+        Assert.Equal(1, await _prometheus.NumberAsync("count(count_over_time(numbered[3h] offset -1m))"));
+    }
+
+    [Fact]
     public async Task A_dead_endpoint_of_samples_delays_no_lines_and_one_of_lines_no_samples()
     {
         await using var sink = await LokiSink.StartAsync();

@@ -8,13 +8,14 @@ namespace Weir.Cluster.Tests.Prometheus;
 
 /// <summary>Pushes numbered samples of some series, each push until it is taken, as Prometheus does.</summary>
 /// <param name="series">How many; push i has one sample of each, with the value i, a second after the last.</param>
-public sealed class SampleSender(Uri url, int series) : IDisposable
+/// <param name="minutesAgo">The time of the first push.</param>
+public sealed class SampleSender(Uri url, int series, int minutesAgo = 30) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly HttpClient _client = new() { Timeout = TimeSpan.FromSeconds(15) };
     private readonly LabelSets _sets = new();
-    private readonly long _began = TimeProvider.System.GetUtcNow().AddMinutes(-30).ToUnixTimeMilliseconds();
+    private readonly long _began = TimeProvider.System.GetUtcNow().AddMinutes(-minutesAgo).ToUnixTimeMilliseconds();
 
     /// <summary>Pushes so far.</summary>
     public int Sent { get; private set; }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Snappier;
 using Weir.Cluster.Tests.Protos;
+using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Support;
@@ -54,6 +55,9 @@ public sealed class LokiSink : IAsyncDisposable
     /// <summary>Status and text for tenants of whom nothing is taken.</summary>
     public IReadOnlyDictionary<string, (int Status, string Text)> Refusals { get; set; } =
         new Dictionary<string, (int, string)>();
+
+    /// <summary>Set: it stores and answers by Loki's limits, whatever its mood.</summary>
+    public LokiRules? Rules { get; set; }
 
     /// <summary>How long an answer takes once the push is stored.</summary>
     public Func<TimeSpan> AnswersAfter { get; set; } = () => TimeSpan.Zero;
@@ -173,6 +177,12 @@ public sealed class LokiSink : IAsyncDisposable
             return;
         }
 
+        if (Rules is { } rules)
+        {
+            await TakeAsync(context, rules);
+            return;
+        }
+
         var mood = await StoreAsync(context);
         if (mood == SinkMood.Hang)
         {
@@ -193,6 +203,26 @@ public sealed class LokiSink : IAsyncDisposable
             _ => StatusCodes.Status500InternalServerError,
         };
         if (mood == SinkMood.Refuse) await context.Response.WriteAsync("timestamp too old");
+    }
+
+    private async Task TakeAsync(HttpContext context, LokiRules rules)
+    {
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body, context.RequestAborted);
+        var block = body.ToArray();
+        var entries = ScriptedPushClient.Decode(block, context.Request.Headers["X-Scope-OrgID"].ToString());
+        PushAnswer answer;
+        lock (rules)
+        {
+            answer = rules.Take(entries, Snappy.GetUncompressedLength(block),
+                entry => _arrivals.Enqueue(new Arrival(entry.Tenant, entry.Stream, entry.Timestamp, entry.Line)));
+        }
+
+        _changed.Release();
+        context.Response.StatusCode = answer.Status;
+        if (answer.RetryAfter > TimeSpan.Zero)
+            context.Response.Headers.RetryAfter = $"{answer.RetryAfter.TotalSeconds}";
+        if (answer.Detail.Length > 0) await context.Response.WriteAsync(answer.Detail);
     }
 
     private async Task<SinkMood> StoreAsync(HttpContext context)

@@ -31,8 +31,8 @@ public sealed class OtlpEndpoint(OtlpSignal signal, params int[] answers) : IPla
     /// <summary>Requests that came uncompressed.</summary>
     public int PlainRequests { get; private set; }
 
-    /// <summary>Bytes above which a request is answered with 413.</summary>
-    public int BytesMax { get; init; } = int.MaxValue;
+    /// <summary>Stands before it, is told the bytes of the request, and may answer without it.</summary>
+    public Func<int, Func<PushAnswer>, PushAnswer> Gateway { get; init; } = (_, forward) => forward();
 
     public ValueTask<PushAnswer> PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
@@ -47,11 +47,13 @@ public sealed class OtlpEndpoint(OtlpSignal signal, params int[] answers) : IPla
         return ValueTask.FromResult(Answer([.. request.SelectMany(piece => piece.ToArray())]));
     }
 
-    private PushAnswer Answer(byte[] request)
+    private PushAnswer Answer(byte[] request) => Gateway(request.Length, () => Take(request));
+
+    private PushAnswer Take(byte[] request)
     {
         lock (_gate)
         {
-            var status = request.Length > BytesMax ? 413 : _next < answers.Length ? answers[_next++] : 200;
+            var status = _next < answers.Length ? answers[_next++] : 200;
             if (status is 200 or 0) _stored.Add(CollectingTelemetry.Parse(signal, request));
             return status == 0
                 ? new PushAnswer(PushOutcome.Unknown, 0, default, "the connection broke")

@@ -14,8 +14,13 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
 {
     private readonly ConcurrentBag<Encoder> _idle = []; // as many as lanes push at once
 
-    public async ValueTask<PushAnswer> PushAsync(
+    public ValueTask<PushAnswer> PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null) => PushAgainAsync(body, tenant, attempts: 0, cancel, mayLeave);
+
+    /// <inheritdoc/>
+    public async ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
         Func<bool>? mayLeave = null)
     {
         if (!_idle.TryTake(out var encoder)) encoder = new Encoder();
@@ -24,7 +29,7 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
             var block = encoder.Encode(body, out var fault);
             if (fault.Length > 0)
                 return new(PushOutcome.Answered, 400, default, $"it cannot be encoded for remote write 2.0: {fault}");
-            return await next.PushAsync([block], tenant, cancel, mayLeave);
+            return await next.PushAgainAsync([block], tenant, attempts, cancel, mayLeave);
         }
         finally
         {

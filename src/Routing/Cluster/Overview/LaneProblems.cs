@@ -104,7 +104,7 @@ internal sealed class LaneProblems : IProblemKind
     private static string RemedyOfRefusal(LaneView lane)
     {
         var text = lane.LastError;
-        if (text.Contains("260", StringComparison.Ordinal))
+        if (text.Contains("260", StringComparison.Ordinal) || LaneRemedy.IsLabelExplosion(text))
             return $"{LaneRemedy.Of(lane)}; then `weir deadletters resend --all`";
         if (text.Contains("timestamp too new", StringComparison.Ordinal))
             return "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)";

@@ -39,6 +39,8 @@ internal sealed class LaneForwarder : LaneRunner
         _queue = route.Names.Shard(lane.Key.Destination, _shard);
     }
 
+    public override LaneStatus Status => _lane.Refusals.AddTo(base.Status);
+
     protected override async ValueTask DeliverAsync(CancellationToken cancel)
     {
         while (InFlight.Count > 0)
@@ -46,14 +48,20 @@ internal sealed class LaneForwarder : LaneRunner
             Progress.Sending(InFlight.Count);
             var fragment = InFlight[0];
             var letters = Refuse(fragment);
-            if (letters.Count == 0) await HandOverAsync(fragment, cancel);
+            if (letters.Count == 0 && !await TryHandOverAsync(fragment, cancel))
+            {
+                letters = Refuse(fragment, DropReason.MessageTooLarge,
+                    $"the broker takes no message of {fragment.Body.Length} bytes: raise max_message_size of RabbitMQ");
+            }
+
             _lane.Acknowledge([fragment], letters);
             InFlight.RemoveAt(0);
         }
     }
 
     /// <summary>Returns when the broker has confirmed it.</summary>
-    private async ValueTask HandOverAsync(Fragment fragment, CancellationToken cancel)
+    /// <returns>False when it is too large for the broker.</returns>
+    private async ValueTask<bool> TryHandOverAsync(Fragment fragment, CancellationToken cancel)
     {
         var isResent = IsInDoubt;
         var message = Message(fragment, isResent);
@@ -63,6 +71,7 @@ internal sealed class LaneForwarder : LaneRunner
             await AdmittedAsync(cancel);
             var outcome = await PublishAsync(message, cancel);
             if (outcome == PublishOutcome.Confirmed) break;
+            if (outcome == PublishOutcome.TooLarge) return false;
             var delay = Pause.Delay(failures, _random);
             Progress.Troubled(LaneState.Retrying, Describe(outcome), delay);
             if (outcome == PublishOutcome.Unknown && !isResent)
@@ -76,6 +85,7 @@ internal sealed class LaneForwarder : LaneRunner
         _metrics.Fragments.Increment();
         _metrics.Entries.Add((long)fragment.Facts.Entries);
         _metrics.Bytes.Add((long)fragment.Body.Length);
+        return true;
     }
 
     /// <summary>Returns at once, unless a writer has parked too much for the tenant.</summary>
@@ -126,19 +136,20 @@ internal sealed class LaneForwarder : LaneRunner
     /// <returns>A dead letter when no writer could accept the fragment; usually none.</returns>
     private List<DeadLetter> Refuse(Fragment fragment)
     {
-        string reason, detail;
-        if (!PushBody.IsWhole(fragment)) (reason, detail) = (DropReason.Damaged, $"fragment {fragment.Id} is damaged");
-        else if (Encoding.UTF8.GetByteCount(fragment.Key.Tenant) > ShardLimits.TenantBytesMax)
-        {
-            (reason, detail) = (DropReason.TenantTooLong,
-                $"the tenant's name has more than {ShardLimits.TenantBytesMax} bytes");
-        }
-        else return [];
+        if (!PushBody.IsWhole(fragment))
+            return Refuse(fragment, DropReason.Damaged, $"fragment {fragment.Id} is damaged");
+        if (Encoding.UTF8.GetByteCount(fragment.Key.Tenant) <= ShardLimits.TenantBytesMax) return [];
+        return Refuse(
+            fragment, DropReason.TenantTooLong, $"the tenant's name has more than {ShardLimits.TenantBytesMax} bytes");
+    }
 
+    private List<DeadLetter> Refuse(Fragment fragment, string reason, string detail)
+    {
         var facts = fragment.Facts;
         _context.LaneEvents.EntriesDropped(
             _lane.Key.Destination, LaneKey.Broker, _lane.Key.Tenant, reason, facts.Entries, facts.LineBytes);
-        _context.LaneEvents.EntriesRefused(_lane.Key, reason, 0, detail, facts.Entries);
+        _lane.Refusals.Add(facts.Entries, reason, 0, detail);
+        _context.Refusals.Add(_lane.Key, reason, 0, detail, facts.Entries);
         return
         [
             new DeadLetter(

@@ -55,6 +55,18 @@ public static class DropReason
     /// on being asked which ones.</summary>
     public const string PartlyStored = "partly_stored";
 
+    /// <summary>The endpoint may have these entries or not, and nothing can tell.</summary>
+    public const string Unconfirmed = "unconfirmed";
+
+    /// <summary>The tenant has as many streams as the endpoint allows, and these entries are of new ones.</summary>
+    public const string StreamLimitReached = "stream_limit_reached";
+
+    /// <summary>The endpoint answers 500 to these entries again and again, while it takes others.</summary>
+    public const string ServerError = "server_error";
+
+    /// <summary>The fragment is larger than the broker lets a message be.</summary>
+    public const string MessageTooLarge = "message_too_large";
+
     /// <summary>Whether the configuration wants it so; else it is a failure.</summary>
     public static bool IsOnPurpose(string reason) =>
         reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels;

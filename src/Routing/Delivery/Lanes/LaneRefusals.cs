@@ -61,6 +61,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             return status with
             {
                 RefusedEntries = _all, RefusedLately = lately, LastRefusal = lately > 0 ? _last : "",
+                LastError = status.LastError.Length == 0 && lately > 0 ? _last : status.LastError,
             };
         }
     }

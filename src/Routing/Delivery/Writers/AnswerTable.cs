@@ -1,4 +1,3 @@
-using System.Globalization;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
@@ -14,10 +13,16 @@ internal enum Verdict : byte
     /// <summary>Some entries are invalid; the valid ones were stored.</summary>
     Invalid,
 
+    /// <summary>Some streams are blocked; the others were stored.</summary>
+    Blocked,
+
+    /// <summary>The tenant may have no more streams; those that it has were stored.</summary>
+    StreamLimit,
+
     /// <summary>Refused as a whole and for good.</summary>
     Refused,
 
-    /// <summary>Refused for something in it, which the answer does not name; the rest may be good.</summary>
+    /// <summary>Refused for something in it; the rest may be good.</summary>
     Tainted,
 
     /// <summary>Too large at once: split and send again.</summary>
@@ -31,37 +36,43 @@ internal enum Verdict : byte
 
     /// <summary>Not stored, or nobody knows: try again.</summary>
     Failed,
+
+    /// <summary>It has failed in the same way again and again: an entry may be the cause.</summary>
+    Stuck,
 }
 
 /// <param name="Reason">The word for counters where entries are given up.</param>
 internal readonly record struct Decision(Verdict Verdict, string Reason = "");
 
-/// <summary>What each answer of an endpoint means: a table without state. This is Loki's.</summary>
+/// <summary>What each answer of an endpoint means: a table without state. It has what all wires share, and Loki's.
+/// </summary>
 internal static class AnswerTable
 {
-    private const int IngestionBlocked = 260;
-
-    // Of the streams of a push, only those above their own limit were refused.
-    private const string StreamLimited = "Per stream rate limit exceeded";
+    public const int IngestionBlocked = 260;
+    public const int TooManyRequests = 429;
 
     /// <param name="kind">What was pushed.</param>
     /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
     public static Decision Decide(FragmentKind kind, in PushAnswer answer, bool retryOnRateLimit)
     {
+        if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
+        // The status says to try again, but the same push would never pass.
+        if (answer.Status is 400 or >= 500 && AnswerText.IsTooLarge(answer.Detail))
+            return new Decision(Verdict.TooLarge, DropReason.IngesterError);
+        if (IsBadName(answer)) return new Decision(Verdict.Tainted, DropReason.IngesterError);
         if (kind == FragmentKind.RemoteWrite) return RemoteWriteAnswers.Decide(answer, retryOnRateLimit);
         if (kind != FragmentKind.LokiPush) return OtlpAnswers.Decide(answer);
-        if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
         return answer.Status switch
         {
-            IngestionBlocked => new Decision(Verdict.Refused, DropReason.IngestionBlocked),
+            IngestionBlocked => new Decision(Verdict.Blocked, DropReason.IngestionBlocked),
             >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
             >= 200 and < 300 => new Decision(Verdict.Accepted),
             400 or 422 => new Decision(Verdict.Invalid, DropReason.IngesterError),
             408 or 425 => new Decision(Verdict.Failed),
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
-            429 when !retryOnRateLimit => new Decision(Verdict.Refused, DropReason.RateLimited),
-            429 => new Decision(ExceedsBurst(answer.Detail) ? Verdict.TooLarge : Verdict.Throttled,
-                DropReason.RateLimited),
+            429 when AnswerText.IsStreamLimit(answer.Detail) =>
+                new Decision(Verdict.StreamLimit, DropReason.StreamLimitReached),
+            429 => new Decision(retryOnRateLimit ? Verdict.Throttled : Verdict.Refused, DropReason.RateLimited),
             // 401, 403, 404, 405, redirects, what a proxy says: nothing that the data is to blame for.
             >= 300 and < 500 => new Decision(Verdict.Misconfigured),
             _ => new Decision(Verdict.Failed),
@@ -73,24 +84,9 @@ internal static class AnswerTable
     {
         PushOutcome.NotSent => false,
         PushOutcome.Unknown => true,
-        _ => answer.Status is 408 or >= 500
-            || (answer.Status == 429 && answer.Detail.Contains(StreamLimited, StringComparison.Ordinal)),
+        _ when answer.Status == TooManyRequests => AnswerText.IsStreamRate(answer.Detail),
+        _ => answer.Status is 408 or >= 500 && !IsBadName(answer),
     };
 
-    /// <summary>Loki says how much a push held and what a second allows: above that, waiting alone may never
-    /// help.</summary>
-    private static bool ExceedsBurst(string detail) =>
-        NumberAfter(detail, "limit: ") is { } limit && NumberAfter(detail, "totaling '") is { } total
-        && limit > 0 && total > limit;
-
-    private static long? NumberAfter(string text, string word)
-    {
-        var at = text.IndexOf(word, StringComparison.Ordinal);
-        if (at < 0) return null;
-        var start = at + word.Length;
-        var end = start;
-        while (end < text.Length && char.IsAsciiDigit(text[end])) end++;
-        return long.TryParse(text.AsSpan(start, end - start), CultureInfo.InvariantCulture, out var number)
-            ? number : null;
-    }
+    private static bool IsBadName(in PushAnswer answer) => answer.Status >= 500 && AnswerText.IsBadName(answer.Detail);
 }

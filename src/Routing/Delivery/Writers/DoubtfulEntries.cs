@@ -16,11 +16,12 @@ internal sealed class DoubtfulEntries
     private const int None = -1;
 
     private readonly byte[] _request;
+    private readonly int[]? _places;
     private readonly List<Row> _rows = [];
     private readonly List<DoubtfulStream> _streams = [];
     private readonly Dictionary<(long Timestamp, uint Line), int> _firsts = [];
 
-    private DoubtfulEntries(byte[] request) => _request = request;
+    private DoubtfulEntries(byte[] request, int[]? places) => (_request, _places) = (request, places);
 
     public IReadOnlyList<DoubtfulStream> Streams => _streams;
 
@@ -40,7 +41,7 @@ internal sealed class DoubtfulEntries
             used += piece.Length;
         }
 
-        entries = new DoubtfulEntries(new byte[body.Facts.UncompressedLength]);
+        entries = new DoubtfulEntries(new byte[body.Facts.UncompressedLength], body.Places);
         return SnappyDecoder.TryDecompress(block, entries._request, out var length)
             && length == entries._request.Length && entries.TryIndex();
     }
@@ -71,7 +72,10 @@ internal sealed class DoubtfulEntries
         for (var i = 0; i < isMissing.Length; i++) isMissing[i] = !_rows[i].IsFound;
         var length = PushRequestSlice.Write(_request, isMissing, part);
         var request = part.AsSpan(0, length);
-        return new PushBody([encoders.CompressToArray(request)], PushBody.FactsOf(request));
+        return new PushBody([encoders.CompressToArray(request)], PushBody.FactsOf(request))
+        {
+            Places = [.. Enumerable.Range(0, _rows.Count).Where(i => isMissing[i]).Select(i => _places?[i] ?? i)],
+        };
     }
 
     private static bool HasMetadata(

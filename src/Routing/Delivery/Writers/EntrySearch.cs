@@ -1,200 +1,193 @@
-using Weir.Protocol.Fragments;
-using Weir.Protocol.Loki;
-using Weir.Protocol.Prometheus;
-using Weir.Protocol.Snappy;
-using Weir.Routing.Delivery.Fragments;
-using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Ports;
-
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>The cold path: finds the entries that an endpoint refused, and sends in parts what is too large at
-/// once.</summary>
+/// <summary>The cold path: finds out for each entry of a push that was not accepted whether the endpoint has it.
+/// </summary>
 /// <remarks>
-/// After a 400 the valid entries are stored, so nothing of such a push is sent again: it would be stored twice. The
-/// answer may name the refused entries; else the endpoint is asked which ones it has. Where it does not tell, all that
-/// is not named is kept in one dead letter, which says that a part of it is stored.
+/// An entry counts as delivered unless it is refused in <see cref="PushEntries"/>. So each method here ends with every
+/// entry of its part proven or refused. A proof is a push that was accepted, a query that shows the entry, or an answer
+/// that lists all that it refused. This class has what all wires share, and is all that OTLP needs.
 /// </remarks>
-internal sealed class EntrySearch
+/// <seealso href="docs/decisions/0062-proof-of-delivery.md"/>
+internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory memory)
 {
-    private readonly FragmentKind _kind;
-    private readonly Func<PushBody, CancellationToken, ValueTask<Settlement>> _settle;
-    private readonly Func<PushBody, CancellationToken, ValueTask<Lookup?>>? _lookUp;
-    private readonly Action<ReadOnlyMemory<byte>, FragmentFacts, Settlement> _addDeadLetter;
-    private readonly SnappyEncoders _encoders;
-    private byte[] _request = [];
-    private readonly RefusedSeries _refused;
-    private int _entries;
+    protected PushEntries Entries => entries;
 
-    /// <param name="lookUp">Says what the endpoint has of a push, or null where it does not tell; null where nobody
-    /// asks.</param>
-    public EntrySearch(
-        FragmentKind kind, Func<PushBody, CancellationToken, ValueTask<Settlement>> settle,
-        Func<PushBody, CancellationToken, ValueTask<Lookup?>>? lookUp,
-        Action<ReadOnlyMemory<byte>, FragmentFacts, Settlement> addDeadLetter,
-        SnappyEncoders encoders, RefusedSeries refused)
-    {
-        _refused = refused;
-        _kind = kind;
-        _settle = settle;
-        _lookUp = lookUp;
-        _addDeadLetter = addDeadLetter;
-        _encoders = encoders;
-    }
+    protected PushSender Sender => sender;
 
-    /// <summary>Settles every entry of the fragments, whose joined push was answered with <paramref
-    /// name="settled"/>.</summary>
-    public async ValueTask ResolveAsync(IReadOnlyList<Fragment> fragments, Settlement settled, CancellationToken cancel)
-    {
-        if (TryDecode(fragments.Select(fragment => (fragment.Body, fragment.Facts))))
-        {
-            var isRepeated = settled.IsInDoubt && RepeatedSamples.MayBeMeant(settled) && await IsRepeatedAsync(cancel);
-            if (!isRepeated && !await IsPartedAsync(settled, cancel))
-                await ResolveAsync(0, _entries, settled, cancel);
-        }
-        else
-            foreach (var fragment in fragments) _addDeadLetter(fragment.Body, fragment.Facts, settled);
-        _request = [];
-    }
+    protected RefusalMemory Memory => memory;
 
-    /// <summary>Settles every entry of a push of one block.</summary>
-    public async ValueTask ResolveAsync(PushBody push, Settlement settled, CancellationToken cancel)
-    {
-        if (TryDecode([(push.Pieces[0], push.Facts)])) await ResolveAsync(0, _entries, settled, cancel);
-        else _addDeadLetter(push.Pieces[0], push.Facts, settled);
-        _request = [];
-    }
+    /// <summary>Whether the endpoint takes an entry after a newer one of its stream.</summary>
+    protected virtual bool TakesAnyOrder => true;
 
-    private async ValueTask ResolveAsync(int first, int count, Settlement settled, CancellationToken cancel)
+    /// <summary>Settles every entry of the push, which was answered with <paramref name="settled"/>.</summary>
+    public virtual ValueTask RunAsync(Settlement settled, CancellationToken cancel) =>
+        ResolveAsync(entries.All, settled, cancel);
+
+    private async ValueTask ResolveAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
-        switch (settled.Decision.Verdict)
+        part = settled.Rest ?? part;
+        if (part.Length == 0) return;
+        switch (settled.Verdict)
         {
             case Verdict.Accepted:
                 return;
-            case Verdict.TooLarge when count > 1:
-            case Verdict.Tainted when count > 1 && _refused.TryCut():
-                await SendAsync(first, count / 2, cancel);
-                await SendAsync(first + count / 2, count - count / 2, cancel);
+            case Verdict.TooLarge when part.Length > 1:
+                await SendAsync(Halve(part), settled.IsInDoubt, cancel);
                 return;
-            case Verdict.Invalid when count > 1:
-                await AddRefusedLettersAsync(first, count, settled, cancel);
+            case Verdict.TooLarge when settled.Status == AnswerTable.TooManyRequests:
+                await SendAsync([part], settled.IsInDoubt, cancel); // one metric with many points: it has to wait
+                return;
+            case Verdict.TooLarge or Verdict.Refused:
+                entries.Refuse(part, settled);
+                return;
+            case Verdict.Stuck:
+                await SetAsideAsync(part, settled, cancel);
                 return;
             default:
-                AddDeadLetter(first, count, settled);
+                await SearchAsync(part, settled, cancel);
                 return;
         }
     }
 
-    /// <summary>Sends series that were refused lately apart from all others, so that these need no search.</summary>
-    /// <returns>False, and nothing is sent, where there are none.</returns>
-    private async ValueTask<bool> IsPartedAsync(Settlement settled, CancellationToken cancel)
+    /// <summary>Settles a part of which the endpoint refuses some entries. Here: it has stored none of the others.
+    /// </summary>
+    protected virtual async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
-        if (settled.Decision.Verdict != Verdict.Tainted || _refused.Find(_request, _entries) is not { } known)
-            return false;
-        foreach (var isKnown in (bool[])[false, true])
+        if (TrySplit(part, byStreamOnly: false) is { } parts) await SendAsync(parts, settled.IsInDoubt, cancel);
+        else Refuse(part, settled);
+    }
+
+    /// <summary>The entries of the streams that an answer names, and the others.</summary>
+    protected virtual (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer) => ([], part);
+
+    /// <summary>Refuses entries, and remembers a stream that is refused by itself.</summary>
+    protected void Refuse(int[] part, in Settlement settled)
+    {
+        if (entries.ByStream(part) is [var only]) memory.NoteRefused(entries[only[0]].Stream);
+        entries.Refuse(part, settled);
+    }
+
+    /// <summary>Sends parts one after the other, and settles their entries.</summary>
+    protected async ValueTask SendAsync(int[][] parts, bool isInDoubt, CancellationToken cancel)
+    {
+        foreach (var part in parts.Where(part => part.Length > 0))
+            await ResolveAsync(part, await PushAsync(part, isInDoubt, Patience.Usual, cancel), cancel);
+    }
+
+    /// <summary>Sends entries to hear the answer, and settles nothing.</summary>
+    protected ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
+        PushAsync(part, isInDoubt: false, Patience.Endless, cancel);
+
+    /// <summary>Finds the streams that the endpoint takes, and refuses the others. It sends only the newest entry of
+    /// each again: Loki and Prometheus accept that one twice and store it once.</summary>
+    /// <param name="refuse">Called for streams that the endpoint does not take.</param>
+    /// <param name="giveUp">Called for streams that the search has no steps left for.</param>
+    protected async ValueTask ProveAsync(
+        int[] part, Action<int[], Settlement> refuse, Action<int[], Settlement> giveUp, CancellationToken cancel)
+    {
+        if (part.Length == 0) return;
+        var streams = entries.ByStream(part);
+        var answer = await ProbeAsync([.. streams.Select(stream => stream[^1]).Order()], cancel);
+        if (answer.Verdict == Verdict.Accepted) return;
+        var (named, others) = SeparateNamed(part, answer);
+        if (streams.Length == 1 || others.Length == 0) refuse(part, answer);
+        else if (named.Length > 0 && TrySeparateRefused(part) is null && memory.TryStep())
         {
-            var part = new byte[_request.Length];
-            var wanted = Array.ConvertAll(known, one => one == isKnown);
-            var (facts, body) = Compress(part.AsSpan(0, WriteRequestSlice.Write(_request, wanted, part)));
-            var push = new PushBody([body], facts);
-            await Another().ResolveAsync(push, await _settle(push, cancel), cancel);
+            refuse(named, answer);
+            await ProveAsync(others, refuse, giveUp, cancel);
+        }
+        else if (TrySplit(part, byStreamOnly: true) is { } parts)
+            foreach (var one in parts) await ProveAsync(one, refuse, giveUp, cancel);
+        else giveUp(part, answer);
+    }
+
+    /// <summary>Cuts a part in two: streams that were refused lately apart from the others, or else halves.</summary>
+    /// <returns>Null when it cannot be cut, or the lane has no steps left.</returns>
+    protected int[][]? TrySplit(int[] part, bool byStreamOnly)
+    {
+        if (TrySeparateRefused(part) is { } apart) return apart;
+        var streams = entries.ByStream(part);
+        if ((byStreamOnly ? streams.Length : part.Length) < 2 || !memory.TryStep()) return null;
+        return streams.Length == 1 ? Halve(part) : [.. Halve(streams).Select(Join)];
+    }
+
+    protected static int[] Join(IEnumerable<int[]> parts) => [.. parts.SelectMany(part => part).Order()];
+
+    protected static T[][] Halve<T>(T[] all) => [all[..(all.Length / 2)], all[(all.Length / 2)..]];
+
+    /// <summary>The first, the middle and the last.</summary>
+    protected static IEnumerable<T> Spread<T>(T[] all) =>
+        new[] { 0, all.Length / 2, all.Length - 1 }.Distinct().Select(place => all[place]);
+
+    private int[][]? TrySeparateRefused(int[] part) =>
+        entries.Separate(part, entry => memory.WasRefused(entry.Stream)) is ([_, ..] known, [_, ..] others)
+            ? [others, known] : null;
+
+    private ValueTask<Settlement> PushAsync(int[] part, bool isInDoubt, Patience patience, CancellationToken cancel) =>
+        sender.SettleAsync(entries.Slice(part) with { IsInDoubt = isInDoubt }, patience, cancel);
+
+    /// <summary>A part gets the same 500 again and again. While the endpoint takes none of its entries, that is an
+    /// outage and all wait. Once it takes any entry, those that still fail make way.</summary>
+    private async ValueTask SetAsideAsync(int[] part, Settlement stuck, CancellationToken cancel)
+    {
+        while (!memory.IsCausedByEntries(stuck.Detail))
+        {
+            if (await FindTakenAsync(part, cancel) is { } taken)
+            {
+                part = [.. part.Except([taken])];
+                break;
+            }
+
+            if (await sender.TakesOthersAsync(cancel)) break;
+            stuck = await PushAsync(part, true, Patience.Usual with { Failures = stuck.Failures }, cancel);
+            if (stuck.Verdict != Verdict.Stuck)
+            {
+                await ResolveAsync(part, stuck, cancel);
+                return;
+            }
+
+            part = stuck.Rest ?? part;
         }
 
-        return true;
+        var failing = await FindFailingAsync(part, cancel);
+        if (failing.Length == 0) return;
+        var last = await PushAsync(failing, isInDoubt: true, Patience.Short, cancel);
+        if (last.Verdict != Verdict.Stuck || last.Detail != stuck.Detail) await ResolveAsync(failing, last, cancel);
+        else
+        {
+            if (!memory.IsCausedByEntries(last.Detail)) memory.NoteCausedByEntries(last.Detail);
+            Refuse(last.Rest ?? failing, last);
+        }
     }
 
-    /// <summary>For another request.</summary>
-    private EntrySearch Another() => new(_kind, _settle, _lookUp, _addDeadLetter, _encoders, _refused);
-
-    /// <summary>Whether samples are refused because the endpoint has them from an earlier attempt.</summary>
-    private async ValueTask<bool> IsRepeatedAsync(CancellationToken cancel)
+    /// <summary>Sends a few entries alone.</summary>
+    /// <returns>The first that the endpoint takes.</returns>
+    private async ValueTask<int?> FindTakenAsync(int[] part, CancellationToken cancel)
     {
-        foreach (var index in RepeatedSamples.Choose(_request))
+        if (part.Length < 2) return null;
+        var streams = entries.ByStream(part);
+        foreach (var place in Spread(TakesAnyOrder && streams.Length == 1 ? part : [.. streams.Select(one => one[0])]))
         {
-            var (facts, body) = Slice(index, 1);
-            if (!RepeatedSamples.MayBeMeant(await _settle(new PushBody([body], facts), cancel))) return false;
+            var answer = await PushAsync([place], isInDoubt: true, Patience.None, cancel);
+            if (answer.Verdict == Verdict.Accepted) return place;
         }
 
-        return true;
+        return null;
     }
 
-    private async ValueTask SendAsync(int first, int count, CancellationToken cancel)
+    /// <summary>Settles what does not get a 500.</summary>
+    /// <returns>The others.</returns>
+    private async ValueTask<int[]> FindFailingAsync(int[] part, CancellationToken cancel)
     {
-        var (facts, body) = Slice(first, count);
-        var settled = await _settle(new PushBody([body], facts), cancel);
-        // Part of it was found stored: the verdict is on the rest alone, which is resolved on its own.
-        if (settled.Rest is { } rest)
-            await Another().ResolveAsync(rest, settled, cancel);
-        else await ResolveAsync(first, count, settled, cancel);
-    }
-
-    private async ValueTask AddRefusedLettersAsync(int first, int count, Settlement settled, CancellationToken cancel)
-    {
-        var named = RefusalText.Find(settled.Detail, _request, first, count);
-        if (!named.IsWhole && await IsToldAsync(first, count, settled, cancel)) return;
-        foreach (var (start, length) in named.Ranges) AddDeadLetter(start, length, settled);
-        if (!named.IsWhole) AddUnnamedLetters(first, count, named.Ranges, settled);
-    }
-
-    /// <summary>What the endpoint has is delivered; what it lacks is what it refused.</summary>
-    /// <returns>False when it does not tell.</returns>
-    private async ValueTask<bool> IsToldAsync(int first, int count, Settlement settled, CancellationToken cancel)
-    {
-        if (_lookUp is null) return false;
-        var (facts, body) = Slice(first, count);
-        if (await _lookUp(new PushBody([body], facts), cancel) is not { } lookup) return false;
-        if (lookup.Outcome == LookupOutcome.Missing) _addDeadLetter(body, facts, settled);
-        else if (lookup.Rest is { } missing) _addDeadLetter(missing.Pieces[0], missing.Facts, settled);
-        return true;
-    }
-
-    /// <summary>Keeps what may be stored or refused, in one letter.</summary>
-    private void AddUnnamedLetters(
-        int first, int count, IReadOnlyList<(int First, int Count)> named, Settlement settled)
-    {
-        var isUnknown = new bool[_entries];
-        isUnknown.AsSpan(first, count).Fill(true);
-        foreach (var (start, length) in named) isUnknown.AsSpan(start, length).Clear();
-        if (!isUnknown.Contains(true)) return;
-        var part = new byte[_request.Length];
-        var (facts, body) = Compress(part.AsSpan(0, PushRequestSlice.Write(_request, isUnknown, part)));
-        _addDeadLetter(body, facts, settled with
+        var answer = await PushAsync(part, isInDoubt: true, Patience.None, cancel);
+        if (answer.Verdict != Verdict.Stuck)
         {
-            Decision = settled.Decision with { Reason = DropReason.PartlyStored },
-        });
-    }
-
-    private void AddDeadLetter(int first, int count, Settlement settled)
-    {
-        if (settled.Decision.Verdict == Verdict.Tainted)
-        {
-            var refused = new byte[_request.Length];
-            _refused.Add(refused.AsSpan(0, RequestParts.Write(_kind, _request, first, count, refused)));
+            await ResolveAsync(part, answer, cancel);
+            return [];
         }
 
-        var (facts, body) = Slice(first, count);
-        _addDeadLetter(body, facts, settled);
-    }
-
-    private (FragmentFacts Facts, ReadOnlyMemory<byte> Body) Slice(int first, int count)
-    {
-        var part = new byte[_request.Length];
-        return Compress(part.AsSpan(0, RequestParts.Write(_kind, _request, first, count, part)));
-    }
-
-    private (FragmentFacts Facts, ReadOnlyMemory<byte> Body) Compress(ReadOnlySpan<byte> request) =>
-        (RequestParts.FactsOf(_kind, request), _encoders.CompressToArray(request));
-
-    private bool TryDecode(IEnumerable<(ReadOnlyMemory<byte> Body, FragmentFacts Facts)> blocks)
-    {
-        _request = new byte[blocks.Sum(block => block.Facts.UncompressedLength)];
-        var used = 0;
-        foreach (var (body, _) in blocks)
-        {
-            if (!SnappyDecoder.TryDecompress(body.Span, _request.AsSpan(used), out var written)) return false;
-            used += written;
-        }
-
-        return RequestParts.TryCount(_kind, _request, out _entries);
+        part = answer.Rest ?? part;
+        return TrySplit(part, byStreamOnly: !TakesAnyOrder) is [var first, var second]
+            ? Join([await FindFailingAsync(first, cancel), await FindFailingAsync(second, cancel)]) : part;
     }
 }

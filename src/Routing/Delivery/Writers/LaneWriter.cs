@@ -1,51 +1,33 @@
-using System.Globalization;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>The endpoint's decision about a push.</summary>
-internal readonly record struct Settlement(Decision Decision, int Status, string Detail)
-{
-    /// <summary>The part of the push that the decision is about. Null when it is about the whole push.</summary>
-    public PushBody? Rest { get; init; }
-
-    /// <summary>An earlier attempt may have been stored.</summary>
-    public bool IsInDoubt { get; init; }
-}
-
-/// <summary>Sends the fragments of a lane, one push at a time and in order, until each is accepted or a dead
-/// letter.</summary>
+/// <summary>Sends the fragments of a lane, one push at a time and in order, until each entry is proven stored or is a
+/// dead letter.</summary>
+/// <remarks>A push that is accepted is never decoded. All others go to an <see cref="EntrySearch"/>.</remarks>
+/// <seealso href="docs/reference/answers.md"/>
 internal sealed class LaneWriter : LaneRunner
 {
-    // 429 answers in a row after which a push is halved: its size may exceed a burst that the answer does not state.
-    private const int ThrottlesBeforeSplit = 8;
+    // A lane counts lines, an endpoint also labels and metadata. Loki takes 4 MiB, with a level added to each entry.
+    private const long RequestBytesMax = 2 * 1024 * 1024;
 
-    /// <summary>Longest wait that an endpoint may ask for.</summary>
-    private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
-
-    // Only a person can correct this, so the first wait is ten times as long.
-    private const int MisconfiguredFactor = 10;
+    // After a kill, later samples at the endpoint are the sign that earlier ones were stored. So they must not get
+    // there before a dead letter of the earlier ones is durable, which takes a group commit of 100 ms.
+    private static readonly TimeSpan LetterCommitTime = TimeSpan.FromMilliseconds(250);
 
     private readonly ILaneQueue _lane;
     private readonly EndpointSettings _endpoint;
     private readonly WriterContext _context;
-    private readonly IPushGate _gate;
-    private readonly Func<bool> _mayLeave;
-    private readonly Random _random;
-    private readonly LaneMetrics _metrics;
-    private readonly string _tenant;
     private readonly FragmentKind _kind;
+    private readonly PushSender _sender;
+    private readonly RefusalMemory _memory;
     private readonly List<DeadLetter> _letters = [];
-    private readonly EntrySearch _search;
-    private readonly Reconciliation _reconciliation;
     private int _dropped; // entries of the current push that are too old
     private long _keptFrom = long.MinValue; // older entries are dropped
-    private int _lookupFailures; // in a row, for the current push
 
     public LaneWriter(
         ILaneQueue lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random)
@@ -54,70 +36,57 @@ internal sealed class LaneWriter : LaneRunner
         _lane = lane;
         _endpoint = endpoint;
         _context = context;
-        _gate = gate;
-        _mayLeave = () => gate.IsOpen;
-        _random = random;
-        _tenant = lane.Key.Tenant.Length > 0 ? lane.Key.Tenant : endpoint.TenantId;
         _kind = FragmentKinds.Of(lane.Key.Destination);
-        _metrics = context.LaneEvents.MetricsOf(lane.Key.Destination, endpoint.Host, _tenant);
-        _search = new EntrySearch(
-            _kind, SettleAsync, endpoint.Lookup is null ? null : LookUpAsync, AddDeadLetter, context.Encoders,
-            new RefusedSeries(context.Time));
-        _reconciliation = new Reconciliation(lane.Key, endpoint, _tenant, context);
+        _sender = new PushSender(
+            lane.Key, endpoint, context, gate, random, new WriterControls(Progress, ResumedAsync, DelayAsync));
+        _memory = new RefusalMemory(context.Time);
     }
 
-    public override LaneStatus Status
-    {
-        get
-        {
-            var status = _lane.Refusals.AddTo(base.Status);
-            if (status.LastError.Length == 0) status = status with { LastError = status.LastRefusal };
-            return status with { LookupsOffFor = _reconciliation.OffFor };
-        }
-    }
+    public override LaneStatus Status =>
+        _lane.Refusals.AddTo(base.Status) with { LookupsOffFor = _sender.LookupsOffFor };
 
     protected override async ValueTask DeliverAsync(CancellationToken cancel)
     {
         Progress.Sending(InFlight.Count);
         _letters.Clear();
+        _dropped = 0;
         AddDamagedLetter();
         var fragments = InFlight.FindAll(PushBody.IsWhole);
         if (_endpoint.AgeMax > TimeSpan.Zero) DropOld(fragments);
         await DeliverAsync(fragments, IsInDoubt, cancel);
         Acknowledge();
+        if (_letters.Count > 0 && _kind == FragmentKind.RemoteWrite)
+            await Task.Delay(LetterCommitTime, _context.Time, cancel);
     }
 
     private async ValueTask DeliverAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken cancel)
     {
         if (fragments.Count == 0) return;
         var body = PushBody.Join(fragments, isInDoubt);
-        if (fragments.Count > 1 && body.Facts.Entries > _endpoint.EntriesMax)
+        if (fragments.Count > 1 && IsTooLarge(body.Facts))
         {
             await DeliverHalvesAsync(fragments, isInDoubt, cancel);
             return;
         }
 
-        var settled = await SettleAsync(body, cancel);
-        switch (settled.Decision.Verdict)
+        if (_memory.StreamLimit is not null && Decode(fragments) is { } wary)
         {
-            case Verdict.Accepted:
-                return;
-            case Verdict.Refused when settled.Rest is { } rest:
-                AddDeadLetter(rest.Pieces[0], rest.Facts, settled);
-                return;
-            case not Verdict.Refused when settled.Rest is { } rest:
-                await _search.ResolveAsync(rest, settled, cancel);
-                return;
-            case Verdict.Refused:
-                foreach (var fragment in fragments) AddDeadLetter(fragment.Body, fragment.Facts, settled);
-                return;
-            case Verdict.TooLarge or Verdict.Tainted when fragments.Count > 1:
-                await DeliverHalvesAsync(fragments, settled.IsInDoubt, cancel);
-                return;
-            default:
-                await _search.ResolveAsync(fragments, settled, cancel);
-                return;
+            await new LineSearch(wary, _sender, _memory).SendApartAsync(isInDoubt, cancel);
+            Conclude(wary);
+            return;
         }
+
+        var settled = await _sender.SettleAsync(body, Patience.Usual, cancel);
+        if (settled.Verdict == Verdict.Accepted) return;
+        if (fragments.Count > 1 && settled is { Verdict: Verdict.TooLarge, Rest: null })
+            await DeliverHalvesAsync(fragments, settled.IsInDoubt, cancel);
+        else if (settled is not { Verdict: Verdict.Refused, Rest: null } && Decode(fragments) is { } entries)
+        {
+            await SearchOf(entries).RunAsync(settled, cancel);
+            Conclude(entries);
+        }
+        else
+            foreach (var fragment in fragments) AddDeadLetter(fragment, settled);
     }
 
     private async ValueTask DeliverHalvesAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken cancel)
@@ -127,156 +96,17 @@ internal sealed class LaneWriter : LaneRunner
         await DeliverAsync(fragments[half..], isInDoubt, cancel);
     }
 
-    /// <summary>Sends a push until the endpoint has decided about it. When part of it is found stored, only the rest
-    /// is sent again.</summary>
-    private async ValueTask<Settlement> SettleAsync(PushBody whole, CancellationToken cancel)
+    private bool IsTooLarge(in FragmentFacts facts) => facts.Entries > _endpoint.EntriesMax
+        || facts.UncompressedLength > Math.Max(RequestBytesMax, 2L * _endpoint.BatchBytes);
+
+    private PushEntries? Decode(List<Fragment> fragments) => PushEntries.Read(_kind, fragments, _context.Encoders);
+
+    private EntrySearch SearchOf(PushEntries entries) => _kind switch
     {
-        var backoff = new Backoff(_endpoint.BackoffMin, _endpoint.BackoffMax);
-        var patient = backoff with { Min = _endpoint.BackoffMin * MisconfiguredFactor };
-        var push = whole; // later the part that is not stored yet
-        _lookupFailures = 0;
-        if (push.IsInDoubt && _reconciliation.IsOn) await Task.Delay(_reconciliation.SettleTime, _context.Time, cancel);
-        int failures = 0, throttles = 0, refusals = 0;
-        while (true)
-        {
-            (push, var answer) = await AttemptAsync(push, cancel);
-            var decision = AnswerTable.Decide(_kind, answer, _endpoint.RetryOnRateLimit);
-            TimeSpan delay;
-            switch (decision.Verdict)
-            {
-                case Verdict.Throttled:
-                    delay = answer.RetryAfter > TimeSpan.Zero ? answer.RetryAfter : backoff.Delay(++throttles, _random);
-                    if (throttles >= ThrottlesBeforeSplit && push.Facts.Entries > 1)
-                        return SettlementOf(whole, push, new(Verdict.TooLarge, decision.Reason), answer);
-                    Progress.Troubled(LaneState.Throttled, Describe(answer), delay);
-                    break;
-                case Verdict.Misconfigured:
-                    delay = patient.Delay(++refusals, _random);
-                    Progress.Troubled(
-                        LaneState.Misconfigured, $"{Describe(answer)}; {RemedyOf(answer.Status)}", delay);
-                    break;
-                case Verdict.Failed when _endpoint.RetriesMax > 0 && failures >= _endpoint.RetriesMax:
-                    return SettlementOf(whole, push, new(Verdict.Refused, DropReason.IngesterError),
-                        answer with { Detail = Describe(answer) });
-                case Verdict.Failed:
-                    delay = backoff.Delay(++failures, _random);
-                    if (delay < answer.RetryAfter) delay = answer.RetryAfter;
-                    Progress.Troubled(LaneState.Retrying, Describe(answer), delay);
-                    break;
-                default:
-                    Settled(decision, push);
-                    return SettlementOf(whole, push, decision, answer);
-            }
-
-            // Before that time, a query may not show yet what the endpoint has stored.
-            var least = push.IsInDoubt && _reconciliation.IsOn ? _reconciliation.SettleTime : TimeSpan.Zero;
-            if (delay < least) delay = least;
-            await WaitAsync(delay < RetryAfterMax ? delay : RetryAfterMax, cancel, least);
-            _metrics.RetriedEntries?.Add((long)push.Facts.Entries);
-        }
-    }
-
-    private static Settlement SettlementOf(PushBody whole, PushBody push, Decision decision, PushAnswer answer) =>
-        new(decision, answer.Status, answer.Detail)
-        {
-            Rest = ReferenceEquals(push.Pieces, whole.Pieces) ? null : push, IsInDoubt = push.IsInDoubt,
-        };
-
-    /// <summary>Sends a push. One that may have been stored already is looked up first.</summary>
-    /// <returns>The part of the push that was not found stored, and the answer.</returns>
-    private async ValueTask<(PushBody Push, PushAnswer Answer)> AttemptAsync(PushBody push, CancellationToken cancel)
-    {
-        if (push.IsInDoubt && _reconciliation.IsOn)
-        {
-            var lookup = await _reconciliation.FindAsync(push, cancel);
-            switch (lookup.Outcome)
-            {
-                case LookupOutcome.Found:
-                    return (push, new PushAnswer(PushOutcome.Answered, 204, TimeSpan.Zero, "found stored"));
-                case LookupOutcome.Missing or LookupOutcome.Partly:
-                    push = (lookup.Rest ?? push) with { IsInDoubt = false };
-                    _lookupFailures = 0;
-                    break;
-                case var outcome when IsWorthRepeating(outcome, ref _lookupFailures):
-                    return (push, new PushAnswer(
-                        PushOutcome.NotSent, 0, TimeSpan.Zero, $"{lookup.Detail}{Reconciliation.Asked}"));
-            }
-        }
-
-        var answer = await PushAsync(push, cancel);
-        return (AnswerTable.MayBeStored(answer) ? push with { IsInDoubt = true } : push, answer);
-    }
-
-    /// <param name="failures">Lookups in a row without a result.</param>
-    private bool IsWorthRepeating(LookupOutcome outcome, ref int failures) =>
-        // When the server is down, a push would fail too. So the lookup is repeated until it is back.
-        (outcome == LookupOutcome.Unreachable && _endpoint.Lookup!.SharesServer)
-        || (outcome is LookupOutcome.Unreachable or LookupOutcome.Failed && ++failures < Reconciliation.FailuresMax);
-
-    /// <summary>Asks which part of a push the endpoint has; null when it does not tell.</summary>
-    private async ValueTask<Lookup?> LookUpAsync(PushBody push, CancellationToken cancel)
-    {
-        var backoff = new Backoff(_endpoint.BackoffMin, _endpoint.BackoffMax);
-        for (int attempts = 1, failures = 0; _reconciliation.IsOn; attempts++)
-        {
-            var lookup = await _reconciliation.FindAsync(push, cancel);
-            if (lookup.Outcome is LookupOutcome.Found or LookupOutcome.Missing or LookupOutcome.Partly) return lookup;
-            if (!IsWorthRepeating(lookup.Outcome, ref failures)) return null;
-            await WaitAsync(backoff.Delay(attempts, _random), cancel);
-        }
-
-        return null;
-    }
-
-    private async ValueTask<PushAnswer> PushAsync(PushBody body, CancellationToken cancel)
-    {
-        await ResumedAsync(cancel);
-        await EnterAsync(body.Facts.LineBytes, cancel);
-        var started = _context.Time.GetTimestamp();
-        PushAnswer answer;
-        try
-        {
-            answer = body.Plain.Count > 0 && _endpoint.Client is IPlainPushClient client
-                ? await client.PushPlainAsync(body.Plain, _tenant, cancel, _mayLeave)
-                : await _endpoint.Client.PushAsync(body.Pieces, _tenant, cancel, _mayLeave);
-        }
-        finally
-        {
-            _gate.Leave(body.Facts.LineBytes);
-        }
-
-        _metrics.RequestDuration(answer.Status == 0 ? "failed" : answer.Status.ToString(CultureInfo.InvariantCulture))
-            .Observe(_context.Time.GetElapsedTime(started).TotalSeconds);
-        _metrics.RequestSize.Observe(body.Bytes);
-        return answer;
-    }
-
-    private async ValueTask EnterAsync(int lineBytes, CancellationToken cancel)
-    {
-        for (var turn = _gate.Enter(lineBytes); turn.Wait > TimeSpan.Zero; turn = _gate.Enter(lineBytes))
-        {
-            if (turn.Reason.Length > 0) Progress.Troubled(turn.State, turn.Reason, turn.Wait);
-            await DelayAsync(turn.Wait, cancel);
-        }
-    }
-
-    private async ValueTask WaitAsync(TimeSpan delay, CancellationToken cancel, TimeSpan least = default)
-    {
-        await DelayAsync(delay, cancel, least);
-        _metrics.Retries.Increment();
-    }
-
-    private void Settled(Decision decision, PushBody body)
-    {
-        var isStored = decision.Verdict is Verdict.Accepted or Verdict.Invalid;
-        Progress.Settled(isStored ? body.Bytes : 0);
-        if (!isStored) return;
-        _metrics.SentBytes.Add((long)body.Bytes);
-        if (decision.Verdict != Verdict.Accepted) return;
-        _metrics.NewestSent?.Set(body.Facts.TimestampMax / 1e9);
-        var age = _context.Time.GetUtcNow() - UnixNanoseconds.ToTime(body.Facts.TimestampMax);
-        _metrics.Propagation.Observe(Math.Max(age.TotalSeconds, 0));
-    }
+        FragmentKind.LokiPush => new LineSearch(entries, _sender, _memory),
+        FragmentKind.RemoteWrite => new SampleSearch(entries, _sender, _memory, isRetaken: IsInDoubt),
+        _ => new EntrySearch(entries, _sender, _memory),
+    };
 
     private void DropOld(List<Fragment> fragments)
     {
@@ -285,8 +115,8 @@ internal sealed class LaneWriter : LaneRunner
         {
             if (!IsOld(fragment)) continue;
             _dropped += fragment.Facts.Entries;
-            _context.LaneEvents.EntriesDropped(_lane.Key.Destination, _endpoint.Host, _tenant, DropReason.TooOld,
-                fragment.Facts.Entries, fragment.Facts.LineBytes);
+            _context.LaneEvents.EntriesDropped(_lane.Key.Destination, _endpoint.Host, _sender.Tenant,
+                DropReason.TooOld, fragment.Facts.Entries, fragment.Facts.LineBytes);
         }
 
         fragments.RemoveAll(IsOld);
@@ -299,51 +129,43 @@ internal sealed class LaneWriter : LaneRunner
         foreach (var fragment in InFlight)
         {
             if (PushBody.IsWhole(fragment)) continue;
-            AddDeadLetter(fragment.Body, fragment.Facts, new Settlement(
+            AddDeadLetter(fragment, new Settlement(
                 new(Verdict.Refused, DropReason.Damaged), 0, $"fragment {fragment.Id} is damaged"));
         }
     }
 
-    private void AddDeadLetter(ReadOnlyMemory<byte> body, FragmentFacts facts, Settlement settled)
+    private void Conclude(PushEntries entries)
     {
-        // A copy: the letter outlives the fragment's rented memory.
+        foreach (var (part, account, why) in entries.GetRefused())
+            AddDeadLetter(part.Pieces[0], part.Facts, account, why);
+        if (entries.NotRefused(entries.All) is [.., var last]) _sender.LastAccepted.Keep(entries.Slice([last]));
+    }
+
+    // A copy: the letter outlives the fragment's rented memory.
+    private void AddDeadLetter(Fragment fragment, in Settlement settled) =>
+        AddDeadLetter(fragment.Body.ToArray(), fragment.Facts, fragment.Account, Refusal.Of(settled));
+
+    private void AddDeadLetter(ReadOnlyMemory<byte> body, FragmentFacts facts, long account, Refusal why)
+    {
+        var (reason, status, detail) = why;
         _letters.Add(new DeadLetter(
-            _lane.Key with { Endpoint = _endpoint.Name }, facts, body.ToArray(), settled.Decision.Reason,
-            settled.Status, settled.Detail,
-            _context.Time.GetUtcNow()));
-        _context.LaneEvents.EntriesDropped(_lane.Key.Destination, _endpoint.Host, _tenant,
-            settled.Decision.Reason, facts.Entries, facts.LineBytes);
-        _lane.Refusals.Add(facts.Entries, settled.Decision.Reason, settled.Status, settled.Detail);
-        _context.Refusals.Add(
-            _lane.Key, settled.Decision.Reason, settled.Status, settled.Detail, facts.Entries);
+            _lane.Key with { Endpoint = _endpoint.Name }, facts, body, reason, status, detail,
+            _context.Time.GetUtcNow()) { Account = account });
+        _context.LaneEvents.EntriesDropped(
+            _lane.Key.Destination, _endpoint.Host, _sender.Tenant, reason, facts.Entries, facts.LineBytes);
+        _lane.Refusals.Add(facts.Entries, reason, status, detail);
+        _context.Refusals.Add(_lane.Key, reason, status, detail, facts.Entries);
     }
 
     private void Acknowledge()
     {
         var entries = -_dropped;
-        _dropped = 0;
         foreach (var fragment in InFlight) entries += fragment.Facts.Entries;
         foreach (var letter in _letters) entries -= letter.Facts.Entries;
-        _metrics.SentEntries.Add((long)entries);
+        _sender.Metrics.SentEntries.Add((long)entries);
         if (entries > 0) _context.Events.Delivered();
-        _lane.Acknowledge(InFlight, LetterOrigins.Assign(InFlight, _letters, _context.Encoders),
+        _lane.Acknowledge(InFlight, [.. _letters],
             fragment => IsOld(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null);
         InFlight.Clear();
     }
-
-    private static string Describe(in PushAnswer answer) => answer.Outcome switch
-    {
-        PushOutcome.Answered when answer.Detail.AsSpan().Trim().IsEmpty => $"status {answer.Status}",
-        PushOutcome.Answered => $"status {answer.Status}: {answer.Detail.Trim()}",
-        _ => answer.Detail,
-    };
-
-    /// <returns>What an operator looks at when the endpoint refuses this node.</returns>
-    private string RemedyOf(int status) => status switch
-    {
-        401 or 403 => "check its credentials",
-        404 or 405 or (>= 200 and < 400) => "check its url",
-        415 when _kind == FragmentKind.RemoteWrite => "check its url and protobuf_message",
-        _ => "check its url and credentials",
-    };
 }

@@ -15,14 +15,16 @@ public static class OtlpAnswers
 
     internal static Decision Decide(in PushAnswer answer)
     {
-        if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
         return answer.Status switch
         {
             PartialSuccess => new Decision(Verdict.Refused, DropReason.PartlyStored),
+            AnswerTable.IngestionBlocked => new Decision(Verdict.Refused, DropReason.IngestionBlocked),
             >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
             >= 200 and < 300 => new Decision(Verdict.Accepted),
             408 or 425 or 502 or 503 or 504 => new Decision(Verdict.Failed),
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
+            429 when AnswerText.IsStreamLimit(answer.Detail) =>
+                new Decision(Verdict.Refused, DropReason.StreamLimitReached),
             429 => new Decision(Verdict.Throttled, DropReason.RateLimited),
             // Address, credentials, a proxy, or an endpoint that does not speak this: the data is not to blame.
             401 or 403 or 404 or 405 or 407 or 415 or (>= 300 and < 400) => new Decision(Verdict.Misconfigured),

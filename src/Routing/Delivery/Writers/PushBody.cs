@@ -14,6 +14,12 @@ internal sealed record PushBody(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, Frag
     /// <summary>The same before it was compressed; empty when it is not at hand.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Plain { get; init; } = [];
 
+    /// <summary>Where its entries stand in the push that it was cut from, ascending; null when it was not cut.
+    /// </summary>
+    public int[]? Places { get; init; }
+
+    public bool CanBeSplit => (Places?.Length ?? Facts.Entries) > 1;
+
     public int Bytes => Pieces.Sum(piece => piece.Length);
 
     /// <summary>Joins fragments into one body. Nothing is decompressed or copied.</summary>

@@ -32,7 +32,12 @@ internal enum LookupOutcome : byte
 
 /// <param name="Rest">The entries that were not found, when only a part was.</param>
 /// <param name="Detail">The failure, without secrets.</param>
-internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = null, string Detail = "");
+internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = null, string Detail = "")
+{
+    /// <summary>The answer was 404: from a gateway that is starting, or from an endpoint that only takes pushes.
+    /// </summary>
+    public bool IsNotFound { get; init; }
+}
 
 /// <summary>Asks an endpoint which entries of a push it has stored, when the result of the push is not
 /// known.</summary>
@@ -103,6 +108,13 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
         {
             _lookup.Gate.Exit(charge);
         }
+    }
+
+    /// <summary>Leaves an endpoint alone for a while that takes pushes and has no route for queries.</summary>
+    public void TurnOff(in Lookup lookup)
+    {
+        if (_lookup!.TurnOff())
+            context.LookupEvents.PushLookedUp(lane, lookup with { Outcome = LookupOutcome.Refused }, 0, 0, isOff: true);
     }
 
     /// <returns>Null when all was asked; else why not.</returns>
@@ -190,7 +202,10 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
             // The query or the moment, not the asking: its range, its size, the rate; a gateway that knows no route
             // while it starts (404), a client that was cut off (499). Another try may have better luck.
             400 or 404 or 408 or 413 or 422 or 425 or 429 or 499 or >= 500 and not 501 =>
-                new Lookup(LookupOutcome.Failed, Detail: $"status {answer.Status}: {answer.Detail}"),
+                new Lookup(LookupOutcome.Failed, Detail: $"status {answer.Status}: {answer.Detail}")
+                {
+                    IsNotFound = answer.Status == 404,
+                },
             // 401, 403, 405, 501, a redirect to a login page: it is not for us to read.
             _ => new Lookup(LookupOutcome.Refused, Detail: $"status {answer.Status}: {answer.Detail}"),
         },

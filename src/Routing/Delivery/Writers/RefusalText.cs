@@ -1,47 +1,97 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <param name="Ranges">Of entries (first, count) that were refused for sure, in order.</param>
-/// <param name="IsWhole">All others were stored.</param>
-internal readonly record struct RefusedEntries(IReadOnlyList<(int First, int Count)> Ranges, bool IsWhole);
+/// <param name="Refused">Entries that were refused for sure.</param>
+/// <param name="Stored">Entries that were stored for sure.</param>
+/// <param name="IsWhole">No other entry is invalid.</param>
+internal readonly record struct NamedEntries(int[] Refused, int[] Stored, bool IsWhole);
 
-/// <summary>Reads from Loki's 400 which entries it refused.</summary>
+/// <summary>Reads from Loki's answer which entries it refused.</summary>
 /// <remarks>
-/// Known: an entry that is too old or too new (the text names the stream and the limit), a line that is too long, and a
-/// stream whose labels break a limit. Loki groups equal texts, says how many there are of each, and puts the groups in
-/// a row: <c>2 errors like: …; 1 errors like: …</c>. Where the numbers add up, the text is the whole story.
+/// A distributor refuses an entry that is too old, too new or too long, and a stream whose labels break a limit. It
+/// groups equal texts, says how many there are of each, and puts the groups in a row: <c>2 errors like: …; 1 errors
+/// like: …</c>. Where the numbers add up, the text lists all invalid entries. An ingester's text is about one stream,
+/// and takes the place of all others.
 /// </remarks>
 internal static class RefusalText
 {
     private const string ManyErrors = " errors like: ";
+    private const string Oldest = "oldest acceptable timestamp is: ";
+    private const long Second = 1_000_000_000;
 
     // Loki cuts its text at 1,024 characters: what is nearly as long may name only some of the refusals.
     private const int DetailMax = 1000;
 
-    /// <summary>Finds what is named among <paramref name="count"/> entries from <paramref name="first"/>.</summary>
-    public static RefusedEntries Find(string detail, byte[] request, int first, int count)
+    private static readonly SearchValues<char> AfterTime = SearchValues.Create(" ,;'\n)");
+    private static readonly string[] LabelWords = ["label name too long", "label value too long", "label names; limit"];
+
+    /// <summary>Finds what a 400 names among the entries of a part.</summary>
+    public static NamedEntries Find(string detail, PushEntries entries, int[] part)
     {
+        if (detail.Contains("too far behind", StringComparison.Ordinal)) return FindBehind(detail, entries, part);
         var isWhole = detail.Length <= DetailMax;
         var stated = 0L;
-        var rules = new List<Rule>();
+        HashSet<int> certain = [], counted = [], examined = [];
         foreach (var (text, errors) in Groups(detail))
         {
-            var rule = RuleOf(text);
-            if (rule is null || (!isWhole && !rule.Value.IsCertain)) isWhole = false;
-            else rules.Add(rule.Value);
-            stated += errors;
+            var stream = FindStream(StreamIn(text), entries, part);
+            if (stream.Length > 0 && AnswerText.HasAny(text, LabelWords)) certain.UnionWith(stream);
+            else if (stream.Length > 0 && RuleOf(text) is var (isRefused, isCertain))
+            {
+                var (matching, _) = entries.Separate(stream, isRefused);
+                stated += errors;
+                counted.UnionWith(matching);
+                if (isCertain) certain.UnionWith(matching);
+                examined.UnionWith(stream); // Loki looks at the entries of a stream only when it is not blocked
+            }
+            else isWhole = false;
         }
 
-        if (rules.Count == 0) return new RefusedEntries([], IsWhole: false);
-        var ranges = Match(rules, request, first, count);
-        isWhole &= stated == ranges.Sum(range => range.Count);
-        if (!isWhole && rules.RemoveAll(rule => !rule.IsCertain) > 0) ranges = Match(rules, request, first, count);
-        return new RefusedEntries(ranges, isWhole);
+        if (!isWhole || stated != counted.Count || certain.Count + counted.Count == 0)
+            return new NamedEntries([.. certain.Order()], [], IsWhole: false);
+        certain.UnionWith(counted);
+        return new NamedEntries([.. certain.Order()], [.. examined.Except(certain).Order()], IsWhole: true);
     }
+
+    /// <summary>The entries of the stream that a 429 for the stream limit names.</summary>
+    public static int[] FindNewStream(string detail, PushEntries entries, int[] part) =>
+        Between(detail, "create stream {", "}, reduce") is { } labels ? FindStream($"{{{labels}}}", entries, part) : [];
+
+    /// <summary>The text ends with <c>total ignored: 2 out of 5 for stream: {…}</c>.</summary>
+    private static NamedEntries FindBehind(string detail, PushEntries entries, int[] part)
+    {
+        const string ForStream = " for stream: ";
+        var at = detail.LastIndexOf(ForStream, StringComparison.Ordinal);
+        var stream = FindStream(at < 0 ? null : detail[(at + ForStream.Length)..].Trim(), entries, part);
+        if (TimeAfter(detail, Oldest) is not { } oldest) return new NamedEntries([], [], IsWhole: false);
+        // The limit is cut to the second, and moves with the entries that are taken: only the count makes it certain.
+        foreach (var limit in (long[])[oldest, oldest + Second])
+        {
+            var (behind, others) = entries.Separate(stream, entry => entry.Timestamp < limit);
+            if (behind.Length != NumberAfter(detail, "total ignored: ")) continue;
+            // With fewer, a distributor has refused some before.
+            return new NamedEntries(behind, stream.Length == NumberAfter(detail, " out of ") ? others : [], false);
+        }
+
+        return new NamedEntries([], [], IsWhole: false);
+    }
+
+    /// <param name="name">As Loki writes it, with the labels that it adds.</param>
+    private static int[] FindStream(string? name, PushEntries entries, int[] part)
+    {
+        if (name is null) return [];
+        var named = Parse(name)?.Labels;
+        var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        bool IsNamed(string stream) => stream == name
+            || (named is not null && Parse(stream) is { } ours && ours.IsNamedBy(named, more) && more.Count == 0);
+        return [.. entries.ByStream(part).Where(one => IsNamed(entries[one[0]].Stream)).SelectMany(one => one).Order()];
+    }
+
+    private static DoubtfulStream? Parse(string stream) => DoubtfulStream.Parse(Encoding.UTF8.GetBytes(stream));
 
     /// <summary>The texts of the groups, and how many errors each stands for. A text by itself is one error; older
     /// Lokis give only the last one of several, which the numbers then show.</summary>
@@ -66,79 +116,39 @@ internal static class RefusalText
         return end;
     }
 
-    private static List<(int First, int Count)> Match(List<Rule> rules, byte[] request, int first, int count)
+    /// <returns>Also whether the rule never takes in an entry that was stored.</returns>
+    private static (Func<PushEntry, bool> IsRefused, bool IsCertain)? RuleOf(string text)
     {
-        var ranges = new List<(int First, int Count)>();
-        var applying = new List<Rule>();
-        var reader = new PushRequestReader(request);
-        var index = 0;
-        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
-        {
-            if (token == PushToken.Stream)
-            {
-                applying.Clear();
-                foreach (var rule in rules)
-                    if (reader.Labels.SequenceEqual(rule.Stream)) applying.Add(rule);
-                continue;
-            }
-
-            if (index >= first && index - first < count && IsRefused(applying, reader.Timestamp, reader.Line.Length))
-            {
-                if (ranges.Count > 0 && ranges[^1].First + ranges[^1].Count == index)
-                    ranges[^1] = (ranges[^1].First, ranges[^1].Count + 1);
-                else ranges.Add((index, 1));
-            }
-
-            index++;
-        }
-
-        return ranges;
-    }
-
-    private static bool IsRefused(List<Rule> rules, long timestamp, int length)
-    {
-        foreach (var rule in rules)
-            if (rule.IsRefused(timestamp, length)) return true;
-        return false;
-    }
-
-    private static Rule? RuleOf(string text)
-    {
-        if (StreamIn(text) is not { } stream) return null;
-        if (text.Contains("timestamp too old", StringComparison.Ordinal)
-            && TimeAfter(text, "oldest acceptable timestamp is: ") is { } oldest)
-            return new Rule(stream, (timestamp, _) => timestamp < oldest, IsCertain: true);
+        if (text.Contains("timestamp too old", StringComparison.Ordinal) && TimeAfter(text, Oldest) is { } oldest)
+            return (entry => entry.Timestamp < oldest, true);
         // The time is the entry's own, to the second: earlier ones of that second may have been taken.
-        if (TimeAfter(text, "timestamp too new: ") is { } tooNew)
-            return new Rule(stream, (timestamp, _) => timestamp >= tooNew, IsCertain: false);
-        if (text.Contains("ax entry size '", StringComparison.Ordinal)
-            && NumberAfter(text, "ax entry size '") is { } longest)
-            return new Rule(stream, (_, length) => length > longest, IsCertain: true);
-        if (text.Contains("label name too long", StringComparison.Ordinal)
-            || text.Contains("label value too long", StringComparison.Ordinal)
-            || text.Contains("label names; limit", StringComparison.Ordinal))
-            return new Rule(stream, (_, _) => true, IsCertain: true);
+        if (TimeAfter(text, "timestamp too new: ") is { } tooNew) return (entry => entry.Timestamp >= tooNew, false);
+        if (NumberAfter(text, "ax entry size '") is { } longest) return (entry => entry.LineBytes > longest, true);
         return null;
     }
 
-    private static byte[]? StreamIn(string detail)
+    private static string? StreamIn(string text)
     {
-        var start = detail.IndexOf("stream '{", StringComparison.Ordinal);
-        if (start < 0) return null;
-        start += "stream '".Length;
-        var end = detail.IndexOf("}'", start, StringComparison.Ordinal);
+        const string Start = "stream '{";
         // Two streams named: the text speaks of more than one refusal.
-        if (end < 0 || detail.IndexOf("stream '{", end, StringComparison.Ordinal) >= 0) return null;
-        return Encoding.UTF8.GetBytes(detail[start..(end + 1)]);
+        return text.AsSpan().Count(Start) == 1 && Between(text, Start, "}'") is { } labels ? $"{{{labels}}}" : null;
+    }
+
+    private static string? Between(string text, string before, string after)
+    {
+        var start = text.IndexOf(before, StringComparison.Ordinal);
+        var end = start < 0 ? -1 : text.IndexOf(after, start + before.Length, StringComparison.Ordinal);
+        return end < 0 ? null : text[(start + before.Length)..end];
     }
 
     private static long? NumberAfter(string detail, string word)
     {
-        var start = detail.IndexOf(word, StringComparison.Ordinal) + word.Length;
-        var end = start;
-        while (end < detail.Length && char.IsAsciiDigit(detail[end])) end++;
-        return long.TryParse(detail.AsSpan(start, end - start), CultureInfo.InvariantCulture,
-            out var number) ? number : null;
+        var at = detail.IndexOf(word, StringComparison.Ordinal);
+        if (at < 0) return null;
+        var text = detail.AsSpan(at + word.Length);
+        var end = text.IndexOfAnyExceptInRange('0', '9');
+        return long.TryParse(end < 0 ? text : text[..end], CultureInfo.InvariantCulture, out var number)
+            ? number : null;
     }
 
     /// <summary>A time as Loki writes it, RFC 3339 to the second.</summary>
@@ -147,15 +157,10 @@ internal static class RefusalText
         var at = detail.IndexOf(word, StringComparison.Ordinal);
         if (at < 0) return null;
         var text = detail.AsSpan(at + word.Length);
-        var end = text.IndexOfAny(" ,'\n)");
+        var end = text.IndexOfAny(AfterTime);
         if (end >= 0) text = text[..end];
         return DateTimeOffset.TryParse(
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? UnixNanoseconds.Of(time) : null;
     }
-
-    /// <param name="Stream">As the request names it.</param>
-    /// <param name="IsRefused">Told the timestamp and the bytes of the line.</param>
-    /// <param name="IsCertain">It never takes in an entry that was stored.</param>
-    private readonly record struct Rule(byte[] Stream, Func<long, int, bool> IsRefused, bool IsCertain);
 }

@@ -7,13 +7,24 @@ namespace Weir.Routing.Delivery.Writers;
 /// <seealso href="docs/reference/answers.md"/>
 internal static class RemoteWriteAnswers
 {
+    // Mimir, for samples that it takes from the other replica of a pair.
+    private const int Deduplicated = 202;
+
+    /// <summary>A success that has written fewer samples than were sent says so in its text, and is none.</summary>
+    public static PushAnswer Check(in PushAnswer answer, int samples) =>
+        answer is { Status: >= 200 and < 300 and not Deduplicated, Written: { } written } && written < samples
+            ? answer with { Detail = $"it has written {written} of {samples} samples" }
+            : answer with { Written = null };
+
+    /// <param name="answer">After <see cref="Check"/>.</param>
     /// <param name="retryOnRateLimit">Whether 429 is waited out.</param>
     public static Decision Decide(in PushAnswer answer, bool retryOnRateLimit)
     {
-        if (answer.Outcome != PushOutcome.Answered) return new Decision(Verdict.Failed);
         return answer.Status switch
         {
             >= 200 and < 300 when answer.IsWebPage => new Decision(Verdict.Misconfigured),
+            >= 200 and < 300 when answer.Written is { } written =>
+                new Decision(Verdict.Refused, written > 0 ? DropReason.PartlyStored : DropReason.IngesterError),
             >= 200 and < 300 => new Decision(Verdict.Accepted),
             408 or 425 => new Decision(Verdict.Failed),
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),

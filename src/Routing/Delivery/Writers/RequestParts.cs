@@ -10,7 +10,6 @@ namespace Weir.Routing.Delivery.Writers;
 /// <summary>Counts and cuts requests of every kind.</summary>
 internal static class RequestParts
 {
-
     /// <param name="entries">What can be sent apart from others.</param>
     /// <returns>False when the request is malformed.</returns>
     public static bool TryCount(FragmentKind kind, ReadOnlySpan<byte> request, out int entries) => kind switch
@@ -20,20 +19,9 @@ internal static class RequestParts
         _ => ExportRequestSlice.TryCount(request, out entries),
     };
 
-    /// <summary>Writes the request of only the entries from <paramref name="first"/> on.</summary>
-    /// <param name="destination">At least as long as the request.</param>
-    /// <returns>Bytes written.</returns>
-    public static int Write(
-        FragmentKind kind, ReadOnlySpan<byte> request, int first, int count, Span<byte> destination) => kind switch
-    {
-        FragmentKind.LokiPush => PushRequestSlice.Write(request, first, count, destination),
-        FragmentKind.RemoteWrite => WriteRequestSlice.Write(request, first, count, destination),
-        _ => ExportRequestSlice.Write(request, first, count, destination),
-    };
-
     /// <summary>Writes the request of only the entries that are wanted.</summary>
     /// <param name="wanted">One value an entry.</param>
-    /// <param name="destination">Likewise.</param>
+    /// <param name="destination">At least as long as the request.</param>
     /// <returns>Bytes written.</returns>
     public static int Write(
         FragmentKind kind, ReadOnlySpan<byte> request, ReadOnlySpan<bool> wanted, Span<byte> destination) => kind switch

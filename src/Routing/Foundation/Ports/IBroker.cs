@@ -15,6 +15,9 @@ public enum PublishOutcome : byte
 
     /// <summary>It did not leave this node: there is no connection, or the broker accepts nothing (an alarm).</summary>
     NotSent,
+
+    /// <summary>It is larger than the broker lets a message be. Sending it again does not help.</summary>
+    TooLarge,
 }
 
 /// <summary>What a queue is for. It decides the arguments of the queue.</summary>

@@ -20,6 +20,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
 {
     public const int DetailMax = 4096;
 
+    /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
+    public long? Written { get; init; }
+
     /// <summary>The answer is a web page. No endpoint answers a push with one, whatever the status says.</summary>
     public bool IsWebPage
     {
@@ -44,6 +47,13 @@ public interface IPushClient : IDisposable
     ValueTask<PushAnswer> PushAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
         Func<bool>? mayLeave = null);
+
+    /// <summary>Posts a body that was tried before, and tells the endpoint so where its protocol has a way.</summary>
+    /// <param name="attempts">Earlier ones, from 1.</param>
+    /// <inheritdoc cref="PushAsync"/>
+    ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
+        Func<bool>? mayLeave = null) => PushAsync(body, tenant, cancel, mayLeave);
 }
 
 /// <summary>A client whose endpoint takes requests uncompressed, or compressed in another way than the spool has

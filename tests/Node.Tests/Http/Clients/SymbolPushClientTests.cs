@@ -48,6 +48,36 @@ public sealed class SymbolPushClientTests
         Assert.Contains("it answered 204", answer.Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("0", "0", 0)]
+    [InlineData("2", "1", 3)]
+    public async Task The_answer_says_how_many_samples_were_written(string samples, string histograms, long written)
+    {
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.Headers[Receipt] = samples;
+            context.Response.Headers["X-Prometheus-Remote-Write-Histograms-Written"] = histograms;
+            return Task.CompletedTask;
+        });
+        using var client = Client(server.Url);
+
+        var answer = await client.PushAsync([Block(("up", 1))], "", default);
+
+        Assert.Equal((204, written), (answer.Status, answer.Written));
+    }
+
+    [Fact]
+    public async Task Only_a_push_that_is_sent_again_names_its_attempt()
+    {
+        await using var server = await LoopbackServer.StartAsync();
+        using var client = Client(server.Url);
+
+        await client.PushAsync([Block(("up", 1))], "", default);
+        await client.PushAgainAsync([Block(("up", 1))], "", attempts: 2, default);
+
+        Assert.Equal(["", "2"], server.Seen.Select(seen => seen.Headers["Retry-Attempt"].ToString()));
+    }
+
     private static SymbolPushClient Client(Uri url) => new(new LokiPushClient(
         new LokiServerOptions
         {

@@ -188,6 +188,26 @@ public sealed class LaneForwarderTests
         Assert.Empty(Messages());
     }
 
+    [Fact]
+    public void A_fragment_that_is_too_large_for_the_broker_becomes_a_dead_letter_and_the_next_one_goes()
+    {
+        var error = "";
+        Live(async delivery =>
+        {
+            _broker.MessageBytesMax = 10;
+            await SendAsync(delivery, 1, "");
+            await EmptyAsync();
+            error = Assert.Single(delivery.Lanes).LastError;
+            _broker.MessageBytesMax = 10_000;
+            await SendAsync(delivery, 1, "");
+            await EmptyAsync();
+        });
+
+        Assert.Equal(DropReason.MessageTooLarge, Assert.Single(_spool.DeadLetters).Letter.Reason);
+        Assert.Contains("raise max_message_size of RabbitMQ", error, StringComparison.Ordinal);
+        Assert.Equal(_sent[1..], LinesOf(Messages()));
+    }
+
     /// <summary>One life of the node; at its longest it just stops, as when it is killed.</summary>
     private void Live(Func<NodeDelivery, Task> body, TimeSpan? longest = null, int seed = 1)
     {

@@ -237,9 +237,10 @@ public sealed class ParkedQueuesTests
         });
 
         var letters = _fixture.Broker.Messages(_fixture.Names.DeadLetters(ShardFixture.Id))
-            .Select(message => FragmentMessage.TryRead(message, out var read, out _) ? read.Fields : null).ToList();
-        Assert.Single(letters, letter => letter!.Tenant == "rare");
-        Assert.Equal(sent, dropped + letters.Count(letter => letter!.Tenant == "bad"));
+            .Select(message => FragmentMessage.TryRead(message, out var read, out _)
+                ? (read.Fields.Tenant, Entries: read.Header.EntryCount) : default).ToList();
+        Assert.Single(letters, letter => letter.Tenant == "rare");
+        Assert.Equal(sent, dropped + letters.Where(letter => letter.Tenant == "bad").Sum(letter => letter.Entries));
         Assert.InRange(letters.Count, 10, 41);
     }
 

@@ -1,3 +1,4 @@
+using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
@@ -44,6 +45,28 @@ public sealed class ShardedWritersTests
             _fixture.AssertDelivered(endpoint);
             Assert.All(endpoint.Stored, entry => Assert.Contains($"/{entry.Tenant}/", entry.Line));
         }
+    }
+
+    [Fact]
+    public void A_dead_letter_that_is_too_large_for_the_broker_is_kept_in_parts()
+    {
+        var endpoint = new ShardEndpoint(_fixture.Time)
+        {
+            IsRefused = _ => true, Latency = TimeSpan.FromMilliseconds(600),
+        };
+        _fixture.Broker.MessageBytesMax = 300;
+
+        _fixture.Run(async () =>
+        {
+            await _fixture.SendAsync("host", "", 100);
+            _fixture.Assign(await _fixture.StartAsync("w1", endpoint));
+            await _fixture.DeliveredAsync();
+        });
+
+        var letters = _fixture.Broker.Messages(_fixture.Names.DeadLetters(ShardFixture.Id));
+        Assert.Equal(endpoint.Client.Pushes.Sum(push => push.Entries.Count),
+            letters.Sum(letter => FragmentHeader.TryRead(letter, out var header, out _) ? header.EntryCount : 0));
+        Assert.True(letters.Count > endpoint.Client.Pushes.Count, $"{letters.Count} letters: none was cut");
     }
 
     [Fact]

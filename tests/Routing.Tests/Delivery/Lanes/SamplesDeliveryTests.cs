@@ -120,7 +120,7 @@ public sealed class SamplesDeliveryTests
 
         Assert.Equal(6, endpoint.Stored.Count);
         Assert.Empty(_fixture.Spool.DeadLetters);
-        Assert.Equal([5, 5, 1, 1, 1], endpoint.Pushes);
+        Assert.Equal([5, 5, 1, 1, 1, 2, 1], endpoint.Pushes);
     }
 
     [Fact]

@@ -63,6 +63,7 @@ public sealed class TelemetryDeliveryTests
     [Theory]
     [InlineData(400, "ingester_error")]
     [InlineData(500, "ingester_error")]
+    [InlineData(260, "ingestion_blocked")]
     [InlineData(OtlpAnswers.PartialSuccess, "partly_stored")]
     public void What_is_refused_for_good_is_kept_as_it_was_sent(int status, string reason)
     {
@@ -83,10 +84,15 @@ public sealed class TelemetryDeliveryTests
         Assert.Equal(2, _fixture.Metrics.Sum("otelcol_exporter_send_failed_spans_total"));
     }
 
-    [Fact]
-    public void What_is_too_large_at_once_is_sent_in_parts()
+    [Theory]
+    [InlineData(413, "")]
+    [InlineData(503, "grpc: received message larger than max (5000 vs. 1000)")]
+    public void What_is_too_large_at_once_is_sent_in_parts(int status, string text)
     {
-        var endpoint = new OtlpEndpoint(OtlpSignal.Traces) { BytesMax = 1000 };
+        var endpoint = new OtlpEndpoint(OtlpSignal.Traces)
+        {
+            Gateway = (bytes, forward) => bytes > 1000 ? ScriptedPushClient.Status(status, text) : forward(),
+        };
         string[] names = [.. Enumerable.Range(0, 50).Select(i => i.ToString("D100", CultureInfo.InvariantCulture))];
 
         _fixture.Run(Settings(endpoint), async () =>

@@ -170,7 +170,7 @@ public sealed class LaneWriterTests
         Deliver(client, "short", "longer", "small", "large1", "largest");
 
         Assert.Single(client.Pushes);
-        Assert.Equal("longer large1,largest", LettersOf("ingester_error"));
+        Assert.Equal("longer,large1,largest", LettersOf("ingester_error"));
         Assert.Equal("", LettersOf("partly_stored"));
         Assert.Equal(2, _fixture.Metric("loki_write_sent_entries_total"));
     }

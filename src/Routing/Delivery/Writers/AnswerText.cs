@@ -1,0 +1,44 @@
+using System.Globalization;
+
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>What the text of an answer says beyond its status, on whatever wire it comes.</summary>
+internal static class AnswerText
+{
+    // gRPC between the parts of Loki or Mimir, and Mimir's own limit.
+    private static readonly string[] SizeWords = ["larger than max", "larger than the allowed limit"];
+
+    // Loki ends the whole push at the first name of metadata that it cannot make a label name of.
+    private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];
+
+    public static bool IsTooLarge(string text) => HasAny(text, SizeWords);
+
+    public static bool IsBadName(string text) => HasAny(text, NameWords);
+
+    public static bool IsStreamLimit(string text) =>
+        text.Contains("active stream limit", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Of the streams of a push, only those above their own rate were refused.</summary>
+    public static bool IsStreamRate(string text) =>
+        text.Contains("Per stream rate limit exceeded", StringComparison.Ordinal);
+
+    /// <summary>Loki says how much it refused and what one second allows. It does not say its burst: the push may be
+    /// above that too, or not.</summary>
+    public static bool IsAboveRate(string text) =>
+        BytesAfter(text, "limit: ") is > 0 and var rate && BytesAfter(text, "totaling ") > rate;
+
+    public static bool HasAny(string text, string[] words) =>
+        Array.Exists(words, word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Reads <c>200</c>, <c>'200'</c> or <c>1.5MB</c>.</summary>
+    private static double? BytesAfter(string text, string word)
+    {
+        var at = text.IndexOf(word, StringComparison.Ordinal);
+        if (at < 0) return null;
+        var rest = text.AsSpan(at + word.Length).TrimStart('\'');
+        var unit = rest.TrimStart("0123456789.");
+        if (!double.TryParse(rest[..^unit.Length], CultureInfo.InvariantCulture, out var number)) return null;
+        var power = unit is [var prefix, 'B', ..] ? "KMG".IndexOf(char.ToUpperInvariant(prefix)) + 1 : 0;
+        return number * Math.Pow(1024, power);
+    }
+}

@@ -1,0 +1,19 @@
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>How often and how long a push may get the same 500 before it counts as <see cref="Verdict.Stuck"/>.
+/// </summary>
+internal readonly record struct Patience(int Attempts, TimeSpan Time)
+{
+    /// <summary>Longer than an ingester takes to restart: meanwhile some streams fail and others do not.</summary>
+    public static readonly Patience Usual = new(4, TimeSpan.FromMinutes(1));
+
+    /// <summary>For entries that failed while the endpoint took others: it may have been chance.</summary>
+    public static readonly Patience Short = new(4, TimeSpan.Zero);
+
+    public static readonly Patience None = new(1, TimeSpan.Zero);
+
+    public static readonly Patience Endless = new(int.MaxValue, TimeSpan.Zero);
+
+    /// <summary>Of earlier attempts with the same entries: backoff and retry limit go on from there.</summary>
+    public int Failures { get; init; }
+}

@@ -1,0 +1,314 @@
+using System.Globalization;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>How a writer shows its state and waits.</summary>
+/// <param name="ResumedAsync">Returns when the lane is not paused.</param>
+/// <param name="DelayAsync">Waits; an operator can end it early, but not before the last argument has passed.</param>
+internal sealed record WriterControls(
+    LaneProgress Progress, Func<CancellationToken, ValueTask> ResumedAsync,
+    Func<TimeSpan, CancellationToken, TimeSpan, Task> DelayAsync);
+
+/// <summary>Sends one push again and again until the endpoint has decided about it.</summary>
+internal sealed class PushSender
+{
+    // 429 answers in a row after which a push is halved: its size may exceed a burst that the answer does not state.
+    private const int ThrottlesBeforeSplit = 8;
+
+    // Only a person can correct this, so the first wait is ten times as long.
+    private const int MisconfiguredFactor = 10;
+
+    /// <summary>Longest wait that an endpoint may ask for.</summary>
+    private static readonly TimeSpan RetryAfterMax = TimeSpan.FromHours(1);
+
+    /// <summary>How long one entry above a second's rate waits for the burst to fill. It may be above the burst too.
+    /// </summary>
+    private static readonly TimeSpan BurstWaitMax = TimeSpan.FromMinutes(2);
+
+    private readonly EndpointSettings _endpoint;
+    private readonly string _tenant;
+    private readonly FragmentKind _kind;
+    private readonly TimeProvider _time;
+    private readonly IPushGate _gate;
+    private readonly Func<bool> _mayLeave;
+    private readonly Random _random;
+    private readonly WriterControls _writer;
+    private readonly Backoff _backoff;
+    private readonly Reconciliation _reconciliation;
+
+    public PushSender(
+        LaneKey lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random,
+        WriterControls writer)
+    {
+        _endpoint = endpoint;
+        _tenant = lane.Tenant.Length > 0 ? lane.Tenant : endpoint.TenantId;
+        _kind = FragmentKinds.Of(lane.Destination);
+        _time = context.Time;
+        _gate = gate;
+        _mayLeave = () => gate.IsOpen;
+        _random = random;
+        _writer = writer;
+        _backoff = new Backoff(endpoint.BackoffMin, endpoint.BackoffMax);
+        _reconciliation = new Reconciliation(lane, endpoint, _tenant, context);
+        LastAccepted = new LastAccepted(_kind, context.Encoders);
+        Metrics = context.LaneEvents.MetricsOf(lane.Destination, endpoint.Host, _tenant);
+    }
+
+    /// <summary>That the pushes are sent for.</summary>
+    public string Tenant => _tenant;
+
+    public LaneMetrics Metrics { get; }
+
+    public LastAccepted LastAccepted { get; }
+
+    public bool CanLookUp => _reconciliation.IsOn;
+
+    /// <inheritdoc cref="Reconciliation.OffFor"/>
+    public TimeSpan LookupsOffFor => _reconciliation.OffFor;
+
+    /// <summary>When a part of the push is found stored, only the rest is sent again.</summary>
+    public async ValueTask<Settlement> SettleAsync(PushBody push, Patience patience, CancellationToken cancel)
+    {
+        var attempts = new Attempts(push, patience, _time);
+        if (push.IsInDoubt && CanLookUp) await Task.Delay(_reconciliation.SettleTime, _time, cancel);
+        while (true)
+        {
+            var answer = await AttemptAsync(attempts, cancel);
+            var decision = AnswerTable.Decide(_kind, answer, _endpoint.RetryOnRateLimit);
+            switch (decision.Verdict)
+            {
+                case Verdict.Throttled:
+                    if (await ThrottleAsync(attempts, answer, cancel) is { } verdict)
+                        return attempts.End(decision with { Verdict = verdict }, answer);
+                    break;
+                case Verdict.Misconfigured:
+                    var patient = _backoff with { Min = _backoff.Min * MisconfiguredFactor };
+                    await WaitAsync(
+                        attempts.Push, LaneState.Misconfigured, $"{Describe(answer)}; {RemedyOf(answer.Status)}",
+                        patient.Delay(++attempts.Refusals, _random), cancel);
+                    break;
+                case Verdict.Failed when _endpoint.RetriesMax > 0 && attempts.Failures >= _endpoint.RetriesMax:
+                    return attempts.End(
+                        new(Verdict.Refused, DropReason.IngesterError), answer with { Detail = Describe(answer) });
+                case Verdict.Failed:
+                    if (attempts.Fail(answer)) return attempts.End(new(Verdict.Stuck, DropReason.ServerError), answer);
+                    var delay = _backoff.Delay(attempts.Failures, _random);
+                    await WaitAsync(attempts.Push, LaneState.Retrying, Describe(answer),
+                        delay > answer.RetryAfter ? delay : answer.RetryAfter, cancel);
+                    break;
+                default:
+                    Settled(decision, attempts);
+                    return attempts.End(decision, answer);
+            }
+        }
+    }
+
+    /// <summary>Asks the endpoint for the entries of a push.</summary>
+    /// <returns>Those that it lacks, as <see cref="PushBody.Places"/>; null when it does not tell.</returns>
+    public async ValueTask<int[]?> FindMissingAsync(PushBody push, CancellationToken cancel)
+    {
+        for (var failures = 1; CanLookUp; failures++)
+        {
+            var lookup = await LookUpAsync(push, Reconciliation.FailuresMax, cancel);
+            if (lookup.Outcome == LookupOutcome.Found) return [];
+            if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly) return (lookup.Rest ?? push).Places;
+            if (lookup.IsNotFound) _reconciliation.TurnOff(lookup); // it has just answered a push
+            if (!IsServerAway(lookup)) break;
+            await WaitAsync(push, LaneState.Retrying, lookup.Detail + Reconciliation.Asked,
+                _backoff.Delay(failures, _random), cancel);
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether the endpoint takes again the last entry that it took. It does not store that one twice.
+    /// </summary>
+    public async ValueTask<bool> TakesOthersAsync(CancellationToken cancel) => LastAccepted.GetLastEntry() is { } push
+        && AnswerTable.Decide(_kind, await PushAsync(push, 0, cancel), true).Verdict == Verdict.Accepted;
+
+    /// <summary>Sends a push. One that may have been stored already is looked up first.</summary>
+    private async ValueTask<PushAnswer> AttemptAsync(Attempts attempts, CancellationToken cancel)
+    {
+        if (attempts.Push.IsInDoubt && CanLookUp)
+        {
+            // After three failures each further attempt asks once.
+            var tries = attempts.Lookup.Outcome == LookupOutcome.Failed ? 1 : Reconciliation.FailuresMax;
+            var lookup = attempts.Lookup = await LookUpAsync(attempts.Push, tries, cancel);
+            if (lookup.Outcome == LookupOutcome.Found)
+                return new PushAnswer(PushOutcome.Answered, 204, TimeSpan.Zero, "found stored");
+            if (IsServerAway(lookup))
+                return new PushAnswer(PushOutcome.NotSent, 0, TimeSpan.Zero, lookup.Detail + Reconciliation.Asked);
+            if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly)
+                attempts.Push = (lookup.Rest ?? attempts.Push) with { IsInDoubt = false };
+        }
+
+        var answer = await PushAsync(attempts.Push, attempts.Sent++, cancel);
+        if (AnswerTable.MayBeStored(answer)) attempts.Push = attempts.Push with { IsInDoubt = true };
+        return RemoteWriteAnswers.Check(answer, attempts.Push.Facts.Entries);
+    }
+
+    /// <summary>A lookup that fails is repeated soon, however long the backoff of the push has become.</summary>
+    private async ValueTask<Lookup> LookUpAsync(PushBody push, int tries, CancellationToken cancel)
+    {
+        while (true)
+        {
+            var lookup = await _reconciliation.FindAsync(push, cancel);
+            if (lookup.Outcome is not (LookupOutcome.Failed or LookupOutcome.Unreachable)
+                || IsServerAway(lookup) || --tries == 0) return lookup;
+            var delay = _reconciliation.SettleTime;
+            _writer.Progress.Troubled(LaneState.Retrying, lookup.Detail + Reconciliation.Asked, delay);
+            await _writer.DelayAsync(delay, cancel, default);
+        }
+    }
+
+    /// <summary>A push would fail too, so the lookup is repeated until the server is back.</summary>
+    private bool IsServerAway(in Lookup lookup) =>
+        lookup.Outcome == LookupOutcome.Unreachable && _endpoint.Lookup!.SharesServer;
+
+    /// <summary>Waits after a 429.</summary>
+    /// <returns>Null when the same push is to be sent again.</returns>
+    private async ValueTask<Verdict?> ThrottleAsync(Attempts attempts, PushAnswer answer, CancellationToken cancel)
+    {
+        var isOften = ++attempts.Throttles >= ThrottlesBeforeSplit;
+        var isLarge = AnswerText.IsAboveRate(answer.Detail);
+        var isSplit = attempts.Push.CanBeSplit && (isLarge || isOften);
+        if (!isSplit && isLarge && isOften && attempts.Elapsed >= BurstWaitMax) return Verdict.Refused;
+        var isAsked = answer.RetryAfter > TimeSpan.Zero;
+        if (isAsked || !isSplit)
+        {
+            await WaitAsync(attempts.Push, LaneState.Throttled, Describe(answer),
+                isAsked ? answer.RetryAfter : _backoff.Delay(attempts.Throttles, _random), cancel);
+        }
+
+        return isSplit ? Verdict.TooLarge : null;
+    }
+
+    private async ValueTask WaitAsync(
+        PushBody push, LaneState state, string error, TimeSpan delay, CancellationToken cancel)
+    {
+        // Before that time, a query may not show yet what the endpoint has stored.
+        var least = push.IsInDoubt && CanLookUp ? _reconciliation.SettleTime : TimeSpan.Zero;
+        delay = delay < least ? least : delay > RetryAfterMax ? RetryAfterMax : delay;
+        _writer.Progress.Troubled(state, error, delay);
+        await _writer.DelayAsync(delay, cancel, least);
+        Metrics.Retries.Increment();
+        Metrics.RetriedEntries?.Add((long)push.Facts.Entries);
+    }
+
+    private async ValueTask<PushAnswer> PushAsync(PushBody body, int repeats, CancellationToken cancel)
+    {
+        await _writer.ResumedAsync(cancel);
+        await EnterAsync(body.Facts.LineBytes, cancel);
+        var started = _time.GetTimestamp();
+        PushAnswer answer;
+        try
+        {
+            answer = await (_endpoint.Client switch
+            {
+                IPlainPushClient client when body.Plain.Count > 0 =>
+                    client.PushPlainAsync(body.Plain, _tenant, cancel, _mayLeave),
+                var client when repeats > 0 => client.PushAgainAsync(body.Pieces, _tenant, repeats, cancel, _mayLeave),
+                var client => client.PushAsync(body.Pieces, _tenant, cancel, _mayLeave),
+            });
+        }
+        finally
+        {
+            _gate.Leave(body.Facts.LineBytes);
+        }
+
+        Metrics.RequestDuration(answer.Status == 0 ? "failed" : answer.Status.ToString(CultureInfo.InvariantCulture))
+            .Observe(_time.GetElapsedTime(started).TotalSeconds);
+        Metrics.RequestSize.Observe(body.Bytes);
+        return answer;
+    }
+
+    private async ValueTask EnterAsync(int lineBytes, CancellationToken cancel)
+    {
+        for (var turn = _gate.Enter(lineBytes); turn.Wait > TimeSpan.Zero; turn = _gate.Enter(lineBytes))
+        {
+            if (turn.Reason.Length > 0) _writer.Progress.Troubled(turn.State, turn.Reason, turn.Wait);
+            await _writer.DelayAsync(turn.Wait, cancel, default);
+        }
+    }
+
+    private void Settled(Decision decision, Attempts attempts)
+    {
+        var body = attempts.Push;
+        var isStored = decision.Verdict is Verdict.Accepted or Verdict.Invalid;
+        _writer.Progress.Settled(isStored ? body.Bytes : 0);
+        if (!isStored) return;
+        // It takes pushes and knows no queries: that is no gateway that is still starting.
+        if (attempts.Lookup.IsNotFound) _reconciliation.TurnOff(attempts.Lookup);
+        Metrics.SentBytes.Add((long)body.Bytes);
+        if (decision.Verdict != Verdict.Accepted) return;
+        LastAccepted.Keep(body);
+        Metrics.NewestSent?.Set(body.Facts.TimestampMax / 1e9);
+        var age = _time.GetUtcNow() - UnixNanoseconds.ToTime(body.Facts.TimestampMax);
+        Metrics.Propagation.Observe(Math.Max(age.TotalSeconds, 0));
+    }
+
+    private static string Describe(in PushAnswer answer) => answer.Outcome switch
+    {
+        PushOutcome.Answered when answer.Detail.AsSpan().Trim().IsEmpty => $"status {answer.Status}",
+        PushOutcome.Answered => $"status {answer.Status}: {answer.Detail.Trim()}",
+        _ => answer.Detail,
+    };
+
+    /// <returns>What an operator looks at when the endpoint refuses this node.</returns>
+    private string RemedyOf(int status) => status switch
+    {
+        401 or 403 => "check its credentials",
+        404 or 405 or (>= 200 and < 400) => "check its url",
+        415 when _kind == FragmentKind.RemoteWrite => "check its url and protobuf_message",
+        _ => "check its url and credentials",
+    };
+
+    /// <summary>What has happened to one push so far.</summary>
+    private sealed class Attempts(PushBody whole, Patience patience, TimeProvider time)
+    {
+        private readonly PushBody _whole = whole;
+        private readonly long _startedAt = time.GetTimestamp();
+        private string? _error; // of the 500s in a row
+        private int _errors;
+        private long _errorsSince;
+
+        /// <summary>The part that was not found stored.</summary>
+        public PushBody Push { get; set; } = whole;
+
+        /// <summary>The last one.</summary>
+        public Lookup Lookup { get; set; }
+
+        public int Sent { get; set; } = patience.Failures;
+
+        public int Failures { get; private set; } = patience.Failures;
+
+        public int Throttles { get; set; }
+
+        public int Refusals { get; set; }
+
+        public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
+
+        /// <returns>Whether the patience has ended.</returns>
+        public bool Fail(in PushAnswer answer)
+        {
+            Failures++;
+            // 502, 503 and 504 speak of the way or of the load, never of an entry.
+            var error = answer is { Outcome: PushOutcome.Answered, Status: 500 } ? answer.Detail : null;
+            if (error is null || error != _error) (_error, _errors, _errorsSince) = (error, 0, time.GetTimestamp());
+            return error is not null && ++_errors >= patience.Attempts
+                && time.GetElapsedTime(_errorsSince) >= patience.Time;
+        }
+
+        public Settlement End(Decision decision, in PushAnswer answer) => new(decision, answer.Status, answer.Detail)
+        {
+            Rest = ReferenceEquals(Push.Pieces, _whole.Pieces) ? null : Push.Places,
+            IsInDoubt = Push.IsInDoubt,
+            Failures = Failures,
+        };
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
+
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>Reads the 4xx of Prometheus, Mimir, Cortex and Thanos.</summary>
+internal static partial class SampleRefusal
+{
+    private const int Conflict = 409; // Thanos
+
+    private static readonly string[] AgeWords = ["out of bounds", "too old", "too-old"];
+    private static readonly string[] OrderWords = ["out of order", "out-of-order"];
+
+    /// <summary>Before the time that the endpoint still writes to. It says so also of samples that it has.</summary>
+    public static bool IsTooOld(in Settlement answer) =>
+        answer.Verdict == Verdict.Tainted && AnswerText.HasAny(answer.Detail, AgeWords);
+
+    /// <summary>The endpoint has a newer sample of the series.</summary>
+    public static bool IsOutOfOrder(in Settlement answer) => answer.Verdict == Verdict.Tainted && !IsTooOld(answer)
+        && (answer.Status == Conflict || AnswerText.HasAny(answer.Detail, OrderWords));
+
+    /// <summary>Whether the answer comes from an endpoint that keeps the valid samples of a push. Prometheus rolls a
+    /// push of version 1.0 back, and names no series.</summary>
+    public static bool IsRestKept(in Settlement answer) => answer.Status == Conflict
+        || answer.Detail.Contains("series limit", StringComparison.Ordinal) || Series().IsMatch(answer.Detail);
+
+    /// <summary>The series that a text names, as <see cref="SeriesText"/> writes them.</summary>
+    public static HashSet<string> FindSeries(string text)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        var labels = new List<Label>();
+        foreach (Match match in Series().Matches(text))
+        {
+            labels.Clear();
+            if (match.Groups["labels"] is { Success: true } set
+                && !LabelText.TryParse(Encoding.UTF8.GetBytes(set.Value), labels, out _)) continue;
+            if (match.Groups["name"] is { Length: > 0 } name) labels.Add(new Label(SeriesLabels.Name, name.Value));
+            found.Add(SeriesText.Of([.. labels]));
+        }
+
+        return found;
+    }
+
+    // `for series {__name__="up"}`, `series: 'up{job="a"}'`, `series={…}`, or without labels `from series up`.
+    [GeneratedRegex("""
+        series[ :=']+(?<name>[\w:]*)(?<labels>\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\})|from\ series\ (?<name>[\w:]+)(?![\w:{])
+        """)]
+    private static partial Regex Series();
+}

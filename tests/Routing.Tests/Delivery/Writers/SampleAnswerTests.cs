@@ -1,0 +1,152 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Tests.Delivery.Writers;
+
+/// <summary>Refusals of Prometheus, which rolls a push back, and of Mimir, which keeps the valid samples.</summary>
+public sealed class SampleAnswerTests
+{
+    private const string Id = "prometheus.remote_write.default";
+
+    private readonly DeliveryFixture _fixture = new();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_refusal_for_age_after_a_failure_is_no_proof_of_storage(bool isMimir)
+    {
+        var endpoint = new SampleEndpoint(503) { IsMimir = isMimir, Oldest = 9000 };
+
+        Deliver(endpoint, Scrapes(25, 1000, 2000, 3000, 4000));
+
+        AssertFates(endpoint, 0, "unconfirmed 100");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Of_a_backlog_only_the_samples_that_are_too_old_are_dead_letters(bool isMimir)
+    {
+        var endpoint = new SampleEndpoint { IsMimir = isMimir, Oldest = 2500 };
+
+        Deliver(endpoint, Scrapes(100, 1000, 2000, 3000, 4000, 5000));
+
+        AssertFates(endpoint, 300, "ingester_error 200");
+        Assert.InRange(endpoint.Pushes.Count, 2, 10);
+    }
+
+    [Theory]
+    [InlineData("is invalid")]
+    [InlineData("is ahead")]
+    public void Mimir_keeps_the_good_samples_and_only_the_series_that_it_names_is_a_dead_letter(string fault)
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true, IsInvalid = one => fault == "is invalid" && Is(one, "m7") };
+        var ahead = fault == "is ahead" ? 1 : 0;
+
+        Deliver(endpoint, [.. Enumerable.Repeat(("m7", 9000L), ahead)], Scrapes(101, 1000, 2000, 3000, 4000));
+
+        AssertFates(endpoint, 400 + ahead, "ingester_error 4");
+        Assert.InRange(endpoint.Pushes.Count - ahead, 2, 5);
+    }
+
+    [Fact]
+    public void Series_that_Mimir_refuses_behind_the_first_one_are_found()
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true, IsInvalid = one => Is(one, "m7") || Is(one, "m60") };
+
+        Deliver(endpoint, Scrapes(100, 1000, 2000));
+
+        AssertFates(endpoint, 196, "ingester_error 4");
+    }
+
+    [Fact]
+    public void Series_above_the_limit_of_Mimir_are_found_although_it_names_none()
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true, SeriesMax = 98 };
+
+        Deliver(endpoint, Scrapes(100, 1000, 2000));
+
+        AssertFates(endpoint, 196, "ingester_error 4");
+    }
+
+    [Fact]
+    public void Samples_that_Mimir_has_from_a_push_without_an_answer_are_delivered()
+    {
+        var endpoint = new SampleEndpoint(0) { IsMimir = true };
+
+        Deliver(endpoint, Scrapes(100, 1000, 2000, 3000));
+
+        AssertFates(endpoint, 300, "");
+    }
+
+    [Fact]
+    public void What_Mimir_may_have_kept_or_not_is_unconfirmed()
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true };
+
+        Deliver(endpoint, Scrapes(3, 2500), Scrapes(3, 1000, 2000, 3000, 4000));
+
+        Assert.Equal((9, 6, "unconfirmed 9"), (endpoint.Stored.Count, Sent, Letters));
+    }
+
+    [Fact]
+    public void Samples_behind_those_of_another_sender_do_not_count_as_repeated()
+    {
+        var endpoint = new SampleEndpoint(204, 503);
+
+        Deliver(endpoint, Scrapes(3, 9000), Scrapes(3, 1000, 2000, 3000));
+
+        AssertFates(endpoint, 3, "unconfirmed 9");
+    }
+
+    [Theory]
+    [InlineData(204, 0, 0, "ingester_error 3")]
+    [InlineData(204, 2, 0, "partly_stored 3")]
+    [InlineData(204, 3, 3, "")]
+    [InlineData(202, 0, 3, "")]
+    public void A_success_counts_only_when_all_samples_were_written(int status, int written, int sent, string letters)
+    {
+        var answer = ScriptedPushClient.Status(status) with { Written = written };
+
+        Deliver(new SampleEndpoint { Gateway = _ => answer }, Scrapes(3, 1000));
+
+        Assert.Equal((sent, letters), (Sent, Letters));
+    }
+
+    [Fact]
+    public void A_push_that_is_sent_again_says_how_often_it_was_tried()
+    {
+        var endpoint = new SampleEndpoint(503, 429, 500);
+
+        Deliver(endpoint, Scrapes(1, 1000), Scrapes(1, 2000));
+
+        Assert.Equal([1, 2, 3], endpoint.Attempts);
+    }
+
+    private int Sent => (int)_fixture.Metrics.Sum("prometheus_remote_storage_samples_total");
+
+    private string Letters => string.Join(", ", _fixture.Spool.DeadLetters.GroupBy(one => one.Letter.Reason)
+        .Select(same => $"{same.Key} {same.Sum(one => one.Letter.Facts.Entries)}"));
+
+    private static bool Is(string series, string name) => series.StartsWith(name + "{", StringComparison.Ordinal);
+
+    private static (string Name, long Timestamp)[] Scrapes(int series, params long[] times) =>
+        [.. from time in times from i in Enumerable.Range(0, series) select ($"m{i}", time)];
+
+    private void AssertFates(SampleEndpoint endpoint, int stored, string letters) =>
+        Assert.Equal((stored, stored, letters), (endpoint.Stored.Count, Sent, Letters));
+
+    private void Deliver(IPushClient endpoint, params (string Name, long Timestamp)[][] pushes) =>
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(endpoint)), async () =>
+        {
+            using var inlet = _fixture.Delivery.SamplesReceiverOf(Id).Open();
+            foreach (var samples in pushes.Where(one => one.Length > 0))
+            {
+                var batch = new SampleBatch();
+                foreach (var (name, time) in samples)
+                    batch.Add(_fixture.Labels.Of([new Label(SeriesLabels.Name, name), new Label("job", "a")]), time, 1);
+                await inlet.SendAsync(batch, default);
+                await _fixture.DeliveredAsync();
+            }
+        }, Id);
+}
