@@ -162,7 +162,7 @@ public sealed class ClusterRoutesTests
 
         var (status, text) = await a.PostAsync("/api/v1/nodes/b/drain");
         await b.Stopped.Task.WaitAsync(Signals.Patience);
-        await a.UntilAsync("/api/v1/nodes", _ => a.Part.Participation.Members.Writers.Count() == 1);
+        await a.UntilAsync("/api/v1/nodes", _ => a.Part.Participation.Members.Writers.Count == 1);
 
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Contains("\"is_draining\": true", text, StringComparison.Ordinal);

@@ -21,8 +21,8 @@ internal sealed class TlsMaterial
     public TlsMaterial(TlsOptions options)
     {
         _options = options;
-        if (options.HasCertificate) _own = Read(ReadCertificate, options.CertificateFile, options.KeyFile);
-        if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Read(ReadAuthorities, options.CaFile);
+        if (options.HasCertificate) _own = Load(ReadCertificate, options.CertificateFile, options.KeyFile);
+        if (options.CaPem.Length > 0 || options.CaFile.Length > 0) _authorities = Load(ReadAuthorities, options.CaFile);
     }
 
     /// <summary>Tells when it is time for new material. Call it before the first one is made.</summary>
@@ -96,7 +96,7 @@ internal sealed class TlsMaterial
         chain?.ChainStatus is [var first, ..] ? first.StatusInformation.TrimEnd('.') : "its issuer is not known";
 
     /// <param name="files">Named where their contents are of no use.</param>
-    private static T Read<T>(Func<T> read, params string[] files)
+    private static T Load<T>(Func<T> read, params string[] files)
     {
         try
         {
