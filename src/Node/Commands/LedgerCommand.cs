@@ -35,7 +35,7 @@ internal static class LedgerCommand
             var path = $"/api/v1/ledger?by={parsed.GetValue(by)}&since={Uri.EscapeDataString(parsed.GetValue(since)!)}";
             var answer = await client.GetAsync<LedgerAnswer>(path, token);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
-            else Print(answer, await client.GetAsync<List<MemberView>>("/api/v1/nodes", token), client.Screen);
+            else Print(answer, await client.GetNamesAsync(token), client.Screen);
             foreach (var missing in answer.Missing)
                 client.Errors.WriteLine(Readable.Line($"weir: the ledger is incomplete: {missing}"));
             return DifferenceOf(answer) == 0 && !MissedIn(answer).Any() ? ExitCodes.Done : ExitCodes.Failed;
@@ -43,14 +43,12 @@ internal static class LedgerCommand
         return command;
     }
 
-    private static void Print(LedgerAnswer answer, List<MemberView> members, Screen screen)
+    private static void Print(LedgerAnswer answer, NodeNames names, Screen screen)
     {
-        var names = AdminClient.NamesOf(members);
         var table = new TextTable(
             new Column(answer.By.ToString().ToLowerInvariant()) { Wanted = 40 }, "read",
             new Column("bytes") { LeftOut = 3 }, new Column("copies") { LeftOut = 2 }, "dropped", "missed", "waiting",
-            new Column("with broker") { LeftOut = 1, IsOnlyIfFilled = StatusCommand.IsFleetWithoutBroker(members) },
-            "delivered", "dead letters", "discarded",
+            new Column("with broker") { LeftOut = 1 }, "delivered", "dead letters", "discarded",
             new Column("difference") { IsWhole = true });
         // A row for each node: what one component reads is one line here.
         foreach (var same in answer.Rows.GroupBy(row => (row.Key, row.Kind)))

@@ -105,7 +105,7 @@ internal static class StatusCommand
         var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
         var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));
         return $"{Many(live.Count, "node")}, {Many(writers, "writer")}"
-            + (cluster.Broker is { } broker ? $", {ShardsOf(cluster)}, broker: {BrokerOf(broker, cluster)}" : "");
+            + (IsFleetWithoutBroker(cluster.Members) ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
     }
 
     private static string ShardsOf(ClusterAnswer cluster)
@@ -115,8 +115,9 @@ internal static class StatusCommand
         return Many(cluster.Shards.Count, "shard") + (orphans > 0 ? $" ({orphans} without an owner)" : "");
     }
 
-    private static string BrokerOf(BrokerView broker, ClusterAnswer cluster)
+    private static string BrokerOf(ClusterAnswer cluster)
     {
+        if (cluster.Broker is not { } broker) return "none";
         var connected = broker.Nodes.Count > 0 ? string.Join(", ", broker.Nodes) : "not connected";
         if (broker.Alarms.Count > 0) connected += $"; ALARM: {string.Join(", ", broker.Alarms)}";
         if (broker.Disconnected.Count > 0)

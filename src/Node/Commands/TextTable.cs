@@ -10,9 +10,6 @@ internal sealed record Column(string Header)
     /// stay.</summary>
     public int LeftOut { get; init; }
 
-    /// <summary>It is left out where it is empty, also when the output is piped.</summary>
-    public bool IsOnlyIfFilled { get; init; }
-
     /// <summary>Characters that it should have before another one is left out for it.</summary>
     public int Wanted { get; init; } = 24;
 
@@ -43,7 +40,7 @@ internal sealed class TextTable(params Column[] columns)
 
     public void Print(Screen screen)
     {
-        var shown = Enumerable.Range(0, columns.Length).Where(i => !(columns[i].IsOnlyIfFilled && IsEmpty(i))).ToList();
+        var shown = Enumerable.Range(0, columns.Length).ToList();
         var widths = columns.Select((column, i) =>
             _rows.Select(row => row[i].Text.Length).Append(column.Header.Length).Max()).ToArray();
         var leftOut = screen.Width is { } width ? Fit(shown, widths, width) : [];

@@ -28,7 +28,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         var text = Output.ToString();
         Assert.Equal((0, ""), (code, Errors.ToString()));
         Assert.StartsWith("1 lane has ", text, StringComparison.Ordinal);
-        Assert.Contains("\n\n1 node, 1 writer\n", text, StringComparison.Ordinal);
+        Assert.Contains("\n\n1 node, 1 writer, no shards, broker: none\n", text, StringComparison.Ordinal);
         Assert.Matches($@"(?m)^{Host} +alive +agent,writer +0\.2\.0\S* +now ", text);
         Assert.Matches(@"(?m)^loki\.write\.default +1 +\d+B +\S+ +loki$", text);
         Assert.Matches(
