@@ -3,9 +3,13 @@ ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0-noble-aot
 # Not the chiseled one: the journal is read through libsystemd, which that has not.
 ARG RUNTIME=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble
 
-FROM ${SDK} AS build
+FROM ${SDK} AS source
 WORKDIR /source
 COPY . .
+
+FROM source AS build
+# For `weir --version`: --build-arg WEIR_COMMIT=$(git rev-parse HEAD)
+ARG WEIR_COMMIT
 RUN deploy/package/publish.sh /weir && install -d -m 700 /state/weir
 
 FROM ${RUNTIME} AS weir
@@ -36,6 +40,19 @@ RUN ln -s ../lib/weir/weir /usr/bin/promtail
 HEALTHCHECK NONE
 ENTRYPOINT ["/usr/bin/promtail"]
 CMD ["-config.file=/etc/promtail/config.yml"]
+
+FROM source AS build-writer
+ARG WEIR_COMMIT
+RUN deploy/package/publish.sh /weir-writer --portable && install -d -m 700 /state/weir-tokens/writers /state/weir-tokens/hosts
+
+# For the writers of a fleet. The program above hands over to the self-contained build, and still answers the health check.
+#   docker build --target writer -t weir-writer .
+FROM weir AS writer
+COPY --from=build-writer /weir-writer /usr/lib/weir-writer
+# Fresh volumes that are mounted there belong to the user that runs, so `weir cluster prepare` can fill them.
+COPY --from=build-writer --chown=1654:1654 /state /var/lib
+# For hosts and writers, and for writers alone.
+EXPOSE 12346 12348
 
 # What is built unless a target is named.
 FROM weir

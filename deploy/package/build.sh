@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds weir_VERSION-1_ARCH.deb and weir-VERSION-linux-ARCH.tar.gz: one tree with all that it needs, .NET included.
+# Likewise weir-writer, which the writers of a fleet need beside it. A portable weir can be a writer by itself.
 #   deploy/package/build.sh [--output DIR] [--portable] [amd64|arm64]      --portable: see publish.sh
 # The same commit gives the same bytes: rebuild.sh checks it. Needs the .NET SDK, binutils and dpkg-deb.
 set -euo pipefail
@@ -21,15 +22,47 @@ export SOURCE_DATE_EPOCH
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-root=$work/root
-mkdir -p "$output" "$root"
+mkdir -p "$output"
+
+# pack NAME DIR LIBRARIES: makes the tarball and the package of $work/NAME. DIR has its control file and its scripts.
+pack() {
+  local name=$1 files=$2 libraries=$3 root=$work/$1 size script
+  local documents=$root/usr/share/doc/$name
+  install -D -m 644 "$here/copyright" "$documents/copyright"
+  gzip -9n < "$source/CHANGELOG.md" > "$documents/changelog.gz"
+  printf '%s (%s-1) unstable; urgency=medium\n\n  * See changelog.gz.\n\n -- %s  %s\n' "$name" "$version" "$maintainer" \
+    "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$documents/changelog.Debian.gz"
+  install -D -m 644 "$files/lintian-overrides" "$root/usr/share/lintian/overrides/$name"
+
+  if [ "$arch" = "$host" ]; then strip --strip-unneeded "$root/usr/lib/$name/libe_sqlite3.so"; fi
+  chmod -R u=rwX,go=rX "$root/usr" "$root/lib"
+  find "$root/usr/lib/$name" -type f ! -name weir -exec chmod 644 {} +
+  find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+
+  tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$root" -cf - . \
+    | gzip -9n > "$output/$name-$version-linux-$arch.tar.gz"
+
+  # In KiB, and 1 for a folder or a link: what `du` says depends on the file system that builds.
+  size=$(find "$root" -printf '%y %s\n' | awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }')
+  install -d "$root/DEBIAN"
+  sed -e "s/@LIBRARIES@/$libraries/" -e "s/@VERSION@/$version-1/" -e "s/@ARCH@/$arch/" -e "s/@SIZE@/$size/" \
+    "$files/control" > "$root/DEBIAN/control"
+  if [ -d "$root/etc" ]; then find "$root/etc" -type f -printf '/etc/%P\n' | LC_ALL=C sort > "$root/DEBIAN/conffiles"; fi
+  for script in postinst prerm postrm; do
+    if [ -e "$files/$script" ]; then install -m 755 "$files/$script" "$root/DEBIAN"; fi
+  done
+  find "$root/DEBIAN" "$root" -maxdepth 0 -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
+  dpkg-deb --root-owner-group -Zxz --build "$root" "$output/${name}_${version}-1_$arch.deb" > /dev/null
+  (cd "$output" && ls -l "${name}_${version}-1_$arch.deb" "$name-$version-linux-$arch.tar.gz")
+}
+
+root=$work/weir
 "$here/publish.sh" "$root/usr/lib/weir" "${build[@]}" "$arch"
 
 weir=$root/usr/lib/weir/weir
 install -d "$root/usr/bin" "$root/usr/share/man/man1" "$root/usr/share/doc/weir" "$root/lib/systemd/system"
 ln -s ../lib/weir/weir "$root/usr/bin/weir"
 if [ "$arch" = "$host" ]; then
-  strip --strip-unneeded "$root/usr/lib/weir/libe_sqlite3.so"
   install -d "$root/usr/share/bash-completion/completions" "$root/usr/share/zsh/vendor-completions" \
     "$root/usr/share/fish/vendor_completions.d"
   "$weir" manual | gzip -9n > "$root/usr/share/man/man1/weir.1.gz"
@@ -38,38 +71,19 @@ if [ "$arch" = "$host" ]; then
   "$weir" completion fish > "$root/usr/share/fish/vendor_completions.d/weir.fish"
 fi
 install -m 644 "$source"/deploy/systemd/weir.{service,socket} "$root/lib/systemd/system"
-libraries="libc6 (>= 2.34)"
-if [ -e "$root/usr/lib/weir/libclrjit.so" ]; then
-  libraries="libc6 (>= 2.31), libgcc-s1, libstdc++6"
-  sed -i '/^MemoryDenyWriteExecute/d' "$root/lib/systemd/system/weir.service" # it compiles while it runs
-fi
 cp -r "$source/docs/reference" "$root/usr/share/doc/weir/reference"
-gzip -9n < "$source/CHANGELOG.md" > "$root/usr/share/doc/weir/changelog.gz"
-printf 'weir (%s-1) unstable; urgency=medium\n\n  * See changelog.gz.\n\n -- %s  %s\n' "$version" "$maintainer" \
-  "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$root/usr/share/doc/weir/changelog.Debian.gz"
-install -m 644 "$here/copyright" "$root/usr/share/doc/weir/copyright"
-install -D -m 644 "$here/lintian-overrides" "$root/usr/share/lintian/overrides/weir"
 install -d "$root/etc/weir"
 install -m 644 "$here/config.alloy" "$root/etc/weir/config.alloy"
 install -m 600 "$here/environment" "$root/etc/weir/environment"
 
-chmod -R u=rwX,go=rX "$root/usr" "$root/lib" "$root/etc"
-chmod 600 "$root/etc/weir/environment"
-find "$root/usr/lib/weir" -type f ! -name weir -exec chmod 644 {} +
-find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+of_portable="libc6 (>= 2.31), libgcc-s1, libstdc++6"
+if [ -e "$root/usr/lib/weir/libclrjit.so" ]; then
+  sed -i '/^MemoryDenyWriteExecute/d' "$root/lib/systemd/system/weir.service" # it compiles while it runs
+  pack weir "$here" "$of_portable"
+  exit
+fi
+pack weir "$here" "libc6 (>= 2.34)"
 
-tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$root" -cf - . \
-  | gzip -9n > "$output/weir-$version-linux-$arch.tar.gz"
-
-# In KiB, and 1 for a folder or a link: what `du` says depends on the file system that builds.
-size=$(find "$root" -printf '%y %s\n' | awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }')
-install -d "$root/DEBIAN"
-sed -e "s/@LIBRARIES@/$libraries/" -e "s/@VERSION@/$version-1/" -e "s/@ARCH@/$arch/" -e "s/@SIZE@/$size/" \
-  "$here/control" > "$root/DEBIAN/control"
-printf '/etc/weir/config.alloy\n/etc/weir/environment\n' > "$root/DEBIAN/conffiles"
-install -m 755 "$here"/{postinst,prerm,postrm} "$root/DEBIAN"
-find "$root/DEBIAN" "$root" -maxdepth 0 -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
-dpkg-deb --root-owner-group -Zxz --build "$root" "$output/weir_${version}-1_$arch.deb" > /dev/null
-
-cd "$output"
-ls -l "weir_${version}-1_$arch.deb" "weir-$version-linux-$arch.tar.gz"
+"$here/publish.sh" "$work/weir-writer/usr/lib/weir-writer" --portable "$arch"
+install -D -m 644 "$source/deploy/systemd/writer.conf" "$work/weir-writer/lib/systemd/system/weir.service.d/writer.conf"
+pack weir-writer "$here/writer" "$of_portable"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs, loads, upgrades and purges the package on a fresh Debian with a systemd of its own, and counts every line.
 #   deploy/package/test.sh weir_VERSION-1_amd64.deb [ROOT]
+# Where the package weir-writer lies beside it, the service becomes a writer of a fleet too, and then a host.
 # Needs root, debootstrap and systemd-container. ROOT keeps the Debian for the next run; it is made where it is missing.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -20,6 +21,8 @@ finish() {
 trap finish EXIT
 
 cp "$package" "$work/root/root/weir.deb"
+writer=$(dirname "$package")/weir-writer_${package##*/weir_}
+if [ -e "$writer" ]; then cp "$writer" "$work/root/root/weir-writer.deb"; fi
 cp "$here"/tests/* "$work/root/root/"
 # The same program with a higher version: what an upgrade replaces is all of it.
 dpkg-deb -R "$package" "$work/next"
@@ -40,3 +43,4 @@ done
 inside() { nsenter -t "$init" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin ROUNDS="${ROUNDS:-3}" python3 "$@"; }
 inside /root/service.py
 inside /root/takeover.py
+if [ -e "$writer" ]; then inside /root/fleet.py; fi

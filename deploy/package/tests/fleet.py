@@ -1,0 +1,68 @@
+"""The service as a writer of a fleet, and then as a host: runs as root on a host that may be changed. See ../test.sh."""
+import os
+import re
+import subprocess
+
+from trial import census, check, end, run, wait
+
+SERVICE = "http://127.0.0.1:12345"
+OTHER = "127.0.0.1:23345"
+LINES = 1000
+
+SOURCE = """
+loki.source.file "load" {
+  targets    = [{__path__ = "/var/log/%s.log", job = "%s"}]
+  forward_to = [loki.write.default.receiver]
+}
+
+loki.write "default" { }
+"""
+
+
+def configure(path, job):
+    """Writes a host's configuration, and the lines that it reads."""
+    with open(path, "w") as configuration:
+        configuration.write(SOURCE % (job, job))
+    with open(f"/var/log/{job}.log", "w") as log:
+        log.writelines(f"number={number}\n" for number in range(LINES))
+
+
+def start(name, *arguments):
+    """A second node beside the service."""
+    return subprocess.Popen(
+        ["weir", "cluster", *arguments, f"--storage.path=/root/{name}", f"--server.http.listen-addr={OTHER}",
+         f"--cluster.node-name={name}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+
+def program():
+    return os.readlink(f"/proc/{run('systemctl', 'show', '--value', '-p', 'MainPID', 'weir').strip()}/exe")
+
+
+run("dpkg", "-i", "/root/weir.deb")
+alone = subprocess.run(["weir", "cluster", "create"], capture_output=True, text=True)
+check("without weir-writer it says what to install", alone.returncode == 1 and "weir-writer" in alone.stderr)
+
+run("dpkg", "-i", "/root/weir-writer.deb")
+token = re.search(r"weir1-\S+", run("weir", "cluster", "create"))[0]
+check("the service is a writer", program() == "/usr/lib/weir-writer/weir")
+configure("/root/host.alloy", "to-service")
+host = start("host", "join", token, "/root/host.alloy")
+census("a host sends to the service", LINES, SERVICE, "to-service")
+run("dpkg", "-i", "/root/weir-writer.deb")
+check("an upgrade of the writer keeps its hosts", "enrolled" in run("weir", "cluster", "hosts"))
+host.terminate()
+host.wait()
+run("weir", "cluster", "leave", "--force")
+run("dpkg", "--purge", "weir-writer")
+
+writer = start("writer", "create")
+asking = ["weir", "cluster", "token", "--storage.path=/root/writer"]
+wait(lambda: subprocess.run(asking, capture_output=True).returncode == 0)
+configure("/etc/weir/config.alloy", "from-service")
+run("weir", "cluster", "join", run(*asking).strip())
+check("the service is a host", program() == "/usr/lib/weir/weir")
+census("the service sends to a writer", LINES, f"http://{OTHER}", "from-service")
+writer.terminate()
+writer.wait()
+run("dpkg", "--purge", "weir")
+end()
