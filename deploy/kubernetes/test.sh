@@ -33,6 +33,10 @@ kubectl get --raw /readyz > /dev/null || { tail -n 5 etcd.log api.log; exit 1; }
 
 # What is applied is checked in its namespace, which a dry run would not make.
 kubectl apply -f "$here/agents/namespace.yaml"
-for variant in agents fleet; do
-  kubectl apply --dry-run=server --validate=strict -k "$here/$variant"
+# A copy, with files in the place of those that `weir cluster prepare` makes.
+cp -r "$here" manifests
+mkdir -p manifests/fleet/tokens/{writers,hosts}
+for token in writers/token writers/operator-token hosts/token; do echo test > "manifests/fleet/tokens/$token"; done
+for variant in agents fleet rabbitmq; do
+  kubectl apply --dry-run=server --validate=strict -k "manifests/$variant"
 done

@@ -1,93 +1,77 @@
-# A fleet on one machine: three brokers, two writers, two agents, Loki, Prometheus, Grafana.
-#   echo "WEIR_BROKER_PASSWORD=$(openssl rand -hex 16)" > .env
-#   echo "WEIR_ERLANG_COOKIE=$(openssl rand -hex 16)" >> .env
-#   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" >> .env
-#   openssl rand -hex 32 > token && chmod 644 token
+# A fleet on one machine: two writers, two hosts, Loki, Prometheus, Grafana. It makes its own keys and tokens.
+#   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" > .env
 #   docker compose up --build
-# Grafana: http://127.0.0.1:3000; the whole cluster, asked of one writer:
-#   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /etc/weir/token
-# On further hosts run the agent service alone; brokers that are reached over a network belong behind TLS (amqps://).
-x-weir: &weir
-  build: ../../..
-  image: weir
+# Grafana: http://127.0.0.1:3000. The whole fleet, asked of one writer, and the token for its page at http://127.0.0.1:12345:
+#   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /tokens/operator-token
+#   docker compose exec writer-1 cat /tokens/operator-token
+x-node: &node
+  read_only: true
+  tmpfs: [/tmp]
+  restart: unless-stopped
+  # A stop takes up to 30 s: a node finishes what is in flight, and a writer hands over its work.
+  stop_grace_period: 35s
+  depends_on:
+    tokens: {condition: service_completed_successfully}
+
+x-writer-image: &writer-image
+  build: {context: ../../.., target: writer}
+  image: weir-writer
+
+x-writer: &writer
+  <<: [*node, *writer-image]
   command:
     - run
     - /etc/weir/config.alloy
     - --storage.path=/var/lib/weir
+    - --cluster.token-file=/tokens/token
     - --server.http.listen-addr=0.0.0.0:12345
-    - --server.http.token-file=/etc/weir/token
-  read_only: true
-  tmpfs: [/tmp]
-  restart: unless-stopped
-  # A drain takes up to 30 s: it finishes what is in flight and hands its shards over.
-  stop_grace_period: 35s
+    - --server.http.token-file=/tokens/operator-token
 
-x-broker: &broker
-  image: rabbitmq:4.1
-  restart: unless-stopped
-
-x-broker-environment: &broker-environment
-  RABBITMQ_DEFAULT_USER: weir
-  RABBITMQ_DEFAULT_PASS: ${WEIR_BROKER_PASSWORD:?see the first lines of compose.yaml}
-  RABBITMQ_ERLANG_COOKIE: ${WEIR_ERLANG_COOKIE:?see the first lines of compose.yaml}
-
-x-weir-environment: &weir-environment
-  WEIR_CLUSTER_PASSWORD: ${WEIR_BROKER_PASSWORD:?see the first lines of compose.yaml}
+x-host: &host
+  <<: *node
+  build: ../../..
+  image: weir
+  command: [run, /etc/weir/config.alloy, --storage.path=/var/lib/weir, --cluster.token-file=/tokens/token]
 
 services:
-  broker-1:
-    <<: *broker
-    hostname: broker-1
-    environment: *broker-environment
+  # Makes the cluster's key once, and a new token for hosts at each start. Hosts get a volume without the key.
+  tokens:
+    <<: *writer-image
+    command: [cluster, prepare, /var/lib/weir-tokens, --address=writer-1, --address=writer-2]
+    network_mode: none
+    healthcheck: {disable: true}
     volumes:
-      - ./rabbitmq.conf:/etc/rabbitmq/conf.d/weir.conf:ro
-      - broker-1:/var/lib/rabbitmq
+      - writer-tokens:/var/lib/weir-tokens/writers
+      - host-tokens:/var/lib/weir-tokens/hosts
 
-  broker-2:
-    <<: *broker
-    hostname: broker-2
-    environment: *broker-environment
-    volumes:
-      - ./rabbitmq.conf:/etc/rabbitmq/conf.d/weir.conf:ro
-      - broker-2:/var/lib/rabbitmq
-
-  broker-3:
-    <<: *broker
-    hostname: broker-3
-    environment: *broker-environment
-    volumes:
-      - ./rabbitmq.conf:/etc/rabbitmq/conf.d/weir.conf:ro
-      - broker-3:/var/lib/rabbitmq
-
-  writer-1: &writer
-    <<: *weir
+  writer-1:
+    <<: *writer
     hostname: writer-1
-    environment: *weir-environment
+    environment: {WEIR_CLUSTER_ADVERTISE_ADDR: writer-1}
     ports: ["127.0.0.1:12345:12345"]
     volumes:
       - ./writer.alloy:/etc/weir/config.alloy:ro
-      - ./token:/etc/weir/token:ro
+      - writer-tokens:/tokens:ro
       - writer-1:/var/lib/weir
 
   writer-2:
     <<: *writer
     hostname: writer-2
-    ports: []
+    environment: {WEIR_CLUSTER_ADVERTISE_ADDR: writer-2}
     volumes:
       - ./writer.alloy:/etc/weir/config.alloy:ro
-      - ./token:/etc/weir/token:ro
+      - writer-tokens:/tokens:ro
       - writer-2:/var/lib/weir
 
   # Every container of this host: its log and its metrics.
   agent-1:
-    <<: *weir
+    <<: *host
     hostname: agent-1
-    environment: *weir-environment
     # Who may read the socket: its group has another id on each host.
     group_add: ["${DOCKER_GROUP:?see the first lines of compose.yaml}"]
     volumes:
       - ./agent-containers.alloy:/etc/weir/config.alloy:ro
-      - ./token:/etc/weir/token:ro
+      - host-tokens:/tokens:ro
       - /var/run/docker.sock:/var/run/docker.sock:ro
       - /:/rootfs:ro
       - /sys:/sys:ro # with the cgroups of all containers
@@ -95,13 +79,12 @@ services:
 
   # The log files and the metrics of this host.
   agent-2:
-    <<: *weir
+    <<: *host
     hostname: agent-2
-    environment: *weir-environment
     group_add: ["4"] # "adm" of Debian and Ubuntu: it may read their logs
     volumes:
       - ./agent-files.alloy:/etc/weir/config.alloy:ro
-      - ./token:/etc/weir/token:ro
+      - host-tokens:/tokens:ro
       - /var/log:/var/log:ro
       - /:/rootfs:ro
       - agent-2:/var/lib/weir
@@ -147,9 +130,8 @@ services:
     restart: unless-stopped
 
 volumes:
-  broker-1:
-  broker-2:
-  broker-3:
+  writer-tokens:
+  host-tokens:
   writer-1:
   writer-2:
   agent-1:

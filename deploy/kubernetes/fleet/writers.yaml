@@ -1,35 +1,36 @@
+# The writers. Their names differ from those in ../rabbitmq, so that both can run while a fleet moves over.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: weir-writer
+  name: weir-cluster
 automountServiceAccountToken: false
 ---
-# Not a Deployment: what Loki refuses for good is kept on the writer's volume, which must outlive the pod.
+# Not a Deployment: hosts remember the writers by their names, and the volume has the paused lanes and the revoked hosts.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: weir-writer
-  labels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
+  name: weir-cluster
+  labels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
 spec:
   replicas: 2
-  serviceName: weir-writer
+  serviceName: weir-cluster
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
+    matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
+      labels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "12345"}
     spec:
-      serviceAccountName: weir-writer
-      # It hands its shards over.
+      serviceAccountName: weir-cluster
+      # It finishes its pushes, and hands its work over.
       terminationGracePeriodSeconds: 45
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
+            matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -38,7 +39,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: weir
-          image: weir
+          image: weir-writer
           args:
             - run
             - /etc/weir/config.alloy
@@ -46,10 +47,20 @@ spec:
             - --storage.path=/var/lib/weir/node
             - --server.http.listen-addr=0.0.0.0:12345
             - --server.http.metrics-public
+            - --cluster.token-file=/etc/weir-tokens/token
+            - --cluster.advertise-addr=$(POD_NAME).weir-cluster.$(POD_NAMESPACE).svc
           env:
-            - name: WEIR_CLUSTER_PASSWORD
-              valueFrom: {secretKeyRef: {name: weir-broker, key: password}}
-          ports: [{name: http, containerPort: 12345}]
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # For the admin endpoint, and for the commands of `kubectl exec`.
+            - name: WEIR_TOKEN
+              valueFrom: {secretKeyRef: {name: weir-cluster-tokens, key: operator-token}}
+          ports:
+            - {name: http, containerPort: 12345}
+            - {name: hosts, containerPort: 12346}
+            - {name: actors, containerPort: 12348}
           readinessProbe: {httpGet: {path: /-/ready, port: http}}
           livenessProbe: {httpGet: {path: /-/ready, port: http}, initialDelaySeconds: 30, failureThreshold: 6}
           resources:
@@ -61,11 +72,14 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/weir, readOnly: true}
+            - {name: tokens, mountPath: /etc/weir-tokens, readOnly: true}
             - {name: state, mountPath: /var/lib/weir}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
-          configMap: {name: weir-writer}
+          configMap: {name: weir-cluster}
+        - name: tokens
+          secret: {secretName: weir-cluster-tokens, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
@@ -75,22 +89,27 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 10Gi}}
 ---
-# The addresses of the writers, for whoever asks them.
+# Gives each writer its name.
 apiVersion: v1
 kind: Service
 metadata:
-  name: weir-writer
+  name: weir-cluster
 spec:
   clusterIP: None
-  selector: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
-  ports: [{name: http, port: 12345, targetPort: http}]
+  # Writers find each other while they start and while they stop.
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
+  ports:
+    - {name: http, port: 12345, targetPort: http}
+    - {name: hosts, port: 12346, targetPort: hosts}
+    - {name: actors, port: 12348, targetPort: actors}
 ---
 # One is always there while nodes are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: weir-writer
+  name: weir-cluster
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: writer}
+    matchLabels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}

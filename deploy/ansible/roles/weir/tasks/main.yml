@@ -18,9 +18,23 @@
     # A new Weir starts below: with the package's configuration it would keep the journal's first lines to itself.
     policy_rc_d: "{{ omit if '/usr/bin/weir' in weir_found.stdout_lines else 101 }}"
 
+# A portable build has no such package, and needs none.
+- name: Add the build for writers
+  when: inventory_hostname in weir_writers and weir_writer_package != weir_package and weir_writer_package is file
+  block:
+    - name: Copy the package for writers
+      ansible.builtin.copy:
+        src: "{{ weir_writer_package }}"
+        dest: "/var/cache/{{ weir_writer_package | basename }}"
+        mode: "0644"
+
+    - name: Install the package for writers
+      ansible.builtin.apt:
+        deb: "/var/cache/{{ weir_writer_package | basename }}"
+
 - name: Write the configuration, if it has no mistake
   ansible.builtin.template:
-    src: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"
+    src: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/' ~ ('writers' if inventory_hostname in weir_writers else 'default') ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"
     dest: /etc/weir/config.alloy
     group: weir
     mode: "0640"
@@ -44,3 +58,7 @@
     enabled: true
   loop: [weir.socket, weir.service]
   when: weir_start and 'weir.conf' not in weir_found.stdout
+
+- name: Make it a member of the fleet
+  ansible.builtin.include_tasks: fleet.yml
+  when: weir_writers | length > 0 and weir_start and 'weir.conf' not in weir_found.stdout
