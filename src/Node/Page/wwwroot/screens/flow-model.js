@@ -257,7 +257,10 @@ export function riverOf(cluster, details, rates) {
       ...stages.map((places, depth) => ({
         title: depth === 0 ? 'Pipelines' : '', places: fold(places, all, `+stages${depth}`, 'pipelines'), isAside: true,
       })),
-      { title: 'Broker', places: fold([...shards.values()], all, '+shards', 'queues'), isAside: true },
+      {
+        title: cluster.broker ? 'Broker' : 'Writers', isAside: true,
+        places: fold([...shards.values()], all, '+shards', 'queues'),
+      },
       { title: 'Destinations', places: fold(lanes, all, '+lanes', 'destinations') },
     ],
   };
