@@ -237,3 +237,71 @@ tests:
             exp_annotations:
               summary: 'Nodes of the cluster do not see the same nodes'
               runbook: docs/runbook.md#weirclustersplit
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_linked{instance="web-1", job="weir"}'
+        values: '1x10 0x10'
+      - series: 'weir_fleet_linked{instance="web-2", job="weir"}'
+        values: '1x10 0x2 1x10'
+    alert_rule_test:
+      - {eval_time: 13m, alertname: WeirHostCutOff}
+      - eval_time: 17m
+        alertname: WeirHostCutOff
+        exp_alerts:
+          - exp_labels: {instance: 'web-1', job: 'weir', severity: 'critical'}
+            exp_annotations:
+              summary: 'web-1 has no link to a writer: its spool keeps what comes'
+              runbook: docs/runbook.md#weirhostcutoff
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_members{instance="logs-1", job="weir"}'
+        values: '2x10 1x15'
+      - series: 'weir_fleet_members{instance="logs-2", job="weir"}'
+        values: '2x10 1x15'
+      - series: 'weir_fleet_members{instance="logs-3", job="other"}'
+        values: '1x25'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: WeirWritersSplit}
+      - eval_time: 22m
+        alertname: WeirWritersSplit
+        exp_alerts:
+          - exp_labels: {instance: 'logs-1', job: 'weir', severity: 'warning'}
+            exp_annotations:
+              summary: 'logs-1 is in a cluster of 1, and more writers run'
+              runbook: docs/runbook.md#weirwriterssplit
+          - exp_labels: {instance: 'logs-2', job: 'weir', severity: 'warning'}
+            exp_annotations:
+              summary: 'logs-2 is in a cluster of 1, and more writers run'
+              runbook: docs/runbook.md#weirwriterssplit
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_refusals_total{instance="logs-1", side="writer", reason="revoked"}'
+        values: '1x10 2+4x15'
+      - series: 'weir_fleet_refusals_total{instance="logs-1", side="writer", reason="expired_token"}'
+        values: '1x10 2x15'
+      - series: 'weir_fleet_refusals_total{instance="web-1", side="host", reason="revoked"}'
+        values: '1x10 2+4x15'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: WeirWriterRefusesHosts}
+      - eval_time: 22m
+        alertname: WeirWriterRefusesHosts
+        exp_alerts:
+          - exp_labels: {instance: 'logs-1', reason: 'revoked', severity: 'warning'}
+            exp_annotations:
+              summary: 'logs-1 goes on refusing a node: revoked'
+              runbook: docs/runbook.md#weirwriterrefuseshosts
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_database_failures_total{instance="logs-1"}'
+        values: '0x10 1+4x15'
+      - series: 'weir_fleet_database_failures_total{instance="logs-2"}'
+        values: '0x10 1x15'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: WeirWriterDatabaseFails}
+      - eval_time: 22m
+        alertname: WeirWriterDatabaseFails
+        exp_alerts:
+          - exp_labels: {instance: 'logs-1', severity: 'warning'}
+            exp_annotations:
+              summary: 'logs-1 cannot store pauses and revocations'
+              runbook: docs/runbook.md#weirwriterdatabasefails

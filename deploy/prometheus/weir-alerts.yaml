@@ -107,6 +107,39 @@ groups:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files that it may open'
           runbook: docs/runbook.md#weiropenfilesshort
 
+      - alert: WeirHostCutOff
+        expr: weir_fleet_linked == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has no link to a writer: its spool keeps what comes'
+          runbook: docs/runbook.md#weirhostcutoff
+
+      - alert: WeirWritersSplit
+        # Fewer members than writers that run. With several clusters, give each a job of its own.
+        expr: weir_fleet_members < on (job) group_left count by (job) (weir_fleet_members)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is in a cluster of {{ $value }}, and more writers run'
+          runbook: docs/runbook.md#weirwriterssplit
+
+      - alert: WeirWriterRefusesHosts
+        expr: sum by (instance, reason) (increase(weir_fleet_refusals_total{side="writer"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} goes on refusing a node: {{ $labels.reason }}'
+          runbook: docs/runbook.md#weirwriterrefuseshosts
+
+      - alert: WeirWriterDatabaseFails
+        expr: increase(weir_fleet_database_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot store pauses and revocations'
+          runbook: docs/runbook.md#weirwriterdatabasefails
+
       - alert: WeirBrokerTakesNothing
         expr: weir_broker_blocked == 1 or increase(weir_broker_connect_failures_total[5m]) > 3
         for: 2m
