@@ -43,7 +43,7 @@ internal sealed class ClusterFlags
         + "the default route by default.");
 
     private readonly Option<string?> _actorPort = Text(
-        "--cluster.actor-port", "The port of a writer for other writers alone; the next after its own by default.");
+        "--cluster.actor-port", "The port of a writer for other writers alone; its own port + 2 by default.");
 
     private readonly Option<string?> _database = Text(
         "--cluster.database", "PostgreSQL for what a writer remembers, as postgres://user:password@host/database; a "

@@ -16,6 +16,9 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
     /// <summary>The next after that of the admin endpoint.</summary>
     public const int PortDefault = 12346;
 
+    /// <summary>Not the next one, which is that of <c>weir serve-config</c>.</summary>
+    public const int ActorPortAfter = 2;
+
     public string Advertised => $"{Host}:{Port}";
 
     /// <summary>Whether it is <c>host:port</c>, and nothing else.</summary>
@@ -34,7 +37,8 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
     public static WriterAddress Of(StoredMembership settings)
     {
         var text = settings.ListenAddress.Length > 0 ? settings.ListenAddress : $":{PortDefault}";
-        if (!ListenEndpoint.TryParse(text, IPAddress.Any, out var listen) || listen.Port is 0 or ushort.MaxValue)
+        if (!ListenEndpoint.TryParse(text, IPAddress.Any, out var listen)
+            || listen.Port is 0 or > ushort.MaxValue - ActorPortAfter)
             throw new EnrolmentException($"--cluster.listen-addr {text} is no address: write it as :{PortDefault}");
         var isAny = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
         var advertised = settings.AdvertiseAddress.Length > 0 ? Complete(settings.AdvertiseAddress, listen.Port)
@@ -42,7 +46,7 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
         var colon = advertised.LastIndexOf(':');
         return new WriterAddress(
             listen, advertised[..colon], ushort.Parse(advertised[(colon + 1)..], null),
-            settings.ActorPort > 0 ? settings.ActorPort : listen.Port + 1);
+            settings.ActorPort > 0 ? settings.ActorPort : listen.Port + ActorPortAfter);
     }
 
     /// <summary>The address of the interface with the default route, else of any other one.</summary>
