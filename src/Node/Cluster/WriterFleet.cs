@@ -60,8 +60,8 @@ internal sealed class WriterFleet : IFleet
         _journal = new JournalHealth(database.Remedy, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
-            new ClusterSettings(member.Id, _address, database, _certificate, _authority.PublicKey), _slots, _decisions,
-            _journal, _side.Calls, () => member.Addresses, events, time);
+            new ClusterSettings(member.Id, _address, database, _certificate, _authority.PublicKey, Refusals),
+            _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }

@@ -11,13 +11,15 @@ using Akka.Remote.Transport.DotNetty;
 using Google.Protobuf;
 using Weir.Node.Actors;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Makes the actor system by which a writer is a member of its cluster.</summary>
 internal sealed record ClusterSettings(
-    string Id, WriterAddress Address, JournalDatabase Database, X509Certificate2 Certificate, ByteString Authority)
+    string Id, WriterAddress Address, JournalDatabase Database, X509Certificate2 Certificate, ByteString Authority,
+    RefusalEvents Refusals)
 {
     /// <summary>Begin the roles by which members tell each other their id, and where hosts reach them.</summary>
     public const string IdRole = "id-", AddressRole = "at-";
@@ -70,12 +72,22 @@ internal sealed record ClusterSettings(
     {
         var tls = new DotNettySslSetup(
             Certificate, suppressValidation: false, requireMutualAuthentication: true,
-            (shown, _, _, _, _) => NodeCertificates.Read(shown, Authority) is { IsWriter: true });
+            (shown, _, peer, _, _) => Admits(shown, peer));
         var settings = ConfigurationFactory.ParseString(Describe())
             .WithFallback(ConfigurationFactory.ParseString(Timing))
             .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedData.DefaultConfig())
             .WithFallback(ClusterSingleton.DefaultConfig()).WithFallback(SqlPersistence.DefaultConfiguration);
         return ActorSystems.Create("writers", settings, new DebugLog(log), time, ActorSystemSetup.Create(tls));
+    }
+
+    private bool Admits(X509Certificate2? shown, string peer)
+    {
+        var caller = NodeCertificates.Read(shown, Authority);
+        if (caller is { IsWriter: true }) return true;
+        var text = $"the writer refuses a caller on its port {Address.ActorPort}, which is for writers alone; hosts "
+            + $"call {Address.Advertised}";
+        Refusals.Refused(new() { Reason = "actor_port", Text = text }, caller?.Name ?? peer);
+        return false;
     }
 
     private string Describe() => $$"""

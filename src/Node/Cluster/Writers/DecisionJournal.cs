@@ -21,6 +21,8 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     /// <summary>Is answered with itself when all that is in force by now is stored.</summary>
     public sealed record Flush : INoSerializationVerificationNeeded;
 
+    private sealed record Queued(Flush Flush) : INoSerializationVerificationNeeded;
+
     public override string PersistenceId => id;
 
     /// <summary>The journal has few events, and no snapshots.</summary>
@@ -57,7 +59,10 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
                 PersistAsync(decision, _ => health.NoteStored());
                 break;
             case ClusterDecision: break;
-            case Flush flush:
+            case Flush flush: // it may have waited for the recovery, and so be ahead of what that has posted
+                Self.Forward(new Queued(flush));
+                break;
+            case Queued(var flush):
                 var asker = Sender;
                 DeferAsync(flush, _ => asker.Tell(flush));
                 break;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -10,7 +11,8 @@ internal sealed record WriterMember(string Id, string Address);
 /// <summary>Tells who the members of the cluster are, whenever that changes.</summary>
 /// <param name="changed">Gets the members, the oldest first; none while this writer is not one.</param>
 /// <param name="lost">Gets the id of a member that the cluster has given up.</param>
-internal sealed class MemberWatcher(Action<IReadOnlyList<WriterMember>> changed, Action<string> lost) : UntypedActor
+internal sealed class MemberWatcher(
+    Action<IReadOnlyList<WriterMember>> changed, Action<string> lost, IProcessLog log) : UntypedActor
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
@@ -21,11 +23,26 @@ internal sealed class MemberWatcher(Action<IReadOnlyList<WriterMember>> changed,
     protected override void OnReceive(object message)
     {
         if (message is not ClusterEvent.IMemberEvent { Member: var member }) return;
+        if (message is ClusterEvent.MemberRemoved removed && _members.ContainsKey(_cluster.SelfUniqueAddress))
+            Tell(removed);
         if (member.Status is MemberStatus.Up or MemberStatus.WeaklyUp or MemberStatus.Joining)
             _members[member.UniqueAddress] = member;
         else if (_members.Remove(member.UniqueAddress) && member.Status == MemberStatus.Down) lost(Describe(member).Id);
         changed(_members.ContainsKey(_cluster.SelfUniqueAddress)
             ? [.. _members.Values.Order(Member.AgeOrdering).Select(Describe)] : []);
+    }
+
+    private void Tell(ClusterEvent.MemberRemoved removed)
+    {
+        if (removed.Member.UniqueAddress == _cluster.SelfUniqueAddress) return;
+        var writer = new LogField("writer", Describe(removed.Member).Address);
+        if (removed.PreviousStatus == MemberStatus.Exiting)
+            log.Write(LogSeverity.Info, "cluster", "a writer has left the cluster", writer);
+        else
+        {
+            log.Write(LogSeverity.Warn, "cluster",
+                "the cluster has given up a writer that does not answer: the others do its work", writer);
+        }
     }
 
     private static WriterMember Describe(Member member) =>

@@ -103,7 +103,7 @@ internal sealed class WriterCluster(
         var region = slots.Start(system);
         Action<IReadOnlyList<WriterMember>> changed = members => NoteMembers(members, region);
         Action<string> lost = id => Lost?.Invoke(id);
-        system.ActorOf(Props.Create(() => new MemberWatcher(changed, lost)), "members");
+        system.ActorOf(Props.Create(() => new MemberWatcher(changed, lost, events.Log)), "members");
         system.RegisterOnTermination(_changed.Set);
         _actorAddress = Akka.Cluster.Cluster.Get(system).SelfAddress.ToString();
     }

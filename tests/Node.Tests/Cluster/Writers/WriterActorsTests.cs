@@ -70,6 +70,20 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     }
 
     [Fact]
+    public async Task A_flush_that_comes_during_the_recovery_waits_for_what_the_journal_has_missed()
+    {
+        var (system, decisions) = (Start("one").System, new Decisions(TimeProvider.System));
+        var health = HealthOf(new RecordingLog());
+        health.NoteFailure(new IOException("it was away")); // stays until something is stored
+        decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
+
+        await system.ActorOf(Props.Create(() => new DecisionJournal("other", decisions, health)))
+            .Ask(new DecisionJournal.Flush(), Signals.Patience);
+
+        Assert.Null(health.Trouble);
+    }
+
+    [Fact]
     public void No_message_between_writers_is_written_as_JSON()
     {
         var serialization = ((ExtendedActorSystem)Start("one").System).Serialization;
@@ -102,11 +116,11 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         member.Change(stored => stored.Certificate =
             _authority.Issue(member.PublicKey, new Caller { IsWriter = true }, time.GetUtcNow()));
         var address = new WriterAddress(new IPEndPoint(IPAddress.Loopback, 1), "127.0.0.1", 1, LoopbackPort.Pick());
-        var system = new ClusterSettings(
-            member.Id, address, JournalDatabase.Of(null, member), member.OpenCertificate()!, _authority.PublicKey)
-            .CreateSystem(log, time);
-        _systems.Add(system);
         var events = new NodeEvents(log, new MetricRegistry());
+        var system = new ClusterSettings(
+            member.Id, address, JournalDatabase.Of(null, member), member.OpenCertificate()!, _authority.PublicKey,
+            new(events, time)).CreateSystem(log, time);
+        _systems.Add(system);
         Intake? intake = null;
         var slots = new ShardedSlots(Sys, () => new WriterActorParts(intake!, name, Sys.Materializer()));
         intake = new Intake(
