@@ -29,6 +29,9 @@ if [ "$which" = all ]; then
   need dockerd docker.io
   need busybox busybox-static
   need iptables iptables
+  need ip iproute2
+  need nft nftables
+  need pg_ctlcluster postgresql
   need /lib/systemd/systemd-journald systemd
   need /lib/systemd/systemd-journal-remote systemd-journal-remote
   need rabbitmq-server rabbitmq-server
