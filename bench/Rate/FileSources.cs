@@ -1,7 +1,8 @@
 namespace Weir.Bench.Rate;
 
 /// <summary>Files in a folder.</summary>
-internal sealed class FileSources(string folder, int count) : ISources
+/// <param name="label">Of the component that reads them.</param>
+internal sealed class FileSources(string folder, int count, string label = "rate") : ISources
 {
     private readonly FileStream[] _files =
     [
@@ -11,7 +12,7 @@ internal sealed class FileSources(string folder, int count) : ISources
 
     public string Configuration(string receiver) =>
         $$"""
-        loki.source.file "rate" {
+        loki.source.file "{{label}}" {
         	targets    = [{ __path__ = "{{folder}}/*.log", job = "bench" }]
         	forward_to = [{{receiver}}]
 

@@ -61,7 +61,7 @@ internal sealed class Broker : IAsyncDisposable
         RedirectStandardError = true,
     };
 
-    private static int FreePort()
+    public static int FreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

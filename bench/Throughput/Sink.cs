@@ -34,6 +34,13 @@ internal sealed class Sink : IAsyncDisposable
         _application.Run(TakeAsync);
     }
 
+    /// <summary>Gives the status for a push of a tenant, and may take its time. Only what gets 204 is
+    /// counted.</summary>
+    public Func<string, Task<int>>? Answer { get; init; }
+
+    /// <summary>The observer sees the lines of this tenant alone; null: of all.</summary>
+    public string? ObservedTenant { get; init; }
+
     public Task Arrived => _arrived.Task;
 
     public long Entries => Interlocked.Read(ref _entries);
@@ -56,15 +63,19 @@ internal sealed class Sink : IAsyncDisposable
         var length = (int)(context.Request.ContentLength ?? throw new InvalidDataException("no content length"));
         var body = ArrayPool<byte>.Shared.Rent(length);
         await context.Request.Body.ReadExactlyAsync(body.AsMemory(0, length));
-        var entries = Count(body.AsSpan(0, length));
+        var tenant = context.Request.Headers["X-Scope-OrgID"].ToString();
+        context.Response.StatusCode = Answer is null ? StatusCodes.Status204NoContent : await Answer(tenant);
+        var isTaken = context.Response.StatusCode == StatusCodes.Status204NoContent;
+        var observer = ObservedTenant is null || ObservedTenant == tenant ? _observer : null;
+        var entries = isTaken ? Count(body.AsSpan(0, length), observer) : 0;
         ArrayPool<byte>.Shared.Return(body);
-        context.Response.StatusCode = StatusCodes.Status204NoContent;
+        if (!isTaken) return;
         Interlocked.Add(ref _bytes, length);
         Interlocked.Increment(ref _requests);
         if (Interlocked.Add(ref _entries, entries) >= _expected) _arrived.TrySetResult();
     }
 
-    private long Count(ReadOnlySpan<byte> body)
+    private static long Count(ReadOnlySpan<byte> body, LineObserver? observer)
     {
         if (!SnappyDecoder.TryGetUncompressedLength(body, out var length)) throw new InvalidDataException("no Snappy");
         var request = ArrayPool<byte>.Shared.Rent(length);
@@ -76,7 +87,7 @@ internal sealed class Sink : IAsyncDisposable
             if (token == PushToken.Fault) throw new InvalidDataException($"bad push request: {reader.Fault}");
             if (token != PushToken.Entry) continue;
             entries++;
-            _observer?.Invoke(reader.Line);
+            observer?.Invoke(reader.Line);
         }
 
         ArrayPool<byte>.Shared.Return(request);

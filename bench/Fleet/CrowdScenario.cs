@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using Weir.Bench.Throughput;
+using Weir.Node.Cluster.Enrolment;
+
+namespace Weir.Bench.Fleet;
+
+/// <summary>Thousands of hosts with few lines on one writer. This process stands for all of them.</summary>
+internal static class CrowdScenario
+{
+    private const int JoinsAtOnce = 16;
+    private const int StatusCalls = 5;
+
+    /// <summary>In a fleet of up to so many nodes <c>weir status</c> asks each for its ledger. It would wait for
+    /// these hosts, which have none.</summary>
+    private const int AskedMax = 1024;
+
+    public static async Task RunAsync(Setup setup)
+    {
+        var (count, every) = (setup.GetNumber("--hosts", 5_000), setup.GetSeconds("--every", 5));
+        var duration = setup.GetSeconds("--seconds", 20);
+        var latencies = new Latencies();
+        await using var sink = new Sink(long.MaxValue, latencies.Note);
+        await using var fleet = new LocalFleet(setup, "fleet");
+        await fleet.StartWritersAsync(1, await sink.StartAsync());
+        var token = JoinToken.Read(await File.ReadAllTextAsync(fleet.HostTokenFile));
+        var hosts = Enumerable.Range(0, count).Select(number => new LightHost(number, token)).ToList();
+        var writer = fleet.Writers[0];
+        Console.WriteLine($"The writer without hosts: {writer.Cost.Mebibytes} MB.");
+        Console.WriteLine("| phase | seconds | writer, cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
+        try
+        {
+            await MeasureAsync("joining", () => Parallel.ForEachAsync(
+                hosts, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, (host, _) => host.JoinAsync()));
+            await MeasureAsync("reports alone", () => Task.Delay(duration / 2));
+            await MeasureAsync("first lines", () => OfferAsync(duration / 2));
+            latencies.Take();
+            await MeasureAsync("lines", () => OfferAsync(duration));
+            var (median, high) = latencies.Take();
+            Console.WriteLine($"Latency from the fragment's making: median {median} ms, 99 % {high} ms.");
+            if (count >= AskedMax) await Task.WhenAll(OfferAsync(every), TimeStatusAsync(setup, fleet));
+            if (await fleet.ReadMetricAsync("weir_fleet_hosts") is var linked && linked < count)
+                throw new InvalidDataException($"the writer has links of {linked} hosts, not of {count}");
+        }
+        finally
+        {
+            await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
+        }
+
+        (long Reports, long Fragments) Count() => (hosts.Sum(host => host.Reports), hosts.Sum(host => host.Fragments));
+
+        // The hosts take turns evenly.
+        async Task OfferAsync(TimeSpan lasting)
+        {
+            await Task.WhenAll(hosts.Select((host, i) => host.OfferAsync(every * i / count, every, lasting)));
+            await Setup.AwaitLinesAsync(sink, Count().Fragments * LightFragment.Lines);
+        }
+
+        async Task MeasureAsync(string phase, Func<Task> run)
+        {
+            var (cpu, before, pushes) = (writer.Cost.CpuSeconds, Count(), sink.Requests);
+            var started = Stopwatch.GetTimestamp();
+            await run();
+            var (seconds, cost, now) = (Stopwatch.GetElapsedTime(started).TotalSeconds, writer.Cost, Count());
+            Console.WriteLine(
+                $"| {phase} | {seconds:F1} | {(cost.CpuSeconds - cpu) / seconds:F3} | {cost.Mebibytes} MB "
+                + $"| {cost.PeakMebibytes} MB | {(now.Reports - before.Reports) / seconds:F0} "
+                + $"| {(now.Fragments - before.Fragments) / seconds:F0} | {(sink.Requests - pushes) / seconds:F0} |");
+        }
+    }
+
+    private static async Task TimeStatusAsync(Setup setup, LocalFleet fleet)
+    {
+        var (seconds, output) = (new List<string>(), "");
+        for (var i = 0; i < StatusCalls; i++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            output = await setup.CallAsync("status", "--addr", fleet.AdminAddress);
+            seconds.Add($"{Stopwatch.GetElapsedTime(started).TotalSeconds:F2}");
+        }
+
+        Console.WriteLine($"`weir status` while lines flow: {string.Join(", ", seconds)} s. Peak RSS of the writer "
+            + $"after it: {fleet.Writers[0].Cost.PeakMebibytes} MB. It begins:");
+        foreach (var line in output.Split('\n').Take(6)) Console.WriteLine($"    {line}");
+    }
+}

@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Grpc.Core;
+using Weir.Bench.Throughput;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Bench.Fleet;
+
+/// <summary>The host's side of the protocol, without sources and spool: a certificate, a connection, a link with
+/// reports, and the offers of one lane. It answers no requests, and takes any failure for the end of the run.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposable
+{
+    private readonly string _name = $"light-{number}";
+    private readonly LogLines _lines = new(FedFile.LineBytes, number);
+    private readonly DateTimeOffset _startedAt = TimeProvider.System.GetUtcNow();
+    private readonly CancellationTokenSource _stop = new();
+    private WriterChannel? _channel;
+    private FleetDirectory _directory = new();
+    private Task _linked = Task.CompletedTask;
+
+    public long Reports { get; private set; }
+
+    /// <summary>A node alone would make a push of each.</summary>
+    public long Fragments { get; private set; }
+
+    /// <summary>Returns when the writer has named the endpoint.</summary>
+    public async ValueTask JoinAsync()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var issued = X509CertificateLoader.LoadCertificate((await EnrolAsync(key)).Span);
+        _channel = new WriterChannel(token.Addresses[0], token.Authority,
+            SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true));
+        var link = new Links.LinksClient(_channel.Grpc).Attend(cancellationToken: _stop.Token);
+        await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
+        while (_directory.Endpoints.Count == 0) await ListenAsync(link.ResponseStream);
+        _linked = Task.WhenAll(ReportAsync(link.RequestStream, NodeCertificates.IdOf(issued.PublicKey)), KeepAsync());
+
+        async Task KeepAsync()
+        {
+            while (true) await ListenAsync(link.ResponseStream);
+        }
+    }
+
+    /// <summary>Makes and offers a fragment at each turn. One that is late has the time of its turn.</summary>
+    public async Task OfferAsync(TimeSpan first, TimeSpan every, TimeSpan duration)
+    {
+        var (started, startedAt) = (Stopwatch.GetTimestamp(), TimeProvider.System.GetUtcNow().UtcDateTime);
+        for (var turn = first; turn < duration; turn += every)
+        {
+            if (turn - Stopwatch.GetElapsedTime(started) is var left && left > TimeSpan.Zero) await Task.Delay(left);
+            var fragment = LightFragment.Create(++Fragments, _name, _lines, startedAt + turn);
+            while (!await TryDeliverAsync(fragment)) await Task.Delay(TimeSpan.FromMilliseconds(25));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _linked.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _channel?.Dispose();
+        _stop.Dispose();
+    }
+
+    private async Task<ByteString> EnrolAsync(ECDsa key)
+    {
+        using var channel = new WriterChannel(token.Addresses[0], token.Authority, own: null);
+        var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(new EnrolmentRequest
+        {
+            Protocol = OfferLimits.Protocol, Token = token, Name = _name,
+            PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()),
+        });
+        return answer.Refusal is { } refusal ? throw new InvalidDataException(refusal.Text) : answer.Certificate;
+    }
+
+    private async Task ListenAsync(IAsyncStreamReader<LinkMessage> link)
+    {
+        if (!await link.MoveNext()) throw new InvalidDataException($"the writer has ended the link of {_name}");
+        if (link.Current.Refusal is { } refusal) throw new InvalidDataException(refusal.Text);
+        _directory = link.Current.Directory ?? _directory;
+    }
+
+    /// <summary>The rates of a host with lines always change, so it reports as often as it may.</summary>
+    private async Task ReportAsync(IAsyncStreamWriter<LinkMessage> link, string id)
+    {
+        while (true)
+        {
+            var message = new NodeMessage
+            {
+                From = id, StartedAtMs = _startedAt.ToUnixTimeMilliseconds(), State = Describe(++Reports),
+            };
+            await link.WriteAsync(new LinkMessage { Envelope = new Envelope { Message = message.ToByteString() } });
+            var reported = Stopwatch.GetTimestamp();
+            do await Task.Delay(MembershipLimits.PublishUnheardEvery, _stop.Token);
+            while (Stopwatch.GetElapsedTime(reported).TotalMilliseconds < _directory.ReportGapMs);
+        }
+    }
+
+    private NodeState Describe(long sequence)
+    {
+        var (now, endpoint) = (TimeProvider.System.GetUtcNow(), _directory.Endpoints[0]);
+        var rate = 1 + Random.Shared.NextDouble();
+        return new NodeState
+        {
+            Sequence = sequence, Name = _name, Version = "0.2.0", Roles = { NodeSelf.Agent }, Components = 2,
+            UptimeMs = (long)(now - _startedAt).TotalMilliseconds, ClockMs = now.ToUnixTimeMilliseconds(),
+            Address = "127.0.0.1:12345", Spool = new SpoolState { BytesMax = 1 << 30, IsHealthy = true },
+            Traffic = new TrafficState { ReadLines = rate, ReadBytes = rate * FedFile.LineBytes },
+            Destinations = { new DestinationState { Id = endpoint.Destination } },
+            Lanes =
+            {
+                new LaneState
+                {
+                    Destination = endpoint.Destination, Endpoint = endpoint.Name, State = "idle",
+                    BytesPerSecond = rate * FedFile.LineBytes,
+                },
+            },
+        };
+    }
+
+    /// <returns>False when the writer has given it back.</returns>
+    private async Task<bool> TryDeliverAsync(LightFragment fragment)
+    {
+        var endpoint = _directory.Endpoints[0];
+        using var call = new Offers.OffersClient(_channel!.Grpc).Offer();
+        await call.RequestStream.WriteAsync(new HostMessage
+        {
+            Proposal = new Proposal
+            {
+                Protocol = OfferLimits.Protocol, Destination = endpoint.Destination, Endpoint = endpoint.Name,
+                Fragments = { fragment.Proposed },
+            },
+        });
+        await foreach (var said in call.ResponseStream.ReadAllAsync())
+        {
+            if (said.Outcome is { } outcome) return outcome.Finished.Count > 0;
+            if (said.Demands) await call.RequestStream.WriteAsync(new HostMessage { Chunk = fragment.Body });
+            else if (said.Heartbeat) await call.RequestStream.WriteAsync(new HostMessage { IsAlive = true });
+            else if (!said.Waits) throw new InvalidDataException($"the writer answers {_name} with {said}");
+        }
+
+        throw new InvalidDataException($"the writer has ended an offer of {_name} without an outcome");
+    }
+}
