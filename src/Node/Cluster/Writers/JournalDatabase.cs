@@ -18,7 +18,9 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         {
             var path = Path.GetFullPath(Path.Combine(member.Folder, "decisions.db"));
             var file = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = path };
-            return new("SQLite.MS", new Secret(file.ToString()), "decisions", $"make room on the disk of {path}");
+            return new(
+                "SQLite.MS", new Secret(file.ToString()), "decisions",
+                $"if it lasts, make room on the disk of {path}, or see whether that disk fails");
         }
 
         var server = Parse(postgres.Reveal());
