@@ -1,12 +1,14 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Prometheus;
 
-/// <summary>Whether dashboards show something: their queries, asked of a real Prometheus with the metrics of a real
-/// node.</summary>
+/// <summary>Whether dashboards show something: their queries, asked of a real Prometheus with the metrics of real
+/// nodes.</summary>
 public sealed class DashboardQueryTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -28,6 +30,14 @@ public sealed class DashboardQueryTests : IDisposable
         await File.WriteAllTextAsync(path, Configuration(broker, loki, prometheus));
         await using var weir = WeirProcess.Start(path, Path.Combine(_folder.FullName, "data"));
         await weir.AddressAsync();
+        var (port, actorPort) = FreePorts();
+        var expired = await PrepareAsync(port, "1ms");
+        await using var writer = await StartMemberAsync(
+            "writers", $"endpoint {{ url = \"{prometheus.Address}api/v1/write\" }}",
+            $"--cluster.listen-addr=127.0.0.1:{port}", $"--cluster.actor-port={actorPort}");
+        await PrepareAsync(port, "1h");
+        await using var host = await StartMemberAsync("hosts", "");
+        await host.SaidAsync("a writer answers");
 
         List<string> silent = [.. OfDashboards().Concat(AlloyMixin.Queries)];
         using var late = new CancellationTokenSource(Patience);
@@ -36,6 +46,8 @@ public sealed class DashboardQueryTests : IDisposable
             Assert.False(late.IsCancellationRequested, $"no answer to\n{string.Join('\n', silent)}\n{weir.Log}");
             await File.AppendAllTextAsync(Path.Combine(_folder.FullName, "a.log"), $"line {line}\nunwanted {line}\n");
             await Task.Delay(TimeSpan.FromSeconds(1));
+            // A second has passed, so the writer has a refusal to show.
+            if (line == 0) await RunAsync("cluster", "join", expired, "--no-start", $"--storage.path={PathOf("late")}");
             var answers = await Task.WhenAll(silent.Select(prometheus.HasAnswerAsync));
             silent = [.. silent.Where((_, i) => !answers[i])];
         }
@@ -88,6 +100,65 @@ public sealed class DashboardQueryTests : IDisposable
         Assert.True(promtool.ExitCode == 0, said);
     }
 
+    private static (int, int) FreePorts()
+    {
+        using TcpListener one = new(IPAddress.Loopback, 0), other = new(IPAddress.Loopback, 0);
+        one.Start();
+        other.Start();
+        return (((IPEndPoint)one.LocalEndpoint).Port, ((IPEndPoint)other.LocalEndpoint).Port);
+    }
+
+    private static async Task RunAsync(params string[] arguments)
+    {
+        await using var command = WeirProcess.Run(arguments);
+        await command.ExitedAsync();
+    }
+
+    private string PathOf(string name) => Path.Combine(_folder.FullName, name);
+
+    /// <returns>The token for hosts.</returns>
+    private async Task<string> PrepareAsync(int port, string life)
+    {
+        await RunAsync("cluster", "prepare", PathOf("tokens"), $"--address=127.0.0.1:{port}", $"--expires={life}");
+        return await File.ReadAllTextAsync(PathOf("tokens/hosts/token"));
+    }
+
+    /// <summary>A node of a fleet that scrapes itself. It is the build beside the tests, which can be a
+    /// writer.</summary>
+    /// <param name="kind">The folder of its token.</param>
+    private async Task<WeirProcess> StartMemberAsync(string kind, string endpoint, params string[] flags)
+    {
+        await File.WriteAllTextAsync(PathOf($"{kind}.alloy"), $$"""
+            prometheus.exporter.self "weir" { }
+
+            discovery.relabel "weir" {
+              targets = prometheus.exporter.self.weir.targets
+
+              rule {
+                target_label = "instance"
+                replacement  = "{{kind}}"
+              }
+            }
+
+            prometheus.scrape "weir" {
+              targets         = discovery.relabel.weir.output
+              scrape_interval = "1s"
+              scrape_timeout  = "1s"
+              forward_to      = [prometheus.remote_write.default.receiver]
+            }
+
+            prometheus.remote_write "default" {
+              {{endpoint}}
+            }
+            """);
+        return WeirProcess.RunAs(
+            Path.Combine(AppContext.BaseDirectory, "weir"), _folder.FullName,
+            [
+                "run", $"{kind}.alloy", $"--storage.path={kind}", "--server.http.listen-addr=127.0.0.1:0",
+                $"--cluster.token-file=tokens/{kind}/token", .. flags,
+            ]);
+    }
+
     private static IEnumerable<string> OfDashboards() =>
         from file in Directory.GetFiles(Path.Combine(Deploy, "grafana", "dashboards"))
         from panel in JsonSerializer.Deserialize<JsonElement>(File.ReadAllText(file)).GetProperty("panels")
@@ -101,7 +172,7 @@ public sealed class DashboardQueryTests : IDisposable
             .Replace("$instance", ".*", StringComparison.Ordinal)
             .Replace("$component", ".*", StringComparison.Ordinal);
 
-    /// <summary>A node of a cluster with every source that dashboards ask about, which scrapes itself.</summary>
+    /// <summary>A node with a broker and every source that dashboards ask about, which scrapes itself.</summary>
     private string Configuration(RabbitMqServer broker, LokiSink loki, PrometheusServer prometheus) => $$"""
         cluster {
           broker = "{{broker.Url}}"
