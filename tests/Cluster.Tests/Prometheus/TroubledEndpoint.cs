@@ -55,13 +55,13 @@ public sealed class TroubledEndpoint : IAsyncDisposable
         foreach (var metadata in SampleEndpoint.MetadataOf(body.ToArray())) Metadata.Enqueue(metadata);
         var mood = Mood();
         if (mood == SinkMood.Throttle) context.Response.Headers.RetryAfter = "1";
-        var status = mood switch
+        var (status, text) = mood switch
         {
-            SinkMood.Throttle => StatusCodes.Status429TooManyRequests,
-            SinkMood.Fail => StatusCodes.Status500InternalServerError,
+            SinkMood.Throttle => (StatusCodes.Status429TooManyRequests, ""),
+            SinkMood.Fail => (StatusCodes.Status500InternalServerError, ""),
             _ => await ForwardAsync(context, body.ToArray()),
         };
-        if (mood == SinkMood.StoreThenFail) status = StatusCodes.Status503ServiceUnavailable;
+        if (mood == SinkMood.StoreThenFail) (status, text) = (StatusCodes.Status503ServiceUnavailable, "");
         if (mood == SinkMood.Hang)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopped.Token);
@@ -70,10 +70,11 @@ public sealed class TroubledEndpoint : IAsyncDisposable
             return;
         }
 
-        context.Response.StatusCode = status;
+        context.Response.StatusCode = status; // before the text: its first byte sends the status
+        if (text.Length > 0) await context.Response.WriteAsync(text, context.RequestAborted);
     }
 
-    private async Task<int> ForwardAsync(HttpContext context, byte[] body)
+    private async Task<(int Status, string Text)> ForwardAsync(HttpContext context, byte[] body)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, _target);
         request.Content = new ByteArrayContent(body);
@@ -82,12 +83,11 @@ public sealed class TroubledEndpoint : IAsyncDisposable
         try
         {
             using var answer = await _client.SendAsync(request);
-            if (!answer.IsSuccessStatusCode) await answer.Content.CopyToAsync(context.Response.Body);
-            return (int)answer.StatusCode;
+            return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
         }
         catch (HttpRequestException)
         {
-            return StatusCodes.Status502BadGateway; // it restarts
+            return (StatusCodes.Status502BadGateway, ""); // it restarts
         }
     }
 }
