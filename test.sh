@@ -97,6 +97,7 @@ configuration=Debug
 run Routing 'Kind=Simulation'
 configuration=Release
 wait "$publishing" || { cat "$program/log"; failed=$((failed + 1)); finish; }
+chmod 755 "$program" # tests start it as other users too
 export WEIR_BINARY=$program/weir
 run Cluster
 finish
