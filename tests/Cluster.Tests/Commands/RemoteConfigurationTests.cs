@@ -27,8 +27,11 @@ public sealed class RemoteConfigurationTests : SinkTrial
             await ArrivedAsync("one", "first");
             _text = ConfigurationOf("two");
             await weir.SaidAsync("configuration reloaded");
-            await File.AppendAllTextAsync(Path.Combine(Folder, "a.log"), "second\n");
-            await ArrivedAsync("two", "second");
+            // A tail gets its new labels a moment after the reload: a line of that moment has the former ones.
+            var arrived = ArrivedAsync("two", "second");
+            do await File.AppendAllTextAsync(Path.Combine(Folder, "a.log"), "second\n");
+            while (await Task.WhenAny(arrived, Task.Delay(TimeSpan.FromSeconds(2))) != arrived);
+            await arrived;
 
             _text = "loki.write {";
             await weir.SaidAsync("the new configuration was not loaded");
