@@ -27,10 +27,10 @@ def configure(path, job):
         log.writelines(f"number={number}\n" for number in range(LINES))
 
 
-def start(name, *arguments):
+def start(name, *arguments, weir="weir"):
     """A second node beside the service."""
     return subprocess.Popen(
-        ["weir", "cluster", *arguments, f"--storage.path=/root/{name}", f"--server.http.listen-addr={OTHER}",
+        [weir, "cluster", *arguments, f"--storage.path=/root/{name}", f"--server.http.listen-addr={OTHER}",
          f"--cluster.node-name={name}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
@@ -49,13 +49,15 @@ configure("/root/host.alloy", "to-service")
 host = start("host", "join", token, "/root/host.alloy")
 census("a host sends to the service", LINES, SERVICE, "to-service")
 run("dpkg", "-i", "/root/weir-writer.deb")
-check("an upgrade of the writer keeps its hosts", "enrolled" in run("weir", "cluster", "hosts"))
+listed = wait(lambda: "enrolled" in run("weir", "cluster", "hosts"))  # once it has read its database
+check("an upgrade of the writer keeps its hosts", listed is not None)
 host.terminate()
 host.wait()
 run("weir", "cluster", "leave", "--force")
+run("cp", "-r", "/usr/lib/weir-writer", "/root/elsewhere")  # the writer of another machine
 run("dpkg", "--purge", "weir-writer")
 
-writer = start("writer", "create")
+writer = start("writer", "create", weir="/root/elsewhere/weir")
 asking = ["weir", "cluster", "token", "--storage.path=/root/writer"]
 wait(lambda: subprocess.run(asking, capture_output=True).returncode == 0)
 configure("/etc/weir/config.alloy", "from-service")
