@@ -23,6 +23,8 @@ internal sealed class ComponentPages
     /// <summary>Components, blocks of the node and of the language, and stages.</summary>
     public static IEnumerable<string> Names => Records.Keys;
 
+    public static Type RecordOf(string name) => Records[name];
+
     /// <summary>What it does, in a sentence.</summary>
     public string PurposeOf(string name) => _comments.Of(Records[name]);
 
@@ -135,7 +137,7 @@ internal sealed class ComponentPages
     /// <returns>As the configuration writes it; "" for nothing.</returns>
     private static string DefaultOf(Value value) => WriteValue(value) is { Length: > 0 } text ? $"`{Cell(text)}`" : "";
 
-    private static string WriteValue(Value value) => value switch
+    public static string WriteValue(Value value) => value switch
     {
         StringValue { Text.Length: > 0 } text => $"\"{text.Text}\"",
         BoolValue truth => truth.Value ? "true" : "false",
