@@ -22,7 +22,7 @@ internal static class WeirCommand
             StatusCommand.Create(),
             DoctorCommand.Create(new HostInspection()),
             NodesCommand.Create(),
-            ClusterCommand.Create(),
+            ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
             ShardsCommand.Create(),
             LanesCommand.Create(answers),
             LedgerCommand.Create(),

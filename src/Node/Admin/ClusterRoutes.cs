@@ -1,17 +1,9 @@
 using Weir.Node.Http.Server;
-using Weir.Node.Logging;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Admin;
-
-/// <summary>All of the cluster, as this node knows it.</summary>
-/// <param name="Node">The node that answers.</param>
-/// <param name="Broker">Null: no node uses one.</param>
-internal sealed record ClusterAnswer(
-    string Node, IReadOnlyList<MemberView> Members, IReadOnlyList<ShardView> Shards, IReadOnlyList<LaneView> Lanes,
-    BrokerView? Broker, DeadLettersView DeadLetters);
 
 /// <param name="GivenBack">Shards that go to other writers.</param>
 /// <param name="Error">"": it was asked with success.</param>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Weir.Node.Cluster;
 using Weir.Node.Http.Server;
 using Weir.Node.Logging;
 using Weir.Protocol.Cluster;
@@ -41,8 +40,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
     /// <summary>Stands for a node where the broker keeps the letter.</summary>
     public const string Broker = "@broker";
 
-    /// <summary>Header that names nodes whose letters are missing from the answer, and why.</summary>
-    public const string MissingHeader = "Weir-Missing";
+    /// <summary>Dead letters in one answer.</summary>
+    public const int LettersMax = 1000;
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -56,8 +55,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
     {
         _ = long.TryParse(context.Request.Query["after"], CultureInfo.InvariantCulture, out var after);
         if (!int.TryParse(context.Request.Query["limit"], CultureInfo.InvariantCulture, out var limit))
-            limit = NodeService.LettersMax;
-        limit = Math.Clamp(limit, 1, NodeService.LettersMax);
+            limit = LettersMax;
+        limit = Math.Clamp(limit, 1, LettersMax);
         var wanted = context.Request.Query["node"].ToString();
         var ofBroker = wanted is "" or Broker ? letters : null;
         List<string> nodes = [];
@@ -95,7 +94,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
             missing.Add($"{Broker}: {failure.Message}");
         }
 
-        if (missing.Count > 0) context.Response.Headers[MissingHeader] = HeaderText(string.Join("; ", missing));
+        if (missing.Count > 0) context.Response.Headers[NodeAnswers.MissingHeader] = HeaderText(string.Join("; ", missing));
         await AdminServer.JsonAsync(context, Page(found, limit));
     }
 

@@ -1,5 +1,4 @@
 using Weir.Node.Http.Server;
-using Weir.Node.Logging;
 using Weir.Routing.Cluster;
 using Weir.Routing.Delivery.Ledger;
 

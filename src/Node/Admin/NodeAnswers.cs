@@ -11,6 +11,11 @@ namespace Weir.Node.Admin;
 /// <summary>Answers a request with what a node answers to one of its own.</summary>
 internal static class NodeAnswers
 {
+    /// <summary>Header that names nodes whose part is missing from an answer, and why.</summary>
+    public const string MissingHeader = "Weir-Missing";
+
+    public const string OverviewPath = "/api/v1/overview";
+
     /// <summary>Nodes that one question is under way to: a quarter of what a node may ask at a time.</summary>
     private const int AskedMax = 256;
 

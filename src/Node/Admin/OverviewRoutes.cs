@@ -10,8 +10,6 @@ namespace Weir.Node.Admin;
 /// <summary><c>/api/v1/overview</c>: whether all of the cluster is well, and what to mend.</summary>
 internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
-    public const string Path = "/api/v1/overview";
-
     /// <summary>Nodes of a fleet whose ledgers are added up for it. Of a larger one, <c>weir ledger</c> does
     /// that.</summary>
     private const int AskedMax = 1024;
@@ -25,7 +23,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     private Task<RecentLines?> _lines = Task.FromResult<RecentLines?>(null);
     private long _askedAt;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
     {
         var lines = await ReadLinesAsync().WaitAsync(context.RequestAborted);
         await AdminServer.JsonAsync(

@@ -14,11 +14,9 @@ namespace Weir.Node.Admin;
 /// <param name="file">Promtail's file without secrets.</param>
 internal sealed class PromtailRoutes(Func<IReadOnlyList<ComponentState>> components, Func<string> file) : IAdminRoutes
 {
-    public const string TargetsPath = "/targets";
-
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(TargetsPath, context => AnswerAsync(context, "Targets", Targets()));
+        routes.MapGet(ProbePaths.Targets, context => AnswerAsync(context, "Targets", Targets()));
         routes.MapGet("/config", context => AdminServer.TextAsync(context, StatusCodes.Status200OK, file()));
         routes.MapGet("/service-discovery", context => AnswerAsync(context, "Service discovery", Discovered()));
     }

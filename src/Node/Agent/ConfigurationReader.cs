@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
-using Weir.Node.Fleet;
 using Weir.Node.Logging;
 using Weir.Node.Modules;
 using Weir.Routing.Configuration.Binding;
@@ -27,6 +26,16 @@ internal sealed record ReadConfiguration(
     IReadOnlyList<ComponentPlan>? Plans, IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings,
     IReadOnlyList<Diagnostic> Findings)
 {
+    /// <summary>Prints why nothing was started.</summary>
+    /// <returns>The exit code.</returns>
+    public static int Refuse(IReadOnlyList<string> errors)
+    {
+        foreach (var error in errors) Console.Error.WriteLine($"{error}\n");
+        Console.Error.WriteLine(
+            $"weir: {errors.Count} error{(errors.Count == 1 ? "" : "s")} in the configuration: nothing was started");
+        return 1;
+    }
+
     /// <summary>Blocks that are left out.</summary>
     public IReadOnlyList<DisabledBlock> Disabled { get; init; } = [];
 
@@ -138,8 +147,8 @@ internal sealed class ConfigurationReader
     {
         var diagnostics = new DiagnosticBag();
         var loaded = _loader.Load(
-            [Parser.Parse(new SourceFile("", $"{RemotecfgOptions.BlockName} {{ }}"))], diagnostics,
-            id => id == RemotecfgOptions.BlockName ? new ServedConfiguration(file) : null, out _);
+            [Parser.Parse(new SourceFile("", "remotecfg { }"))], diagnostics,
+            id => id == "remotecfg" ? new ServedConfiguration(file) : null, out _);
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted());
     }
 

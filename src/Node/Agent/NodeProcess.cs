@@ -10,7 +10,6 @@ using Weir.Node.Http.Server;
 using Weir.Node.Linux;
 using Weir.Node.Logging;
 using Weir.Node.Page;
-using Weir.Node.Sources;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Protocol.Batches;
@@ -34,9 +33,6 @@ internal sealed class NodeProcess(
     NodeSettings settings, ConfigurationReader reader, Predecessor before, ProcessLog log) : IDisposable
 {
     private const string Part = "node";
-
-    /// <summary>Where Promtail's examples listen, on every address.</summary>
-    public const string PromtailPort = ":9080";
 
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly MetricRegistry _metrics = new();
@@ -94,10 +90,10 @@ internal sealed class NodeProcess(
     private async Task<int> RunAsync(ReadConfiguration? early, StopSignals stopping)
     {
         var stop = stopping.Token;
-        if (early?.Plans is null && early is not null) return Refuse(early.Errors);
+        if (early?.Plans is null && early is not null) return ReadConfiguration.Refuse(early.Errors);
         var block = BlockOf<ClusterBlockOptions>(early, "cluster");
         var clustering = settings.Cluster.Apply(block, out var problems);
-        if (problems.Count > 0) return Refuse(problems);
+        if (problems.Count > 0) return ReadConfiguration.Refuse(problems);
         await PrepareStorageAsync();
         var member = await FindMembershipAsync(stop);
         await using var actors = new NodeActors(log, _time);
@@ -140,7 +136,7 @@ internal sealed class NodeProcess(
             stop);
         await delivery.StartAsync(stop);
         var errors = await LoadAsync(graph, early ?? ReadBuiltIn(server.Address, access), stop);
-        if (errors.Count > 0) return Refuse(errors);
+        if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
         await fleet.StartAsync(cluster, stop);
         _unready = "";
         _manager.Ready();
@@ -304,7 +300,8 @@ internal sealed class NodeProcess(
     private IPEndPoint? PromtailEndpoint(ReadConfiguration? early)
     {
         var isInItsPlace = settings.Dialect == Dialect.Promtail;
-        if ((early?.ListenAddress ?? (isInItsPlace ? PromtailPort : "")) is not { Length: > 0 } text) return null;
+        if ((early?.ListenAddress ?? (isInItsPlace ? NodeSettings.PromtailPort : "")) is not { Length: > 0 } text)
+            return null;
         _ = ListenEndpoint.TryParse( // checked when the file was read
             text, isInItsPlace ? IPAddress.Any : IPAddress.Loopback, out var endpoint);
         if (text.StartsWith(':') && !isInItsPlace)
@@ -333,14 +330,6 @@ internal sealed class NodeProcess(
     private static T? BlockOf<T>(ReadConfiguration? read, string name)
         where T : class =>
         read?.Plans?.FirstOrDefault(plan => plan.Name == name)?.Evaluate(_ => null).Options as T;
-
-    internal static int Refuse(IReadOnlyList<string> errors)
-    {
-        foreach (var error in errors) Console.Error.WriteLine($"{error}\n");
-        Console.Error.WriteLine(
-            $"weir: {errors.Count} error{(errors.Count == 1 ? "" : "s")} in the configuration: nothing was started");
-        return 1;
-    }
 
     private ComponentState StateOf(DisabledBlock block) => new(
         block.Id, block.Name, new Health(HealthState.Disabled, block.Reason, _time.GetUtcNow()), [], null, null, null);

@@ -26,8 +26,8 @@ internal sealed record NodeSettings(
     /// <summary>Four times what sources may have waiting for one commit, which has to fit an empty spool.</summary>
     public const long SpoolBytesMin = 32L << 20;
 
-    /// <summary>Where a node stores unless it is told.</summary>
-    public const string StorageOfWeir = "data-weir/";
+    /// <summary>Where Promtail's examples listen, on every address.</summary>
+    public const string PromtailPort = ":9080";
 
     /// <summary>For whom the command line was written.</summary>
     public Dialect Dialect { get; init; }
@@ -68,7 +68,7 @@ internal sealed record NodeSettings(
     {
         Dialect = Dialect.Weir,
         Address = Address ?? new IPEndPoint(IPAddress.Loopback, 0),
-        StoragePath = StoragePath.Length > 0 ? StoragePath : StorageOfWeir,
+        StoragePath = StoragePath.Length > 0 ? StoragePath : StorageFolder.Default,
     };
 
     /// <summary>What the node runs now; null: the built-in configuration.</summary>

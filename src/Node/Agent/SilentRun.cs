@@ -31,7 +31,7 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
         var reader = new ConfigurationReader(
             settings.Stability, settings.Format, new HostInspection(), isRunning: true);
         var read = reader.ReadPath(settings.Configuration!);
-        if (read.Plans is null) return NodeProcess.Refuse(read.Errors);
+        if (read.Plans is null) return ReadConfiguration.Refuse(read.Errors);
         foreach (var warning in read.Warnings)
             log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
         var folder = Directory.CreateTempSubdirectory("weir-dry-run-");
@@ -67,7 +67,7 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
         await using var graph = new Graph(factory.Make, labels, events, _time);
         await delivery.StartAsync(stop);
         var errors = await graph.LoadAsync(plan, stop);
-        if (errors.Count > 0) return NodeProcess.Refuse(errors);
+        if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
         log.Write(LogSeverity.Info, part, "nothing is delivered and no position is kept; it ends at Ctrl-C");
         Task[] work =
         [

@@ -1,4 +1,3 @@
-using Weir.Node.Admin;
 using Weir.Node.Http.Server;
 using Weir.Node.Linux;
 using Weir.Node.Logging;

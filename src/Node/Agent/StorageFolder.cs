@@ -11,6 +11,9 @@ namespace Weir.Node.Agent;
 /// Weir keeps in it is.</summary>
 internal static partial class StorageFolder
 {
+    /// <summary>Where a node stores unless it is told.</summary>
+    public const string Default = "data-weir/";
+
     private const string Part = "node";
     private const uint OthersBits = 0x3f; // octal 077
     private const uint Root = 0;

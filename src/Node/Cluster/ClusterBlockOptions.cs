@@ -1,4 +1,5 @@
 using Weir.Node.Broker;
+using Weir.Node.Cluster.Enrolment;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
@@ -13,7 +14,7 @@ public sealed record ClusterBlockOptions : IValidated
 {
     /// <summary>Shards of each destination unless the configuration says otherwise: enough for
     /// some dozen writers.</summary>
-    public const int ShardsDefault = 16;
+    public const int ShardsDefault = Authority.SlotsDefault;
 
     public const string NameDefault = "weir";
 

@@ -26,9 +26,6 @@ internal sealed class NodeService(
     NodeSelf self, DateTimeOffset countsSince, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
     ISpool spool, IShardOwners? shards, IHandoverLedger? handovers, Action drain) : INodeService
 {
-    /// <summary>Dead letters in one answer.</summary>
-    public const int LettersMax = 1000;
-
     private static readonly TimeSpan DiscardMax = MembershipLimits.AnswerWithin - TimeSpan.FromSeconds(2);
 
     public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
@@ -74,7 +71,7 @@ internal sealed class NodeService(
 
     private async ValueTask<NodeAnswer> ListAsync(ListDeadLetters wanted, CancellationToken cancel)
     {
-        var letters = await spool.ListDeadLettersAsync(wanted.After, Math.Clamp(wanted.Limit, 1, LettersMax), cancel);
+        var letters = await spool.ListDeadLettersAsync(wanted.After, Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax), cancel);
         return Answer(letters.Select(letter => DeadLetterAnswer.Of(self.Id, letter)).ToList());
     }
 

@@ -52,7 +52,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
     public async Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel)
     {
-        var overview = await GetAsync<ClusterOverview>(OverviewRoutes.Path, cancel, JsonText.PageAnswers);
+        var overview = await GetAsync<ClusterOverview>(NodeAnswers.OverviewPath, cancel, JsonText.PageAnswers);
         return overview with { Problems = [.. overview.Problems.Select(Remedies.AddTo)] };
     }
 
@@ -90,7 +90,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     public async Task<List<T>> GetPageAsync<T>(string path, CancellationToken cancel)
     {
         using var answer = await CheckedAsync(await http.GetAsync(path, cancel), cancel);
-        if (answer.Headers.TryGetValues(DeadLetterRoutes.MissingHeader, out var missing))
+        if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing))
             await errors.WriteLineAsync(Readable.Line($"weir: the list is incomplete: {string.Join("; ", missing)}"));
         return await ReadAsync<List<T>>(answer, cancel);
     }

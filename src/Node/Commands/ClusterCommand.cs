@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Weir.Node.Agent;
 using Weir.Node.Cluster.Enrolment;
 
 namespace Weir.Node.Commands;
@@ -6,10 +7,12 @@ namespace Weir.Node.Commands;
 /// <summary><c>weir cluster</c>: makes a fleet, and lets nodes in and out.</summary>
 internal static class ClusterCommand
 {
-    public static Command Create() => new("cluster", "Make a fleet of hosts and writers, and let nodes in and out.")
+    /// <param name="create">This and <paramref name="join"/> run a node, so whoever builds nodes makes them.</param>
+    public static Command Create(Command create, Command join) => new(
+        "cluster", "Make a fleet of hosts and writers, and let nodes in and out.")
     {
-        ClusterStartCommands.CreateCreate(),
-        ClusterStartCommands.CreateJoin(),
+        create,
+        join,
         ClusterTokenCommands.CreateToken(),
         ClusterTokenCommands.CreatePrepare(),
         ClusterDecisionCommands.CreateHosts(),
@@ -38,7 +41,7 @@ internal static class ClusterCommand
     public static Option<string?> StorageOption() => new("--storage.path")
     {
         Description = "The node's folder; that of the service where it is installed, else "
-            + $"{Agent.NodeSettings.StorageOfWeir}.",
+            + $"{StorageFolder.Default}.",
     };
 
     /// <exception cref="IOException">The folder has none.</exception>

@@ -151,7 +151,7 @@ internal static class ClusterStartCommands
     }
 
     private static int SlotsOf(NodeSettings settings) => settings.Cluster.Shards is not { } text
-        ? ClusterBlockOptions.ShardsDefault
+        ? Authority.SlotsDefault
         : int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots is >= 1 and <= 1024 ? slots
         : throw new EnrolmentException($"--cluster.shards {text} is no number from 1 to 1024");
 }

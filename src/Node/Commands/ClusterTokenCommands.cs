@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Linux;
 using Weir.Protocol.Cluster;
@@ -74,7 +73,7 @@ internal static class ClusterTokenCommands
         {
             var root = parsed.GetValue(folder)!;
             var (founding, named) = (Path.Combine(root, "writers", "token"), Complete(parsed.GetValue(addresses)!));
-            var authority = !File.Exists(founding) ? Authority.Create(ClusterBlockOptions.ShardsDefault)
+            var authority = !File.Exists(founding) ? Authority.Create(Authority.SlotsDefault)
                 : new Authority(JoinToken.Read(await File.ReadAllTextAsync(founding)).Key
                     ?? throw new EnrolmentException(
                         $"{founding} is no founding token: remove it, or name another folder"));

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Weir.Node.Admin;
-using Weir.Node.Cluster;
 using Weir.Node.Logging;
 using Weir.Protocol.Fragments;
 
@@ -169,9 +168,9 @@ internal static class DeadLettersCommand
         {
             var after = (letters.Count == 0 ? 0 : letters[^1].Id).ToString(CultureInfo.InvariantCulture);
             var page = await client.GetPageAsync<DeadLetterAnswer>(
-                $"/api/v1/deadletters?limit={NodeService.LettersMax}&after={after}{of}", cancel);
+                $"/api/v1/deadletters?limit={DeadLetterRoutes.LettersMax}&after={after}{of}", cancel);
             letters.AddRange(page);
-            isLast = page.Count < NodeService.LettersMax;
+            isLast = page.Count < DeadLetterRoutes.LettersMax;
         }
 
         return letters;

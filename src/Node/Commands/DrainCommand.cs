@@ -36,7 +36,7 @@ internal static class DrainCommand
 
             var drained = await client.PostAsync<DrainAnswer>(
                 $"{AdminClient.PathOf(wanted ?? cluster.Node, names)}/drain", null, token);
-            var isHost = StatusCommand.IsFleetWithoutBroker(cluster.Members)
+            var isHost = cluster.IsFleetWithoutBroker()
                 && cluster.Members.Any(member => member.Id == drained.Node && !member.Roles.Contains(NodeSelf.Writer));
             client.Output.WriteLine(
                 $"node {names.Of(drained.Node)} drains, and ends{(isHost ? " when nothing waits in its spool" : "")}");

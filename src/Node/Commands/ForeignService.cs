@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Weir.Node.Linux;
@@ -29,7 +28,7 @@ internal sealed class ForeignService(string name)
     /// <returns>Null when it does not run.</returns>
     public async Task<string?> FindProcessAsync()
     {
-        var (_, text) = await ControlAsync("show", "--property=MainPID", "--value", _unit);
+        var (_, text) = await Systemctl.RunAsync("show", "--property=MainPID", "--value", _unit);
         return int.TryParse(text, CultureInfo.InvariantCulture, out var id) && id > 0 ? $"/proc/{id}" : null;
     }
 
@@ -38,7 +37,7 @@ internal sealed class ForeignService(string name)
     /// <returns>What is in the way; "" for nothing.</returns>
     public async Task<string> TakeAsync(string weir)
     {
-        var (isKnown, text) = await ControlAsync("cat", _unit);
+        var (isKnown, text) = await Systemctl.RunAsync("cat", _unit);
         if (!isKnown) return text;
         var line = text.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n')
             .LastOrDefault(line => line.StartsWith(Start, StringComparison.Ordinal) && line.Length > Start.Length);
@@ -69,11 +68,7 @@ internal sealed class ForeignService(string name)
     }
 
     /// <returns>What went wrong; "" for nothing.</returns>
-    public async Task<string> RunAsync(string verb)
-    {
-        var (isDone, text) = await ControlAsync(verb, _unit);
-        return isDone ? "" : $"{text}\n`journalctl -u {_unit}` says more";
-    }
+    public Task<string> RunAsync(string verb) => Systemctl.ControlAsync(verb, _unit);
 
     /// <param name="line">Of the unit, behind <c>ExecStart=</c>.</param>
     /// <param name="command">The same for Weir.</param>
@@ -93,19 +88,7 @@ internal sealed class ForeignService(string name)
 
     private static async Task<string> ReloadAsync()
     {
-        var (isDone, text) = await ControlAsync("daemon-reload");
+        var (isDone, text) = await Systemctl.RunAsync("daemon-reload");
         return isDone ? "" : text;
-    }
-
-    private static async Task<(bool IsDone, string Text)> ControlAsync(params string[] arguments)
-    {
-        var start = new ProcessStartInfo("systemctl", arguments)
-        {
-            RedirectStandardOutput = true, RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        return (process.ExitCode == 0, (process.ExitCode == 0 ? await output : await errors).Trim());
     }
 }

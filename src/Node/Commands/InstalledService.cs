@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Agent;
+using Weir.Node.Linux;
 using Weir.Node.Cluster.Enrolment;
 
 namespace Weir.Node.Commands;
@@ -15,7 +16,7 @@ internal static partial class InstalledService
         && Directory.Exists("/run/systemd/system") && File.Exists("/usr/bin/systemctl");
 
     /// <summary>The folder that a command means.</summary>
-    public static string StorageOr(string? given) => given ?? (Exists ? Storage : NodeSettings.StorageOfWeir);
+    public static string StorageOr(string? given) => given ?? (Exists ? Storage : StorageFolder.Default);
 
     /// <summary>Works in the service's folder as the user that owns it: what is made there is that user's, and no link
     /// that the user has put there leads root elsewhere.</summary>
@@ -41,7 +42,8 @@ internal static partial class InstalledService
     /// <exception cref="IOException">systemd refuses.</exception>
     public static async Task ControlAsync(string verb)
     {
-        if (await new ForeignService("weir").RunAsync(verb) is { Length: > 0 } problem) throw new IOException(problem);
+        if (await Systemctl.ControlAsync(verb, "weir.service") is { Length: > 0 } problem)
+            throw new IOException(problem);
     }
 
     [LibraryImport("libc", EntryPoint = "seteuid")]

@@ -90,10 +90,6 @@ internal static class StatusCommand
         return ExitCodes.Done;
     }
 
-    /// <summary>A node alone is agent and writer.</summary>
-    public static bool IsFleetWithoutBroker(IReadOnlyList<MemberView> members) =>
-        members is not [{ Roles.Count: 2 }] && members.All(member => member.Broker is null);
-
     private static string Describe(ClusterAnswer cluster)
     {
         if (cluster is { Broker: null, Members: [{ Roles: [NodeSelf.Agent] }] })
@@ -105,7 +101,7 @@ internal static class StatusCommand
         var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
         var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));
         return $"{Many(live.Count, "node")}, {Many(writers, "writer")}"
-            + (IsFleetWithoutBroker(cluster.Members) ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
+            + (cluster.IsFleetWithoutBroker() ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
     }
 
     private static string ShardsOf(ClusterAnswer cluster)

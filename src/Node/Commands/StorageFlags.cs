@@ -10,7 +10,7 @@ internal sealed class StorageFlags
 
     private readonly Option<string?> _storage = new("--storage.path")
     {
-        Description = $"Where the spool and the positions are kept; {NodeSettings.StorageOfWeir} unless it is given.",
+        Description = $"Where the spool and the positions are kept; {StorageFolder.Default} unless it is given.",
     };
 
     private readonly Option<string?> _alloy = new("--storage.alloy-path")
@@ -36,7 +36,7 @@ internal sealed class StorageFlags
             // A folder of its own: Alloy's may belong to another user, and Alloy finds its files when it comes back.
             Dialect.Alloy => Path.Combine(given ?? OfAlloy, "weir"),
             Dialect.Promtail => given ?? "",
-            _ => given ?? NodeSettings.StorageOfWeir,
+            _ => given ?? StorageFolder.Default,
         };
         return (storage, parsed.GetValue(_alloy) ?? (dialect == Dialect.Alloy ? given ?? OfAlloy : storage));
     }

@@ -5,6 +5,7 @@ using System.IO.Compression;
 using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Node.Admin;
+using Weir.Node.Http.Server;
 using Weir.Node.Logging;
 
 namespace Weir.Node.Commands;
@@ -15,11 +16,11 @@ internal static class SupportCommand
     // What the node answers has its credentials masked already.
     private static readonly (string File, string Path)[] Answers =
     [
-        ("overview.json", OverviewRoutes.Path), ("cluster.json", "/api/v1/cluster"),
+        ("overview.json", NodeAnswers.OverviewPath), ("cluster.json", "/api/v1/cluster"),
         ("destinations.json", "/api/v1/destinations"), ("configuration.json", "/api/v1/configuration"),
         ("components.json", "/api/v1/components"), ("lanes.json", "/api/v1/lanes"),
         ("actors.json", "/api/v1/actors"), ("cardinality.json", "/api/v1/cardinality"),
-        ("metrics.txt", MetricsRoutes.Path), ("log.txt", LogRoutes.Path),
+        ("metrics.txt", ProbePaths.Metrics), ("log.txt", LogRoutes.Path),
     ];
 
     public static Command Create()

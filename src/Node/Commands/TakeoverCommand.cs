@@ -123,7 +123,7 @@ internal static class TakeoverCommand
     {
         var listens = settings.Address ?? ListenEndpoint.Default;
         if (settings.Address is null && settings.Dialect == Dialect.Promtail)
-            _ = ListenEndpoint.TryParse(read.ListenAddress ?? NodeProcess.PromtailPort, IPAddress.Any, out listens);
+            _ = ListenEndpoint.TryParse(read.ListenAddress ?? NodeSettings.PromtailPort, IPAddress.Any, out listens);
         var host = listens.Address.Equals(IPAddress.Any) || listens.Address.Equals(IPAddress.IPv6Any)
             ? IPAddress.Loopback : listens.Address;
         using var client = new HttpClient { BaseAddress = new Uri($"http://{new IPEndPoint(host, listens.Port)}") };

@@ -17,7 +17,7 @@ public sealed class DeadLetterCommandTests : OperatorTrial
     [Fact]
     public async Task Dead_letters_beyond_a_page_are_listed_and_sent_again()
     {
-        const int Count = 2 * NodeService.LettersMax + 7;
+        const int Count = 2 * DeadLetterRoutes.LettersMax + 7;
         await using var rig = await ClusterRig.StartAsync();
         await rig.ApplyAsync(("loki", new ScriptedPushClient()));
         await rig.Spool.CommitAsync(

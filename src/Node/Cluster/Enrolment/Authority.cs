@@ -13,6 +13,8 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <seealso href="docs/decisions/0061-trust.md"/>
 internal sealed class Authority
 {
+    public const int SlotsDefault = 16;
+
     /// <summary>Begins an operator's token.</summary>
     public const string OperatorPrefix = "weir-operator-";
 

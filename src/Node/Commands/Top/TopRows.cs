@@ -1,5 +1,4 @@
 using System.Globalization;
-using Weir.Node.Admin;
 using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Commands.Top;

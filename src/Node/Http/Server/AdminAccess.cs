@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Weir.Node.Admin;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Http.Server;
@@ -153,7 +152,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         IsProbe(path) || PagePaths.Contains(path) || IsShared(path);
 
     private bool IsShared(PathString path) => (MetricsArePublic && IsMetrics(path))
-        || (TargetsArePublic && path.Equals(PromtailRoutes.TargetsPath, StringComparison.OrdinalIgnoreCase));
+        || (TargetsArePublic && path.Equals(ProbePaths.Targets, StringComparison.OrdinalIgnoreCase));
 
     private Task ChallengeAsync(HttpContext context)
     {
@@ -184,7 +183,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         ProbePaths.All.Any(probe => path.Equals(probe, StringComparison.OrdinalIgnoreCase));
 
     private static bool IsMetrics(PathString path) =>
-        path.Equals(MetricsRoutes.Path, StringComparison.OrdinalIgnoreCase);
+        path.Equals(ProbePaths.Metrics, StringComparison.OrdinalIgnoreCase);
 
     private static bool ChangesState(HttpRequest request) =>
         !HttpMethods.IsGet(request.Method)

@@ -4,6 +4,8 @@ namespace Weir.Node.Http.Server;
 internal static class ProbePaths
 {
     public const string Reload = "/-/reload";
+    public const string Metrics = "/metrics";
+    public const string Targets = "/targets";
 
     public const string Ready = "/-/ready";
     public const string LokiReady = "/ready";

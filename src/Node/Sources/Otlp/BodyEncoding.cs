@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using Weir.Node.Http.Server;
 using Weir.Protocol.Snappy;
 using ZstdSharp;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Weir.Node.Http.Server;
 using Weir.Node.Sources.Api;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Foundation.Metrics;

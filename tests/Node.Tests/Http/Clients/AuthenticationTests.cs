@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Text;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Reading;
-using Weir.Node.Sources.Files.Tailing;
 
 namespace Weir.Node.Tests.Sources.Files;
 
