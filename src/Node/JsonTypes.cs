@@ -2,26 +2,33 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Weir.Node.Admin;
-using Weir.Node.Agent;
-using Weir.Node.Commands;
-using Weir.Node.Exporters.Blackbox;
-using Weir.Node.Exporters.Unix;
-using Weir.Node.Fleet;
-using Weir.Node.FleetServer;
-using Weir.Node.Kubernetes;
-using Weir.Node.Logging;
-using Weir.Node.Modules;
-using Weir.Node.Scraping;
-using Weir.Node.Sources.Api;
-using Weir.Node.Sources.Docker;
+using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.XRay;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Configuration;
+using Weir.Node.Configuration.Modules;
+using Weir.Node.Docker;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Kubernetes.Events;
+using Weir.Node.Kubernetes.Logs;
+using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Metrics.Scraping;
+using Weir.Node.Migration.Promtail;
+using Weir.Node.OpenTelemetry.Receiving;
+using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig;
+using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Sources.Firehose;
 using Weir.Node.Sources.Gelf;
 using Weir.Node.Sources.Journal;
-using Weir.Node.Sources.Kubernetes.Events;
-using Weir.Node.Sources.Kubernetes.Logs;
-using Weir.Node.Sources.Otlp;
+using Weir.Node.Sources.Push;
 using Weir.Node.Sources.Syslog;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Cluster.Membership;
@@ -115,7 +122,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ObjectList<Endpoints>))]
 [JsonSerializable(typeof(ObjectList<EndpointSlice>))]
 [JsonSerializable(typeof(ObjectList<Ingress>))]
-[JsonSerializable(typeof(ObjectList<Kubernetes.Namespace>))]
+[JsonSerializable(typeof(ObjectList<Kubernetes.Api.Namespace>))]
 [JsonSerializable(typeof(ObjectList<Pod>))]
 [JsonSerializable(typeof(ObjectList<PodLogsObject>))]
 [JsonSerializable(typeof(ObjectList<Service>))]

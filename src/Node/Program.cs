@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Weir.Node;
-using Weir.Node.Commands;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Terminal;
 
 return await CommandLine.InvokeAsync(
     WeirCommand.Create(), ForeignCommandLine.Translate(ForeignCommandLine.ProgramName, args),

@@ -1,7 +1,22 @@
 using System.CommandLine;
-using Weir.Node.Agent;
-using Weir.Node.Commands;
-using Weir.Node.Commands.Top;
+using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Cluster.Commands;
+using Weir.Node.Configuration;
+using Weir.Node.Hosting;
+using Weir.Node.Migration.Promtail;
+using Weir.Node.Migration.Shadow;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.LiveTail;
+using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Status;
+using Weir.Node.Operations.Top;
+using Weir.Node.RemoteConfig;
+using Weir.Node.RemoteConfig.Server;
+using Weir.Node.Terminal;
 
 namespace Weir.Node;
 

@@ -1,4 +1,4 @@
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;

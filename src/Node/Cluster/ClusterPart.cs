@@ -1,6 +1,11 @@
-using Weir.Node.Admin;
-using Weir.Node.Http.Server;
-using Weir.Node.Logging;
+using Weir.Node.Operations;
+using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.LiveTail;
+using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Status;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;

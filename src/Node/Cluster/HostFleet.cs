@@ -2,7 +2,7 @@ using Akka.Streams;
 using Google.Protobuf;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;

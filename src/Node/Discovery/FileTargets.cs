@@ -1,5 +1,5 @@
-using Weir.Node.Linux;
-using Weir.Node.Polling;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Polling;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Library;

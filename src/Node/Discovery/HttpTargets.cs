@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Node.Http.Clients;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Library;

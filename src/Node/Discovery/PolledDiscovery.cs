@@ -1,4 +1,4 @@
-using Weir.Node.Polling;
+using Weir.Node.Platform.Polling;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Pipeline.Components;

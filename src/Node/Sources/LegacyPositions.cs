@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

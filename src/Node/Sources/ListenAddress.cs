@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;

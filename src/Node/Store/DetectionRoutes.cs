@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Weir.Node.Http.Server;
-using Weir.Node.Logging;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Protocol.Batches;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 

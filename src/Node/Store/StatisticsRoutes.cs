@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 

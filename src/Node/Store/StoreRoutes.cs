@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Weir.Node.Http.Server;
-using Weir.Node.Logging;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
 using Weir.Protocol.Batches;
 

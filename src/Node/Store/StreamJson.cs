@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Store;

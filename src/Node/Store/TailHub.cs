@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 
 namespace Weir.Node.Store;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Net.WebSockets;
 using System.Text.Json;
-using Weir.Node.Http.Server;
-using Weir.Node.Logging;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;

@@ -1,4 +1,4 @@
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 

@@ -1,5 +1,5 @@
 using Weir.Cluster.Tests.Support;
-using Weir.Node.Broker;
+using Weir.Node.RabbitMq;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Foundation.Metrics;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using RabbitMQ.Client;
-using Weir.Node.Broker;
+using Weir.Node.RabbitMq;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;

@@ -1,5 +1,5 @@
 using Weir.Cluster.Tests.Support;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Spool;
 using Xunit.Abstractions;
 

@@ -1,4 +1,4 @@
-using Weir.Node.Sources.Docker;
+using Weir.Node.Docker;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Docker;

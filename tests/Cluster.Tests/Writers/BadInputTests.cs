@@ -1,7 +1,7 @@
 using System.Net.Security;
 using Weir.Cluster.Tests.Fleet;
-using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.RabbitMq;
 using Weir.Routing.Cluster.Writers;
 using Weir.Support;
 using Xunit.Abstractions;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Weir.Node.Cluster;
-using Weir.Node.Tests.Admin;
+using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Routing.Cluster;
 using Weir.Routing.Delivery;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Logging;
+using Weir.Node.Platform.Logging;
 using Weir.Support;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;

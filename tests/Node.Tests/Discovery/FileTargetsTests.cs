@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Node.Tests.Modules;
+using Weir.Node.Tests.Configuration.Modules;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Tests.Discovery;

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Discovery;
-using Weir.Node.Tests.Http.Clients;
+using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;

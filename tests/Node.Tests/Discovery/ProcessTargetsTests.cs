@@ -1,5 +1,5 @@
 using Weir.Node.Discovery;
-using Weir.Node.Tests.Exporters;
+using Weir.Node.Tests.Metrics.Exporters;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Discovery;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using Weir.Node.Commands;
+using Weir.Node.Terminal;
 
 namespace Weir.Node.Tests.Reference;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Node.Agent;
+using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Syntax;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Protocol.Batches;

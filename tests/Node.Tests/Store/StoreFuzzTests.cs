@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Snappy;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Weir.Node.Http.Clients;
+using Weir.Node.Destinations;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Delivery;

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Weir.Node.Agent;
+using Weir.Node.Hosting;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Support;

@@ -86,8 +86,8 @@ public sealed partial class TidyTests
     {
         string[] allowed =
         [
-            "src/Routing/Foundation/Actors/Supervision.cs", "src/Node/Actors/LoopActor.cs",
-            "src/Node/Actors/TimerScheduler.cs", "src/Node/Program.cs",
+            "src/Routing/Foundation/Actors/Supervision.cs", "src/Node/Platform/Actors/LoopActor.cs",
+            "src/Node/Platform/Actors/TimerScheduler.cs", "src/Node/Program.cs",
         ];
 
         var catches =

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Enrolment;

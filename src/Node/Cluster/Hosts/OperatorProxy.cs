@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Cluster.Hosts;
 
 namespace Weir.Node.Cluster.Hosts;

@@ -9,8 +9,8 @@ using Akka.DistributedData;
 using Akka.Persistence.Sql;
 using Akka.Remote.Transport.DotNetty;
 using Google.Protobuf;
-using Weir.Node.Actors;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Actors;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Foundation.Ports;
 

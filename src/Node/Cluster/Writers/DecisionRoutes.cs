@@ -1,6 +1,6 @@
 using System.Globalization;
-using Weir.Node.Admin;
-using Weir.Node.Http.Server;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;

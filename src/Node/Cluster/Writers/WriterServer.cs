@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
-using Weir.Node.Http.Server;
+using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 

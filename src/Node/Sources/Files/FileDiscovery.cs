@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files;

@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Foundation.Text;

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
-using Weir.Node.Http.Server;
-using Weir.Node.Logging;
-using Weir.Node.Sources.Api;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Sources.Push;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Weir.Node.Http.Server;
-using Weir.Node.Sources.Api;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
 

@@ -1,5 +1,5 @@
-using Weir.Node.Http.Server;
-using Weir.Node.Sources.Api;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 

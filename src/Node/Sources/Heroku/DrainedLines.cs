@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
-using Weir.Node.Http.Server;
-using Weir.Node.Sources.Api;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Syslog;
 

@@ -1,4 +1,4 @@
-using Weir.Node.Sources.Api;
+using Weir.Node.Sources.Push;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 

@@ -1,4 +1,4 @@
-using Weir.Node.Sources.Api;
+using Weir.Node.Sources.Push;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;

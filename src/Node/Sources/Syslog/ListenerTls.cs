@@ -1,6 +1,6 @@
 using System.Net.Security;
-using Weir.Node.Http;
-using Weir.Node.Http.Clients;
+using Weir.Node.Platform.Http;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Weir.Node.Http.Clients;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Support;
 

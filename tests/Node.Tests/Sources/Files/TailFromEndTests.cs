@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Routing.Pipeline.Components;
 

@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Weir.Node.Sources.Firehose;
-using Weir.Node.Tests.Sources.Api;
+using Weir.Node.Tests.Sources.Push;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Pipeline.Relabeling;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Weir.Node.Sources.Heroku;
-using Weir.Node.Tests.Sources.Api;
+using Weir.Node.Tests.Sources.Push;
 using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Tests.Sources.Heroku;

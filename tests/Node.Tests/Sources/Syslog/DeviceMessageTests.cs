@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using Weir.Node.Http.Clients;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Sources.Syslog;
-using Weir.Node.Tests.Http.Clients;
+using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Relabeling;
 

@@ -1,5 +1,5 @@
 using System.IO.Enumeration;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Globbing;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Numerics;
 using System.Runtime.InteropServices;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Reading;
 

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Reading;
 

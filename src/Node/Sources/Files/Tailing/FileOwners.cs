@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Sources.Files.Tailing;

@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;

@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Files.Tailing;
 

@@ -1,4 +1,4 @@
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;

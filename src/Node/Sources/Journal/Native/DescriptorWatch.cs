@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal.Native;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using Weir.Node.Linux;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Sources.Journal.Native;
 

@@ -1,0 +1,61 @@
+using Weir.Node.Checking.Trials;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Formatting;
+
+namespace Weir.Node.Checking.Doctor;
+
+/// <param name="InForce">Credentials are stars; null: the file is new.</param>
+/// <param name="OnDisk">The same; null: the file is gone.</param>
+/// <param name="IsChanged">On disk is another text than in force. Where both look the same, a credential
+/// differs.</param>
+internal sealed record ConfigurationFile(string Name, string? InForce, string? OnDisk, bool IsChanged);
+
+/// <summary>The configuration in force beside that on disk.</summary>
+/// <param name="File">As it was named.</param>
+/// <param name="IsValid">A reload would take over what is on disk.</param>
+/// <param name="Findings">What is wrong with what is on disk, as <c>weir validate</c> finds it.</param>
+internal sealed record ConfigurationAnswer(
+    string File, DateTimeOffset InForceSince, bool IsValid, IReadOnlyList<ConfigurationFile> Files,
+    IReadOnlyList<FindingAnswer> Findings);
+
+/// <summary><c>/api/v1/configuration</c>: of this node. Each request reads and checks what is on disk.</summary>
+/// <param name="path">Null: the built-in configuration.</param>
+/// <param name="reader">Makes one that finds all mistakes.</param>
+internal sealed class ConfigurationRoutes(ConfigurationState state, string? path, Func<ConfigurationReader> reader)
+    : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync);
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        if (state.InForce is not { } inForce)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
+                "no configuration is in force yet: ask again in a moment");
+            return;
+        }
+
+        var onDisk = path is null ? inForce
+            : await ComponentTrial.RunAsync(reader().ReadPath(path), context.RequestAborted);
+        await AdminServer.JsonAsync(context, new ConfigurationAnswer(
+            path ?? BuiltInConfiguration.Name, state.InForceSince, onDisk.Plans is not null,
+            Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));
+    }
+
+    private static List<ConfigurationFile> Compare(
+        IReadOnlyList<SourceFile> inForce, IReadOnlyList<SourceFile> onDisk) =>
+    [
+        .. inForce.Concat(onDisk).Select(file => file.Name).Distinct().Select(name =>
+        {
+            var (before, now) = (Find(inForce, name), Find(onDisk, name));
+            return new ConfigurationFile(name, Shown(before), Shown(now), before?.Text != now?.Text);
+        }),
+    ];
+
+    private static SourceFile? Find(IEnumerable<SourceFile> files, string name) =>
+        files.FirstOrDefault(file => file.Name == name);
+
+    private static string? Shown(SourceFile? file) => file is null ? null : RedactedText.Of(file);
+}

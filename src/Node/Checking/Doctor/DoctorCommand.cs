@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Configuration;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Checking.Doctor;
+
+/// <summary><c>weir doctor</c>: all that is wrong with a running node in one list, each with its remedy. The node
+/// checks its configuration itself, so the findings are true for its user, environment and container.</summary>
+internal static class DoctorCommand
+{
+    /// <param name="host">Answers for this host.</param>
+    public static Command Create(IHostInspection host)
+    {
+        var options = new AdminClient.Options();
+        var path = new ConfigurationArgument.PathArgument("A configuration to check instead; no node is asked.");
+        var stability = new ConfigurationArgument.StabilityOption();
+        var format = new ConfigurationArgument.FormatOptions();
+        var command = new Command(
+            "doctor", "Find what is wrong with a running node and its configuration. Exit code 1: something is; "
+                + "2: the node could not be asked.");
+        path.AddTo(command, isRequired: false);
+        options.AddTo(command);
+        stability.AddTo(command);
+        format.AddTo(command);
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var streams = parsed.InvocationConfiguration;
+            if (path.Value(parsed) is not { } name)
+            {
+                var code = await options.AskAsync(parsed, ExamineAsync, cancel, failure: ExitCodes.Undecided);
+                if (code == ExitCodes.Undecided)
+                    streams.Error.WriteLine("`weir doctor PATH` checks a configuration without a node");
+                return code;
+            }
+
+            var read = await ComponentTrial.RunAsync(
+                new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host).ReadPath(name), cancel);
+            ValidateCommand.Print(name, read, streams.Output, streams.Error);
+            return read.Plans is null || read.Warnings.Count > 0 ? ExitCodes.Failed : ExitCodes.Done;
+        });
+        return command;
+    }
+
+    private static async Task<int> ExamineAsync(AdminClient client, CancellationToken cancel)
+    {
+        var overview = await client.GetOverviewAsync(cancel);
+        var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
+        var configuration = await client.GetAsync<ConfigurationAnswer>("/api/v1/configuration", cancel);
+        var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
+        var problems = overview.Problems.Concat(own.Select(client.Remedies.AddTo))
+            .OrderByDescending(problem => problem.Level).ToList();
+        if (problems.Count == 0)
+        {
+            client.Screen.WriteLine(overview.Sentence, Tone.Good);
+            client.Screen.WriteLine($"The configuration of {overview.Node}, {configuration.File}, has no mistake.");
+            return ExitCodes.Done;
+        }
+
+        client.Screen.WriteLine($"{Amount.Of(problems.Count, "problem")}:", ProblemText.ToneOf(problems[0].Level));
+        foreach (var problem in problems)
+        {
+            client.Screen.WriteLine();
+            ProblemText.Print(problem, overview.Time, client.Screen);
+        }
+
+        return ExitCodes.Failed;
+    }
+
+    private static IEnumerable<Problem> FindInConfiguration(string node, ConfigurationAnswer configuration)
+    {
+        foreach (var finding in configuration.Findings)
+        {
+            yield return new Problem(
+                finding.Severity == "error" ? ProblemLevel.Error : ProblemLevel.Warning, node,
+                $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", finding.Cause,
+                finding.Remedy ?? "correct the file, then `weir reload`", null);
+        }
+
+        if (!configuration.IsValid) yield break; // a reload would be refused
+        foreach (var file in configuration.Files.Where(file => file.IsChanged))
+        {
+            yield return new Problem(
+                ProblemLevel.Warning, node, file.Name, "configuration",
+                "it has changed on disk, and the former text is still in force", "`weir reload`", null);
+        }
+    }
+
+    /// <summary>An upgrade of the package leaves the former program running.</summary>
+    private static IEnumerable<Problem> FindOtherVersion(string node, ClusterAnswer cluster) => cluster.Members
+        .Where(member => member.Id == cluster.Node && member.Version != NodeVersion.Text)
+        .Select(member => new Problem(
+            ProblemLevel.Warning, node, "version", $"nodes/{member.Id}",
+            $"the node runs {member.Version}, and this program is {NodeVersion.Text}",
+            "after an upgrade, restart the node", null));
+}

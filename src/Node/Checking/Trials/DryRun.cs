@@ -1,0 +1,34 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Settings;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Checking.Trials;
+
+/// <summary><c>weir run --dry-run</c>: prints what would be pushed. It ends at a signal, or when nobody reads its
+/// output.</summary>
+internal sealed class DryRun(NodeSettings settings, ProcessLog log, TextWriter output)
+{
+    private const string Part = "dry run";
+
+    /// <returns>The exit code: 0 after a stop, 1 when the configuration cannot run.</returns>
+    public async Task<int> RunAsync(CancellationToken cancel)
+    {
+        using var stop = new StopSignals(cancel);
+        return await new SilentRun(settings, log, Part).RunAsync(
+            (component, endpoint) => Open(component, endpoint, stop), stop.Token);
+    }
+
+    private PrintingPushClient Open(string component, IEndpointOptions endpoint, StopSignals stop)
+    {
+        var url = HttpAddress.Parse(endpoint.Url);
+        var where = url.GetComponents(
+            UriComponents.SchemeAndServer | UriComponents.PathAndQuery, UriFormat.UriEscaped);
+        log.Write(LogSeverity.Info, Part, "would push to", new LogField("destination", component),
+            new LogField("url", where));
+        var name = endpoint.Name.Length > 0 ? endpoint.Name : url.Authority;
+        return new PrintingPushClient(component, name, output, stop.Stop);
+    }
+}

@@ -1,0 +1,53 @@
+using System.CommandLine;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Spool;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Cluster.Commands;
+
+/// <summary><c>weir cluster</c>: makes a fleet, and lets nodes in and out.</summary>
+internal static class ClusterCommand
+{
+    /// <param name="create">This and <paramref name="join"/> run a node, so whoever builds nodes makes them.</param>
+    public static Command Create(Command create, Command join) => new(
+        "cluster", "Make a fleet of hosts and writers, and let nodes in and out.")
+    {
+        create,
+        join,
+        ClusterTokenCommands.CreateToken(),
+        ClusterTokenCommands.CreatePrepare(),
+        ClusterDecisionCommands.CreateHosts(),
+        ClusterDecisionCommands.CreateRevoke(),
+        ClusterDecisionCommands.CreateLimit(),
+        ClusterLeaveCommand.Create(),
+    };
+
+    /// <summary>Says a failure in one line.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(ParseResult parsed, Func<Task<int>> run)
+    {
+        try
+        {
+            return await run();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            var hint = failure is UnauthorizedAccessException ? " Run it as the node's user, or with sudo." : "";
+            await parsed.InvocationConfiguration.Error.WriteLineAsync($"weir: {failure.Message}{hint}");
+            return ExitCodes.Failed;
+        }
+    }
+
+    /// <summary>The option of the commands that work on a node's folder.</summary>
+    public static Option<string?> StorageOption() => new("--storage.path")
+    {
+        Description = "The node's folder; that of the service where it is installed, else "
+            + $"{StorageFolder.Default}.",
+    };
+
+    /// <exception cref="IOException">The folder has none.</exception>
+    public static Membership ReadMembership(string storage) => Membership.Read(storage)
+        ?? throw new EnrolmentException(
+            $"the node in {storage} is in no cluster: name its folder with --storage.path, or run `weir cluster "
+            + "create`");
+}

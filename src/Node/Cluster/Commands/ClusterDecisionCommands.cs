@@ -1,0 +1,87 @@
+using System.CommandLine;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.Cluster.Commands;
+
+/// <summary><c>weir cluster hosts</c>, <c>revoke</c> and <c>limit</c>: what writers remember for the whole
+/// cluster.</summary>
+internal static class ClusterDecisionCommands
+{
+    private const string NotStored =
+        "weir: it is in force, but the writer's database has not taken it yet: `weir status` says why";
+
+    public static Command CreateHosts()
+    {
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        return Asking(new Command("hosts", "List the hosts that have joined, and those that are revoked.") { json },
+            async (parsed, client, cancel) =>
+            {
+                const string Path = "/api/v1/hosts";
+                if (parsed.GetValue(json)) return await client.PrintAsync(Path, cancel);
+                var table = new TextTable("host", new Column("id") { IsWhole = true }, "state", "since");
+                foreach (var host in await client.GetAsync<List<EnrolledHost>>(Path, cancel))
+                {
+                    var state = host.IsRevoked ? new Cell("revoked", Tone.Bad) : "enrolled";
+                    table.Add(host.Name, host.Id, state, $"{host.Since:u}");
+                }
+
+                table.Print(client.Screen);
+                return ExitCodes.Done;
+            });
+    }
+
+    public static Command CreateRevoke()
+    {
+        var host = new Argument<string>("HOST") { Description = "Its name or id, as `weir cluster hosts` lists it." };
+        return Asking(new Command("revoke", "Let no writer take anything from a host any more, for good.") { host },
+            async (parsed, client, cancel) =>
+            {
+                var revoked = await client.PostAsync<HostRevoked>(
+                    $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(host)!)}/revoke", null, cancel);
+                client.Output.WriteLine(Readable.Line($"host {revoked.Name} ({revoked.Id}) is revoked"));
+                if (!revoked.IsStored) client.Errors.WriteLine(NotStored);
+                return ExitCodes.Done;
+            });
+    }
+
+    public static Command CreateLimit()
+    {
+        var tenant = new Argument<string>("TENANT") { Description = "As the endpoints know it." };
+        var rate = new Argument<string>("RATE")
+        {
+            Description = "Bytes of lines a second to each endpoint, as 4MiB; 0 for what the configuration says.",
+        };
+        var burst =
+            new Option<string?>("--burst") { Description = "What may go at once after a pause; RATE by default." };
+        return Asking(
+            new Command("limit", "Hold a tenant to a rate, over all writers together.") { tenant, rate, burst },
+            async (parsed, client, cancel) =>
+            {
+                var perSecond = BytesOf(parsed.GetValue(rate)!);
+                var limited = await client.PostAsync<TenantLimited>(
+                    $"/api/v1/tenants/{Uri.EscapeDataString(parsed.GetValue(tenant)!)}/limit?rate={perSecond}"
+                    + $"&burst={(parsed.GetValue(burst) is { } text ? BytesOf(text) : perSecond)}", null, cancel);
+                client.Output.WriteLine(Readable.Line(limited.RateBytes > 0
+                    ? $"tenant {limited.Tenant} is held to {Readable.Bytes(limited.RateBytes)} a second"
+                    : $"tenant {limited.Tenant} has the limits of the configuration"));
+                if (!limited.IsStored) client.Errors.WriteLine(NotStored);
+                return ExitCodes.Done;
+            });
+    }
+
+    private static long BytesOf(string text) => text == "0" ? 0
+        : ByteSize.TryParse(text, out var size, out var problem) ? size.Bytes
+        : throw new AdminRefusalException($"{text}: {problem}");
+
+    private static Command Asking(Command command, Func<ParseResult, AdminClient, CancellationToken, Task<int>> ask)
+    {
+        var options = new AdminClient.Options();
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) =>
+            options.AskAsync(parsed, (client, token) => ask(parsed, client, token), cancel));
+        return command;
+    }
+}

@@ -1,0 +1,135 @@
+using System.CommandLine;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Terminal;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Time;
+
+namespace Weir.Node.Cluster.Commands;
+
+/// <summary><c>weir cluster token</c> and <c>weir cluster prepare</c>. Neither needs a node that runs.</summary>
+internal static class ClusterTokenCommands
+{
+    /// <summary>Addresses in a token: one that answers is enough.</summary>
+    private const int AddressesMax = 4;
+
+    public static readonly TimeSpan LifeDefault = TimeSpan.FromHours(24);
+
+    /// <summary>Of a token that lies in a volume or a Secret, for hosts that come at any time.</summary>
+    private static readonly TimeSpan PreparedLifeDefault = TimeSpan.FromDays(365);
+
+    public static Command CreateToken()
+    {
+        var storage = ClusterCommand.StorageOption();
+        var writer = new Option<bool>("--writer") { Description = "For a further writer, not a host." };
+        var operators = new Option<bool>("--operator")
+        {
+            Description = "The token that lets commands and the page see and steer the fleet on any node.",
+        };
+        var tenants = new Option<string[]>("--tenant")
+        {
+            Description = "A tenant that the host may send for; may be given several times. Without it: all.",
+        };
+        var (life, addresses) =
+            (LifeOption(LifeDefault), AddressOption("Where nodes reach a writer, such as a load balancer"));
+        var command = new Command("token", "Print a token with which nodes join. Run it on a writer.")
+        {
+            writer, operators, tenants, life, addresses, storage,
+        };
+        command.Validators.Add(parsed =>
+        {
+            Option[] kinds = [writer, operators, tenants];
+            if (kinds.Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
+                parsed.AddError("--writer, --operator and --tenant exclude each other");
+        });
+        command.SetAction((parsed, _) => ClusterCommand.RunAsync(parsed, async () =>
+        {
+            var member = ClusterCommand.ReadMembership(InstalledService.StorageOr(parsed.GetValue(storage)));
+            if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer makes tokens");
+            await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.GetValue(operators)
+                ? new Authority(member.Stored.Key).OperatorToken
+                : Write(
+                    member, parsed.GetValue(writer), LifeOf(parsed.GetValue(life)!), parsed.GetValue(tenants),
+                    parsed.GetValue(addresses)));
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    public static Command CreatePrepare()
+    {
+        var folder = new Argument<string>("FOLDER")
+        {
+            Description = "Gets writers/token, writers/operator-token and hosts/token. Given again, only the hosts' "
+                + "token is new.",
+        };
+        var (life, addresses) = (LifeOption(PreparedLifeDefault), AddressOption("Where nodes will reach a writer"));
+        addresses.Required = true;
+        var command =
+            new Command("prepare", "Make the tokens of a cluster before any node runs, for compose and Kubernetes.")
+        {
+            folder, addresses, life,
+        };
+        command.SetAction((parsed, _) => ClusterCommand.RunAsync(parsed, async () =>
+        {
+            var root = parsed.GetValue(folder)!;
+            var (founding, named) = (Path.Combine(root, "writers", "token"), Complete(parsed.GetValue(addresses)!));
+            var authority = !File.Exists(founding) ? Authority.Create(Authority.SlotsDefault)
+                : new Authority(JoinToken.Read(await File.ReadAllTextAsync(founding)).Key
+                    ?? throw new EnrolmentException(
+                        $"{founding} is no founding token: remove it, or name another folder"));
+            var expiresAt = TimeProvider.System.GetUtcNow() + LifeOf(parsed.GetValue(life)!);
+            await SaveAsync(founding, JoinToken.Write(FoundingToken(authority, named)));
+            await SaveAsync(Path.Combine(root, "writers", "operator-token"), authority.OperatorToken);
+            await SaveAsync(
+                Path.Combine(root, "hosts", "token"),
+                JoinToken.Write(authority.CreateToken(named, false, expiresAt, [])));
+            await parsed.InvocationConfiguration.Output.WriteLineAsync(
+                $"Give {founding} to writers, and to nobody else: it is the cluster's key.\n"
+                + $"Give {Path.Combine(root, "hosts", "token")} to hosts. It expires at {expiresAt:u}.\n"
+                + "Nodes read their token with --cluster.token-file.");
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    /// <summary>Holds the cluster's key, so its holder is a writer without asking anybody. It cannot expire.</summary>
+    public static TokenContent FoundingToken(Authority authority, IEnumerable<string> addresses)
+    {
+        var token = authority.CreateToken(addresses, isForWriters: true, DateTimeOffset.UnixEpoch, []);
+        token.Key = authority.Key;
+        return token;
+    }
+
+    /// <param name="addresses">Null or none: those of this writer and of others that it knows.</param>
+    public static string Write(
+        Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null)
+    {
+        var named = addresses is [_, ..] ? Complete(addresses)
+            : writer.Addresses.Prepend(WriterAddress.Of(writer.Stored).Advertised).Distinct().Take(AddressesMax);
+        return JoinToken.Write(new Authority(writer.Stored.Key).CreateToken(
+            named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? []));
+    }
+
+    private static string[] Complete(string[] addresses) =>
+        Array.ConvertAll(addresses, address => WriterAddress.Complete(address, WriterAddress.PortDefault));
+
+    private static Option<string[]> AddressOption(string description) =>
+        new("--address") { Description = $"{description}, as HOST or HOST:PORT; may be given several times." };
+
+    private static Option<string> LifeOption(TimeSpan standard) => new("--expires")
+    {
+        Description = "For how long nodes can join with it. Those that have joined stay.",
+        DefaultValueFactory = _ => $"{standard.TotalHours:0}h",
+    };
+
+    private static TimeSpan LifeOf(string text) =>
+        GoDuration.TryParse(text, out var life, out _) && life > TimeSpan.Zero
+        ? life : throw new EnrolmentException($"--expires {text} is no duration: write it as 30m or 720h");
+
+    private static Task SaveAsync(string path, string token)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        return WholeFile.ReplaceAsync(path, token + "\n", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+}

@@ -1,0 +1,121 @@
+using System.CommandLine;
+using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>The path and the format that several commands take.</summary>
+internal static class ConfigurationArgument
+{
+    public static Argument<string> Required(string description) => new("PATH") { Description = description };
+
+    /// <summary>The path of a command that checks or runs a configuration; Promtail's way to give it counts
+    /// too.</summary>
+    public sealed class PathArgument
+    {
+        private readonly Argument<string?> _path;
+
+        private readonly Option<string?> _file = new("--config.file")
+        {
+            Description = "PATH, as Promtail takes it.",
+            Hidden = true,
+        };
+
+        public PathArgument(string description) =>
+            _path = new Argument<string?>("PATH") { Description = description, Arity = ArgumentArity.ZeroOrOne };
+
+        public void AddTo(Command command, bool isRequired)
+        {
+            command.Add(_path);
+            command.Add(_file);
+            command.Validators.Add(parsed =>
+            {
+                var given = parsed.GetValue(_path) is not null;
+                if (given && parsed.GetValue(_file) is not null)
+                    parsed.AddError("give the configuration once: a PATH or --config.file, not both");
+                if (isRequired && !given && parsed.GetValue(_file) is null)
+                    parsed.AddError("which configuration? Give the PATH of a file or folder");
+            });
+        }
+
+        public string? Value(ParseResult parsed) => parsed.GetValue(_path) ?? parsed.GetValue(_file);
+    }
+
+    /// <summary>How settled components have to be.</summary>
+    public sealed class StabilityOption
+    {
+        private static readonly Dictionary<string, Stability> Levels = new(StringComparer.Ordinal)
+        {
+            ["generally-available"] = Stability.GenerallyAvailable,
+            ["public-preview"] = Stability.PublicPreview,
+            ["experimental"] = Stability.Experimental,
+        };
+
+        private readonly Option<string> _level = new("--stability.level")
+        {
+            Description = "The least settled components that may run: generally-available, public-preview or "
+                + "experimental.",
+            DefaultValueFactory = _ => "generally-available",
+        };
+
+        public StabilityOption() => _level.AcceptOnlyFromAmong([.. Levels.Keys]);
+
+        public void AddTo(Command command) => command.Add(_level);
+
+        public Stability Value(ParseResult parsed) => Levels[parsed.GetValue(_level)!];
+    }
+
+    /// <summary>The options that say in what language the configuration is written.</summary>
+    public sealed class FormatOptions
+    {
+        private readonly Option<string?> _format = new("--config.format")
+        {
+            Description = "The language of the configuration, alloy or promtail; recognised unless given.",
+        };
+
+        private readonly Option<bool> _expand = new("--config.expand-env")
+        {
+            Description = "Of Promtail's file: put environment variables in the place of ${NAME}.",
+        };
+
+        private readonly Option<bool> _bypass = new("--config.bypass-conversion-errors")
+        {
+            Description = "Of Promtail's file: go on without what has no equivalent.",
+        };
+
+        private readonly Option<bool> _skip = new("--skip-unsupported")
+        {
+            Description = "Run without the components that Weir does not have, and without what needs them.",
+        };
+
+        private readonly Option<string?> _extra = new(ForeignFlags.ExtraArguments)
+        {
+            Description = "Of Promtail's file: its flags, as Alloy passes them on; -config.expand-env counts.",
+            Hidden = true,
+        };
+
+        private readonly PromtailFlagOptions _flags = new();
+
+        public FormatOptions() => _format.AcceptOnlyFromAmong("alloy", "promtail");
+
+        public void AddTo(Command command)
+        {
+            command.Add(_format);
+            command.Add(_expand);
+            command.Add(_bypass);
+            command.Add(_skip);
+            command.Add(_extra);
+            _flags.AddTo(command);
+        }
+
+        public ConfigurationFormat Value(ParseResult parsed) => new(
+            parsed.GetValue(_format) is { } format ? format == "promtail" : null,
+            parsed.GetValue(_expand)
+                || parsed.GetValue(_extra)?.Contains("config.expand-env", StringComparison.Ordinal) == true,
+            parsed.GetValue(_bypass), parsed.GetValue(_skip))
+        {
+            Flags = _flags.Value(parsed),
+        };
+    }
+}

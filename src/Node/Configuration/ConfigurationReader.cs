@@ -1,0 +1,232 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using Weir.Node.Configuration.Modules;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Doctor;
+using Weir.Routing.Configuration.Evaluation;
+using Weir.Routing.Configuration.Library;
+using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Configuration.Promtail;
+using Weir.Routing.Configuration.Syntax;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>A configuration after reading and checking.</summary>
+/// <param name="Plans">The components that are known before anything runs, in order of evaluation; null when there are
+/// errors.</param>
+/// <param name="Errors">Error messages; empty when there are plans.</param>
+/// <param name="Warnings">Warning messages.</param>
+/// <param name="Findings">Errors and warnings, ordered by place.</param>
+internal sealed record ReadConfiguration(
+    IReadOnlyList<ComponentPlan>? Plans, IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings,
+    IReadOnlyList<Diagnostic> Findings)
+{
+    /// <summary>Prints why nothing was started.</summary>
+    /// <returns>The exit code.</returns>
+    public static int Refuse(IReadOnlyList<string> errors)
+    {
+        foreach (var error in errors) Console.Error.WriteLine($"{error}\n");
+        Console.Error.WriteLine(
+            $"weir: {errors.Count} error{(errors.Count == 1 ? "" : "s")} in the configuration: nothing was started");
+        return 1;
+    }
+
+    /// <summary>Blocks that are left out.</summary>
+    public IReadOnlyList<DisabledBlock> Disabled { get; init; } = [];
+
+    /// <summary>Warnings of what the operator should not learn from missing lines.</summary>
+    public IEnumerable<Diagnostic> Doubts => Findings.Where(finding =>
+        finding.Severity == DiagnosticSeverity.Warning && ConfigurationDoctor.MattersWhileRunning(finding.Code));
+
+    /// <summary>What was read.</summary>
+    public IReadOnlyList<SourceFile> Files { get; init; } = [];
+
+    /// <summary>The same in Alloy's language. It differs from the file when that is one of Promtail.</summary>
+    public IReadOnlyList<SourceFile> Sources { get; init; } = [];
+
+    /// <summary>The address at which a Promtail file lets its server listen, as <c>host:port</c> or <c>:port</c>; ""
+    /// when its server is off, null when it says nothing.</summary>
+    public string? ListenAddress { get; init; }
+
+    /// <summary>The positions file of a Promtail file; null for other files.</summary>
+    public string? PositionsFile { get; init; }
+
+    /// <summary>A Promtail file is read with <c>-stdin</c>.</summary>
+    public bool ReadsInput =>
+        PositionsFile is not null && Plans?.Any(plan => plan.Name == "loki.source.stdin") == true;
+
+    /// <summary>A Promtail file without comments and secrets; "" for others.</summary>
+    public string Masked { get; init; } = "";
+
+    /// <summary>SHA-256 of the text, in hexadecimal digits.</summary>
+    public string Digest { get; init; } = "";
+
+    /// <summary>The places of the components' blocks, by id.</summary>
+    public IReadOnlyDictionary<string, SourcePlace> Places { get; init; } = new Dictionary<string, SourcePlace>();
+
+    /// <summary>Plans the components from the exports of those that run. The graph asks again when these exports
+    /// change.</summary>
+    public PlanGraph Plan { get; init; } = _ => GraphPlan.Of(Plans ?? []);
+
+    public static ReadConfiguration Of(IReadOnlyList<ComponentPlan>? plans, IReadOnlyList<Diagnostic> findings) =>
+        new(plans, Rendered(findings, DiagnosticSeverity.Error), Rendered(findings, DiagnosticSeverity.Warning),
+            findings);
+
+    private static List<string> Rendered(IEnumerable<Diagnostic> findings, DiagnosticSeverity severity) =>
+    [
+        .. findings.Where(finding => finding.Severity == severity)
+            .Select(finding => DiagnosticRenderer.Render(finding).TrimEnd()),
+    ];
+}
+
+/// <summary>Reads configuration files and turns them into plans of components.</summary>
+internal sealed class ConfigurationReader
+{
+    private readonly ConfigurationLoader _loader;
+    private readonly ConfigurationFormat _format;
+    private readonly IHostInspection? _host;
+    private readonly bool _isRunning;
+
+    /// <param name="host">Used to look for mistakes that do not prevent loading; null: no such check.</param>
+    /// <param name="isRunning">The configuration is about to run here. Only mistakes that matter then are
+    /// reported.</param>
+    public ConfigurationReader(
+        Stability least, ConfigurationFormat format, IHostInspection? host = null, bool isRunning = false)
+    {
+        (_host, _isRunning) = (host, isRunning);
+        _format = format;
+        var catalog = ComponentCatalog.Scan(typeof(Graph).Assembly, typeof(ConfigurationReader).Assembly);
+        var library = StandardLibrary.For(FactsOfHost(isChecking: host is not null && !isRunning));
+        _loader = new ConfigurationLoader(catalog, library, least, format.SkipsUnsupported);
+    }
+
+    /// <summary>Whether the last file was one of Promtail.</summary>
+    public bool IsPromtail { get; private set; }
+
+    /// <summary>Reads a file, or all <c>*.alloy</c> files of a folder as one configuration.</summary>
+    public ReadConfiguration ReadPath(string path)
+    {
+        try
+        {
+            var files = ModuleFiles.Read(path);
+            IsPromtail = _format.IsPromtail ?? (files is [var only] && PromtailFile.IsLikely(only));
+            if (IsPromtail) return ReadPromtail(files);
+            return _format.Flags.First is { } flag ? RefuseFlag(path, flag) : Read(files);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            var place = new SourcePlace(new SourceFile(path, ""), 0, 0);
+            var finding = new Diagnostic(
+                DiagnosticSeverity.Error, place, $"cannot be read: {unreadable.Message}") { Code = "unreadable" };
+            return new ReadConfiguration(null, [$"{path}: {finding.Message}"], [], [finding]);
+        }
+    }
+
+    public ReadConfiguration Read(IReadOnlyList<SourceFile> files)
+    {
+        IReadOnlyList<SyntaxTree> trees = [.. files.Select(Parser.Parse)];
+        var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees);
+        if (_host is not null) ConfigurationDoctor.Examine(understood, trees, _host, diagnostics, _isRunning);
+        return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
+        {
+            Plan = exportsOf => Plan(trees, exportsOf), Disabled = loaded?.Disabled ?? [],
+            Digest = DigestOf(files),
+            Places = understood.GroupBy(block => block.Id)
+                .ToDictionary(block => block.Key, block => block.First().Place),
+            Files = files, Sources = files,
+        };
+    }
+
+    /// <summary>Checks what nodes are to get by <c>remotecfg</c>. Files that it names are those of the nodes.</summary>
+    public ReadConfiguration ReadServed(SourceFile file)
+    {
+        var diagnostics = new DiagnosticBag();
+        var loaded = _loader.Load(
+            [Parser.Parse(new SourceFile("", "remotecfg { }"))], diagnostics,
+            id => id == "remotecfg" ? new ServedConfiguration(file) : null, out _);
+        return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted());
+    }
+
+    private static string DigestOf(IEnumerable<SourceFile> files) => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', files.Select(file => file.Text)))));
+
+    private GraphPlan Plan(IReadOnlyList<SyntaxTree> trees, Func<string, object?> exportsOf)
+    {
+        var diagnostics = new DiagnosticBag();
+        var loaded = _loader.Load(trees, diagnostics, exportsOf, out _);
+        return loaded is null
+            ? new GraphPlan([], [], [], ReadConfiguration.Of(null, diagnostics.Sorted()).Errors)
+            : new GraphPlan(PlansOf(loaded), loaded.ShapedBy, loaded.Awaited, []);
+    }
+
+    // Settings come last, because logging.write_to may refer to components.
+    private static List<ComponentPlan> PlansOf(LoadedConfiguration loaded) =>
+        [.. loaded.Components.Concat(loaded.Settings).Select(PlanOf)];
+
+    private ReadConfiguration ReadPromtail(IReadOnlyList<SourceFile> files)
+    {
+        if (files.Count > 1) throw new IOException("a configuration of Promtail is one file, not a folder");
+        var diagnostics = new DiagnosticBag();
+        var conversion = PromtailConverter.Convert(
+            files[0], Environment.GetEnvironmentVariable, _format.ExpandEnvironment, diagnostics, _format.Flags);
+        var converting = ReadConfiguration.Of(null, diagnostics.Sorted());
+        if (conversion is null || (diagnostics.HasErrors && !_format.BypassErrors))
+            return converting with { Files = files };
+        var read = Read([new SourceFile($"{files[0].Name} (converted)", conversion.AlloyText)]);
+        var located = ReadConfiguration.Of(null, conversion.InFile(read.Findings));
+        return read with
+        {
+            Errors = located.Errors,
+            Warnings = [.. converting.Errors, .. converting.Warnings, .. located.Warnings],
+            Findings = [.. converting.Findings.Select(Bypassed), .. located.Findings],
+            ListenAddress = conversion.ListenAddress,
+            PositionsFile = conversion.PositionsFile,
+            Masked = conversion.Masked,
+            Files = files,
+        };
+    }
+
+    private static ReadConfiguration RefuseFlag(string path, string flag)
+    {
+        var diagnostics = new DiagnosticBag();
+        diagnostics.Error(new SourcePlace(new SourceFile(path, ""), 0, 0),
+            $"--{flag} belongs to a file of Promtail, and this is none",
+            "loki.write \"default\" { endpoint { url = … } } says here where lines go, and --server.http.listen-addr "
+            + "where the node listens");
+        return ReadConfiguration.Of(null, diagnostics.Sorted());
+    }
+
+    // The operator has chosen to ignore errors of the conversion.
+    private static Diagnostic Bypassed(Diagnostic finding) => finding with { Severity = DiagnosticSeverity.Warning };
+
+    private static ComponentPlan PlanOf(ConfiguredBlock block) => new(
+        block.Id, block.Name, block.References, exportsOf => Evaluate(block, exportsOf),
+        block.Description.Exports == typeof(ModuleExports));
+
+    private static PlanResult Evaluate(ConfiguredBlock block, Func<string, object?> exportsOf)
+    {
+        var diagnostics = new DiagnosticBag();
+        var options = block.Evaluate(exportsOf, diagnostics);
+        return new PlanResult(options, ReadConfiguration.Of(null, diagnostics.Sorted()).Errors);
+    }
+
+    private static HostFacts FactsOfHost(bool isChecking) => new()
+    {
+        IsChecking = isChecking,
+        Environment = Environment.GetEnvironmentVariable,
+        Hostname = Environment.MachineName,
+        Os = "linux",
+        Arch = RuntimeInformation.ProcessArchitecture switch
+        {
+            Architecture.X64 => "amd64",
+            Architecture.Arm64 => "arm64",
+            var other => other.ToString().ToLowerInvariant(),
+        },
+        Version = NodeVersion.Text,
+    };
+}

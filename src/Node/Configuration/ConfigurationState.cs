@@ -1,0 +1,85 @@
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>What the API shows of the configuration.</summary>
+/// <param name="File">As it was named.</param>
+/// <param name="InForceSince">When the one that runs was taken over.</param>
+/// <param name="Errors">Why the newest one was not; empty when it was.</param>
+/// <param name="Doubts">What loads and likely does not do what is meant.</param>
+internal sealed record ConfigurationStatus(
+    string File, DateTimeOffset InForceSince, IReadOnlyList<string> Errors, IReadOnlyList<string> Doubts);
+
+/// <summary>How the newest configuration is: shown beside the components while somebody should look at it.</summary>
+internal sealed class ConfigurationState(string file, MetricRegistry metrics, TimeProvider time)
+{
+    private const string Id = "configuration";
+
+    private readonly Metric _isInForce = metrics.Gauge(
+        "weir_config_last_load_successful", "1 when the newest configuration is in force.").With();
+
+    private readonly Metric _inForceSince = metrics.Gauge(
+        "weir_config_last_load_success_timestamp_seconds", "When the configuration in force was taken over.").With();
+
+    private readonly Metric _loads =
+        metrics.Counter("weir_config_loads_total", "Configurations that were taken over.").With();
+
+    private readonly Metric _failures =
+        metrics.Counter("weir_config_load_failures_total", "Configurations that were not taken over.").With();
+
+    // Without a cluster's name: its agents and writers differ on purpose, which an alert of Alloy's would call drift.
+    private readonly MetricFamily _digest = metrics.Gauge(
+        "alloy_config_hash", "Always 1; the label has the hash of the configuration in force.", "sha256");
+
+    private string _digestShown = "";
+    private volatile ComponentState? _shown;
+    private volatile ReadConfiguration? _inForce;
+    private DateTimeOffset _since;
+    private IReadOnlyList<string> _doubts = [];
+
+    /// <summary>The file of Promtail that is in force, without secrets; "" for others.</summary>
+    public string Masked { get; private set; } = "";
+
+    /// <summary>Empty while all is well.</summary>
+    public IReadOnlyList<ComponentState> Shown => _shown is { } shown ? [shown] : [];
+
+    /// <summary>Null until there is one.</summary>
+    public ReadConfiguration? InForce => _inForce;
+
+    public DateTimeOffset InForceSince => _since;
+
+    public void Taken(ReadConfiguration read)
+    {
+        _inForce = read;
+        _since = time.GetUtcNow();
+        Masked = read.Masked;
+        _doubts = [.. read.Doubts.Select(doubt => $"{doubt.Place}: {doubt.Message}")];
+        _loads.Increment();
+        _digest.Remove(_digestShown);
+        _digestShown = read.Digest;
+        _digest.With(_digestShown).Set(1);
+        _isInForce.Set(1);
+        _inForceSince.Set(_since.ToUnixTimeSeconds());
+        _shown = _doubts.Count == 0 ? null : StateOf(HealthState.Degraded, First(_doubts), []);
+    }
+
+    /// <param name="errors">Rendered; at least one.</param>
+    public void Refused(IReadOnlyList<string> errors)
+    {
+        _failures.Increment();
+        _isInForce.Set(0);
+        _shown = StateOf(
+            HealthState.Unhealthy,
+            $"{file} was not taken over at {time.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss'Z'}, the one of "
+            + $"{_since:yyyy-MM-dd'T'HH:mm:ss'Z'} stays in force: {First(errors)}", errors);
+    }
+
+    private ComponentState StateOf(HealthState state, string message, IReadOnlyList<string> errors) => new(
+        Id, Id, new Health(state, message, time.GetUtcNow()), [], null, null,
+        new ConfigurationStatus(file, _since, errors, _doubts));
+
+    /// <summary>The first line of the first; the rest shows the place in the file.</summary>
+    private static string First(IReadOnlyList<string> texts) => texts[0].Split('\n')[0]
+        + (texts.Count > 1 ? $" (and {texts.Count - 1} more)" : "");
+}

@@ -1,0 +1,32 @@
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Library;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Configuration.Local;
+
+/// <summary><c>remote.http</c> exports the answer of an HTTP server and keeps it current.</summary>
+[Component("remote.http", Exports = typeof(ContentExports))]
+public sealed record RemoteHttpOptions
+{
+    [Inline]
+    public RemoteOptions Request { get; init; } = new();
+
+    /// <summary>Whether the answer is a secret, which is never shown.</summary>
+    [Argument("is_secret")]
+    public bool IsSecret { get; init; }
+}
+
+/// <summary><c>remote.http</c>: what a server answers, kept current.</summary>
+public sealed class RemoteHttp(IComponentHost host) : RemoteComponent<RemoteHttpOptions>(host)
+{
+    /// <inheritdoc/>
+    protected override RemoteOptions RequestOf(RemoteHttpOptions options) => options.Request;
+
+    /// <inheritdoc/>
+    protected override void Take(RemoteHttpOptions options, string answer)
+    {
+        Host.Export(ContentExports.Of(answer.Trim(), options.IsSecret));
+        Host.Report(HealthState.Healthy, "the server has answered");
+    }
+}

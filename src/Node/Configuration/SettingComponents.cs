@@ -1,0 +1,43 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>The <c>logging</c> block, as a part of the graph: it may refer to components.</summary>
+internal sealed class LoggingSetting(IComponentHost host, ProcessLog log, OwnLogSource own)
+    : Component<LoggingBlockOptions>(host)
+{
+    public override ValueTask DisposeAsync()
+    {
+        log.Level = LogSeverity.Info;
+        log.Format = ProcessLogFormat.Logfmt;
+        own.Receivers = [];
+        return base.DisposeAsync();
+    }
+
+    protected override ValueTask ApplyAsync(LoggingBlockOptions options, CancellationToken cancel)
+    {
+        log.Format = options.Format == "json" ? ProcessLogFormat.Json : ProcessLogFormat.Logfmt;
+        log.Level = Enum.Parse<LogSeverity>(options.Level, ignoreCase: true);
+        own.Receivers = options.WriteTo;
+        return ValueTask.CompletedTask;
+    }
+}
+
+/// <summary>The <c>http</c> block.</summary>
+internal sealed class HttpSetting(IComponentHost host, AdminAccess access) : Component<HttpBlockOptions>(host)
+{
+    public override ValueTask DisposeAsync()
+    {
+        access.Apply(new HttpBlockOptions());
+        return base.DisposeAsync();
+    }
+
+    protected override ValueTask ApplyAsync(HttpBlockOptions options, CancellationToken cancel)
+    {
+        access.Apply(options);
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,55 @@
+using System.Globalization;
+using System.Net;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Destinations;
+
+/// <summary>Pushes to an endpoint over HTTP: to Loki, or by remote write.</summary>
+/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : IPushClient
+{
+    private const string HistogramsHeader = "X-Prometheus-Remote-Write-Histograms-Written";
+
+    private readonly PushExchange _exchange = new(options, http, time);
+
+    public ValueTask<PushAnswer> PushAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null) => _exchange.SendAsync(body, tenant, ReadAsync, mayLeave, cancel);
+
+    /// <inheritdoc/>
+    public ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
+        Func<bool>? mayLeave = null) =>
+        _exchange.SendAsync(body, tenant, ReadAsync, mayLeave, cancel, attempts: attempts);
+
+    public void Dispose() => _exchange.Dispose();
+
+    private async Task<PushAnswer> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
+    {
+        long? written = null;
+        if (response.IsSuccessStatusCode && options.ReceiptHeader.Length > 0)
+        {
+            var (samples, histograms) = (CountIn(response, options.ReceiptHeader), CountIn(response, HistogramsHeader));
+            if (samples is null && histograms is null) return NoReceipt((int)response.StatusCode);
+            written = (samples ?? 0) + (histograms ?? 0);
+        }
+
+        var isPlain = response.StatusCode == HttpStatusCode.NoContent;
+        var text = isPlain ? "" : await LokiServer.ReadTextAsync(response, cancel);
+        return new(PushOutcome.Answered, (int)response.StatusCode, PushExchange.RetryAfter(response), text)
+        {
+            Written = written,
+        };
+    }
+
+    private static long? CountIn(HttpResponseMessage response, string header) =>
+        response.Headers.TryGetValues(header, out var values)
+        && long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
+
+    private static PushAnswer NoReceipt(int status) => new(
+        PushOutcome.Answered, (int)HttpStatusCode.UnsupportedMediaType, default,
+        $"it answered {status} and does not say what it has stored: it does not know the message");
+}

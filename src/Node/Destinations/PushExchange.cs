@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Globalization;
+using System.Net;
+using System.Text;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Destinations;
+
+/// <summary>Posts bodies to one address and tells how far each got, whatever protocol they are of.</summary>
+/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions http, TimeProvider time) : IDisposable
+{
+    /// <summary>Read of an answer at the most.</summary>
+    public const int AnswerBytesMax = 64 * 1024;
+
+    private readonly LokiServer _server = new(options, http, time);
+
+    /// <summary>HTTP/2 from the first byte, without TLS too, as gRPC asks.</summary>
+    public bool IsHttp2Only { get; init; }
+
+    /// <param name="read">Makes an answer of a response.</param>
+    /// <param name="rented">Memory of the shared pool that the body is in: it is given back. Null: it is the
+    /// caller's.</param>
+    /// <param name="attempts">Earlier ones with this body. Mimir chooses its <c>Retry-After</c> by them.</param>
+    /// <inheritdoc cref="IPushClient.PushAsync"/>
+    public async ValueTask<PushAnswer> SendAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant,
+        Func<HttpResponseMessage, CancellationToken, Task<PushAnswer>> read, Func<bool>? mayLeave,
+        CancellationToken cancel, byte[]? rented = null, int attempts = 0)
+    {
+        using var content = new PushContent(body, options, mayLeave) { Rented = rented };
+        if (!LokiServer.IsTenant(tenant)) return new(PushOutcome.NotSent, 0, default, LokiServer.NoTenant);
+        if (HttpAddress.PlaceholderOf(_server.Url) is { } placeholder)
+            return new(PushOutcome.NotSent, 0, default, placeholder);
+        using var timeout = _server.StartTimeout();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        using var request = _server.Request(HttpMethod.Post, _server.Url, tenant);
+        request.Content = content;
+        if (attempts > 0)
+            request.Headers.TryAddWithoutValidation("Retry-Attempt", attempts.ToString(CultureInfo.InvariantCulture));
+        if (IsHttp2Only)
+            (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+        try
+        {
+            using var response = await _server.SendAsync(request, either.Token);
+            return await read(response, either.Token);
+        }
+        catch (HttpRequestException fault)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return Failed(content, FailureText.Of(fault));
+        }
+        catch (OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return Failed(content, _server.TimedOut);
+        }
+    }
+
+    public void Dispose() => _server.Dispose();
+
+    /// <summary>What the endpoint asks to wait; zero where it does not.</summary>
+    public static TimeSpan RetryAfter(HttpResponseMessage response)
+    {
+        if (response.Headers.RetryAfter is not { } header) return default;
+        // A date is meant by the clock of who answers: by ours, which may be an hour behind, it could be an hour away.
+        var wait = header.Delta ?? header.Date - response.Headers.Date ?? default;
+        return wait > TimeSpan.Zero ? wait : default;
+    }
+
+    /// <summary>The answer's beginning. The status is what counts: an answer that breaks off is an answer.</summary>
+    public static async Task<byte[]> ReadBytesAsync(HttpResponseMessage response, CancellationToken cancel)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        try
+        {
+            await using var stream = await response.Content.ReadAsStreamAsync(cancel);
+            while (bytes.WrittenCount < AnswerBytesMax)
+            {
+                var read = await stream.ReadAsync(bytes.GetMemory(), cancel);
+                if (read == 0) break;
+                bytes.Advance(read);
+            }
+        }
+        catch (IOException)
+        {
+            // What came so far is kept.
+        }
+
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    public static string TextOf(ReadOnlySpan<byte> answer) =>
+        Encoding.UTF8.GetString(answer.Length > PushAnswer.DetailMax ? answer[..PushAnswer.DetailMax] : answer);
+
+    private static PushAnswer Failed(PushContent content, string detail) =>
+        new(content.HasBegun ? PushOutcome.Unknown : PushOutcome.NotSent, 0, default, LokiServer.Cut(detail));
+}

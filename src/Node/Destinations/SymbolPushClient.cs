@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Protobuf;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Destinations;
+
+/// <summary>Pushes by remote write 2.0. What waits is encoded for 1.0, whose requests join: each push is decompressed,
+/// written anew and compressed again.</summary>
+/// <seealso href="docs/decisions/0024-samples.md"/>
+public sealed class SymbolPushClient(IPushClient next) : IPushClient
+{
+    private readonly ConcurrentBag<Encoder> _idle = []; // as many as lanes push at once
+
+    public ValueTask<PushAnswer> PushAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null) => PushAgainAsync(body, tenant, attempts: 0, cancel, mayLeave);
+
+    /// <inheritdoc/>
+    public async ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
+        Func<bool>? mayLeave = null)
+    {
+        if (!_idle.TryTake(out var encoder)) encoder = new Encoder();
+        try
+        {
+            var block = encoder.Encode(body, out var fault);
+            if (fault.Length > 0)
+                return new(PushOutcome.Answered, 400, default, $"it cannot be encoded for remote write 2.0: {fault}");
+            return await next.PushAgainAsync([block], tenant, attempts, cancel, mayLeave);
+        }
+        finally
+        {
+            _idle.Add(encoder);
+        }
+    }
+
+    public void Dispose() => next.Dispose();
+
+    private sealed class Encoder
+    {
+        private readonly SnappyEncoder _snappy = new();
+        private readonly SymbolRequestWriter _writer = new();
+        private readonly FieldBuffer _request = new();
+        private byte[] _block = [];
+
+        /// <returns>Valid until the next call.</returns>
+        public ReadOnlyMemory<byte> Encode(IReadOnlyList<ReadOnlyMemory<byte>> body, out string fault)
+        {
+            var joined = new ArrayBufferWriter<byte>(body.Sum(piece => piece.Length));
+            foreach (var piece in body) joined.Write(piece.Span);
+            fault = "a damaged block";
+            if (!SnappyDecoder.TryGetUncompressedLength(joined.WrittenSpan, out var length)) return default;
+            var plain = ArrayPool<byte>.Shared.Rent(length);
+            try
+            {
+                if (!SnappyDecoder.TryDecompress(joined.WrittenSpan, plain, out _)
+                    || !_writer.TryConvert(plain.AsSpan(0, length), _request, out fault)) return default;
+            }
+            finally
+            {
+                ArrayPool<byte>.Shared.Return(plain);
+            }
+
+            var needed = SnappyEncoder.MaxCompressedLength(_request.Written.Length);
+            if (_block.Length < needed) _block = new byte[needed];
+            return _block.AsMemory(0, _snappy.Compress(_request.Written, _block));
+        }
+    }
+}

@@ -1,0 +1,224 @@
+using System.Net;
+using Weir.Node.Sources;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Docker;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+using ContainerDetails = Docker.DotNet.Models.ContainerInspectResponse;
+
+namespace Weir.Node.Docker;
+
+/// <summary>What all tails of one component share.</summary>
+/// <param name="Host">The component's.</param>
+/// <param name="OwnId">The container that Weir runs in; "" for none.</param>
+public abstract record LogContext(IComponentHost Host, ISourcePositions Positions, string OwnId = "")
+{
+    internal ReadRounds Rounds { get; } = new(Host.Time);
+
+    /// <summary>Opens the log of a container, which is followed.</summary>
+    /// <param name="since">Unix nanoseconds; lines before may come, too.</param>
+    /// <returns>Null: the container is gone.</returns>
+    /// <exception cref="IOException">It cannot be had now.</exception>
+    public abstract Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel);
+
+    /// <summary>Who serves the log that was just opened. Unless it is an engine, it is a kubelet.</summary>
+    /// <exception cref="IOException">It cannot be known now.</exception>
+    internal virtual ValueTask<LogOrigin> ReadOriginAsync(
+        string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel) =>
+        new(new LogOrigin(LogServer.Kubelet));
+
+    internal abstract void Count(in LineCounts counts);
+}
+
+/// <summary>What all tails of one <c>loki.source.docker</c> share.</summary>
+/// <param name="Receivers">Read once a batch.</param>
+/// <param name="WatchedSince">Containers that ended before and were never read are left alone: Weir was not there yet.
+/// </param>
+/// <param name="Legacy">Where another agent left off; null: there was none.</param>
+public sealed record TailContext(
+    IComponentHost Host, DockerEngine Engine, ISourcePositions Positions, DockerMetrics Metrics,
+    Func<IReadOnlyList<ILogsReceiver>> Receivers, DateTimeOffset WatchedSince, string OwnId,
+    LegacyPositions? Legacy = null) : LogContext(Host, Positions, OwnId)
+{
+    /// <inheritdoc/>
+    public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
+        Engine.OpenLogAsync(id, since, cancel);
+
+    internal override async ValueTask<LogOrigin> ReadOriginAsync(
+        string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel)
+    {
+        var origin = new LogOrigin(log.Headers.Contains("Libpod-API-Version") ? LogServer.Podman : LogServer.Docker);
+        if (origin.Server == LogServer.Docker && !isTerminal) return origin; // its frames say all
+        // Asked now that the log is open: no run in it is later than the one that the engine names.
+        var started = (await Engine.InspectAsync(id, cancel))?.GetStartedAt();
+        return started > DateTimeOffset.UnixEpoch
+            ? origin with { Started = UnixNanoseconds.Of(started.Value) } : origin;
+    }
+
+    internal override void Count(in LineCounts counts) => Metrics.Add(counts);
+}
+
+/// <summary>What the admin endpoint shows of one container.</summary>
+/// <param name="Position">The timestamp of the last line that was read; null: none was.</param>
+/// <param name="State">waiting, following, reconnecting or ended.</param>
+/// <param name="LastError">"": none since the last line.</param>
+public sealed record TailStatus(
+    string Id, string Name, string Stdout, string Stderr, DateTimeOffset? Position, string State, string LastError);
+
+/// <summary>The actor that reads the log of one container, from its last committed position on, run after
+/// run.</summary>
+/// <remarks>
+/// The log is followed while the container runs. When the stream ends, the log is asked for again until nothing new
+/// comes: Engine 20.10 may end a stream before the last lines. The socket is not read while the pipeline is full.
+/// </remarks>
+public sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels)
+{
+    /// <summary>A container that does not run is looked at this often, should its start event have been
+    /// missed.</summary>
+    public static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
+    private static readonly Backoff Retries = new(RetryDelayMin, TimeSpan.FromSeconds(15));
+
+    private readonly SourceKey _source = new(context.Host.Id, id);
+    private readonly Signal _wake = new();
+    private readonly ContainerProgress _progress = new(id, name, labels);
+    private volatile bool _finishing;
+    private int _started;
+
+    public string Id => id;
+
+    /// <summary>The container is gone for good.</summary>
+    public bool IsGone { get; private set; }
+
+    public TailStatus Status => _progress.Status;
+
+    /// <summary>Lines that are read from now on get these labels.</summary>
+    public void Label(TailLabels labels) => _progress.Labels = labels;
+
+    /// <summary>Looks at once.</summary>
+    /// <param name="started">The container has started; otherwise the engine is back.</param>
+    public void Wake(bool started)
+    {
+        if (started) Volatile.Write(ref _started, 1);
+        _wake.Set();
+    }
+
+    /// <summary>Whether to end once the container has stopped and its log is read to the end.</summary>
+    public void Finish(bool finishing)
+    {
+        if (_finishing == finishing) return;
+        _finishing = finishing;
+        if (finishing) _wake.Set();
+    }
+
+    /// <summary>Runs until the container is gone, or finished as asked, or cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        await context.Host.Supervisor.CreateChild(name, "container", $"{_source.Component}/{id}")
+            .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+        _progress.State = "ended";
+    }
+
+    private async Task RunOnceAsync(CancellationToken cancel)
+    {
+        var position = await context.Positions.ResumeAsync(_source, cancel);
+        using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
+        using var inlet = new FanOut(context.Receivers);
+        var pump = new LogPump(context, _source, lines, inlet, _progress);
+        try
+        {
+            await TailAsync(pump, lines, cancel);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            await inlet.EndAsync(context.Host.Time);
+            throw;
+        }
+    }
+
+    private ContainerPlace StartOf()
+    {
+        if (context.Legacy?.FindCursor($"cursor-{id}") is not { } cursor
+            || ContainerPlace.OfSeconds(cursor) is not { } place) return ContainerPlace.Start;
+        context.Metrics.LegacyPositions.Increment();
+        return place;
+    }
+
+    private async Task TailAsync(LogPump pump, ContainerLines lines, CancellationToken cancel)
+    {
+        var failures = 0;
+        while (true)
+        {
+            try
+            {
+                var details = await context.Engine.InspectAsync(id, cancel);
+                if (details is not null && IsWorthReading(details, lines.Place))
+                    details = await ReadAsync(pump, details, cancel);
+                // A start is answered at once: the log of a container that removes itself goes with it.
+                while (details is not (null or { State.Running: true }) && !_finishing
+                    && await IsStartedAsync(cancel))
+                    details = await ReadAsync(pump, details, cancel);
+                failures = 0;
+                if (details is null) IsGone = true;
+                if (IsGone || (_finishing && details is not { State.Running: true })) return;
+                if (details is { State.Running: true }) await _wake.WaitAsync(RetryDelayMin, context.Host.Time, cancel);
+            }
+            catch (IOException fault)
+            {
+                await RetryAsync(fault, Retries.Delay(++failures), cancel);
+            }
+        }
+    }
+
+    /// <summary>Reads all that there is, and what comes while the container runs.</summary>
+    /// <returns>The container after that; null: it is gone.</returns>
+    private async Task<ContainerDetails?> ReadAsync(LogPump pump, ContainerDetails known, CancellationToken cancel)
+    {
+        _progress.State = "following";
+        var details = (ContainerDetails?)known;
+        while (true)
+        {
+            var isStopped = details is not { State.Running: true };
+            var isMore = await pump.ReadAsync(known.Config is { Tty: true }, cancel) == LogPump.Ending.More;
+            if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
+            if (details is null) break;
+            // Only a connection that was opened after the end, and brings nothing new, has brought all.
+            if (!isMore && (isStopped || details is { State.Running: true })) break;
+        }
+
+        if (details is not { State.Running: true }) await pump.FinishAsync(FinishOf(details), cancel);
+        _progress.State = "waiting";
+        return details;
+    }
+
+    private async Task<bool> IsStartedAsync(CancellationToken cancel) =>
+        await _wake.WaitAsync(LookInterval, context.Host.Time, cancel) && Interlocked.Exchange(ref _started, 0) == 1;
+
+    private bool IsWorthReading(ContainerDetails details, ContainerPlace place) =>
+        details is { State.Running: true }
+        || (details.State?.Status != "created" && place.Finished != FinishOf(details)
+            && (place != ContainerPlace.Start || details.GetFinishedAt() >= context.WatchedSince));
+
+    /// <returns>Unix nanoseconds; 0 when it never ended.</returns>
+    private static long FinishOf(ContainerDetails? details) =>
+        Math.Max(0, UnixNanoseconds.Of(details?.GetFinishedAt() ?? DateTimeOffset.UnixEpoch));
+
+    private async Task RetryAsync(IOException fault, TimeSpan delay, CancellationToken cancel)
+    {
+        // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
+        var isUnreadable = fault is DockerException { Status: HttpStatusCode.NotImplemented };
+        context.Metrics.Reconnections.Increment();
+        if (_progress.LastError != fault.Message)
+        {
+            context.Host.Events.Log.Write(isUnreadable ? LogSeverity.Warn : LogSeverity.Info, _source.Component,
+                "a container's log cannot be read now; it is tried again", new("container", name), new("id", id),
+                new("error", fault.Message));
+        }
+
+        (_progress.State, _progress.LastError) = ("reconnecting", fault.Message);
+        await _wake.WaitAsync(isUnreadable ? LookInterval : delay, context.Host.Time, cancel);
+    }
+}

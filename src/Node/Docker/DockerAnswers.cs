@@ -1,0 +1,45 @@
+using System.Text;
+using Docker.DotNet.Models;
+using Weir.Protocol.Time;
+
+namespace Weir.Node.Docker;
+
+/// <summary>What Weir reads out of the models of Docker.DotNet. An engine may leave out any of their parts.</summary>
+internal static class DockerAnswers
+{
+    /// <summary>Paused and restarting containers count as running, as in <c>docker ps</c>.</summary>
+    public static bool IsRunning(this ContainerListResponse container) =>
+        container.State is "running" or "paused" or "restarting";
+
+    /// <returns>bridge, host, none, a network's name, or <c>container:ID</c>.</returns>
+    public static string GetNetworkMode(this ContainerListResponse container) =>
+        container.HostConfig?.NetworkMode ?? "";
+
+    /// <returns>That of version 4 where there are both; "" for none.</returns>
+    public static string GetAddress(this EndpointSettings network) =>
+        network.IPAddress is { Length: > 0 } address ? address : network.GlobalIPv6Address ?? "";
+
+    /// <summary>The library gives local time where the engine names its zone.</summary>
+    public static DateTimeOffset ToMoment(this DateTime time) => new(time.ToUniversalTime());
+
+    /// <returns>The year 1 when it never ran.</returns>
+    public static DateTimeOffset GetStartedAt(this ContainerInspectResponse container) =>
+        ReadTime(container.State?.StartedAt);
+
+    /// <returns>The year 1 when it never ended.</returns>
+    public static DateTimeOffset GetFinishedAt(this ContainerInspectResponse container) =>
+        ReadTime(container.State?.FinishedAt);
+
+    /// <returns>The container that the event is about; "" when it is about none.</returns>
+    public static string GetContainerId(this Message change) => change switch
+    {
+        { Type: "container", Actor.ID: { } id } => id,
+        { Actor.Attributes: { } attributes } when attributes.TryGetValue("container", out var id) => id ?? "",
+        // Podman has it the other way round: the container acts, and the network is an attribute.
+        { Actor: { ID: { } id, Attributes: { } attributes } } when attributes.ContainsKey("network") => id,
+        _ => "",
+    };
+
+    private static DateTimeOffset ReadTime(string? text) =>
+        Rfc3339.TryParse(Encoding.ASCII.GetBytes(text ?? ""), out var time) ? UnixNanoseconds.ToTime(time) : default;
+}

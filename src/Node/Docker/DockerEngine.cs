@@ -1,0 +1,183 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using Docker.DotNet;
+using Docker.DotNet.Models;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Docker;
+
+/// <summary>What sources ask a Docker engine, through Docker.DotNet and over the caller's HTTP client.</summary>
+/// <remarks>Every failure is a <see cref="DockerException"/>; a container that does not exist is null.</remarks>
+/// <param name="http">Owned; its base address is the engine.</param>
+/// <seealso href="docs/decisions/0032-docker-client.md"/>
+public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposable
+{
+    /// <summary>The longest answer that is read whole: some 20,000 containers with fifty labels each.</summary>
+    public const int AnswerBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>A request that is no stream must be answered within this.</summary>
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly Dictionary<string, IReadOnlyList<string>> Events = new()
+    {
+        ["type"] = ["container", "network"],
+        // What Docker calls destroy, Podman calls remove.
+        ["event"] = ["create", "start", "die", "destroy", "remove", "rename", "update", "connect", "disconnect"],
+    };
+
+    private readonly EngineTransport _transport = new(http);
+
+    /// <summary>Opens an engine.</summary>
+    /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
+    /// <exception cref="Routing.Components.ComponentException">No such kind of address, or a certificate that cannot be
+    /// read.</exception>
+    public static DockerEngine Connect(string host, HttpClientOptions options, TimeProvider time)
+    {
+        var at = DockerHost.Parse(host, secure: options.Tls is not null);
+        // No timeout: streams have no end; the other requests are timed here.
+        var http = at.SocketPath is null ? HttpClients.Create(options, time) : new HttpClient(new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = (_, cancel) => at.OpenSocketAsync(cancel),
+        })
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
+        http.BaseAddress = at.Address;
+        http.MaxResponseContentBufferSize = AnswerBytesMax;
+        return new DockerEngine(http, time);
+    }
+
+    /// <param name="all">Also those that do not run.</param>
+    /// <param name="filters">As the API takes them: every name must match, by any of its values.</param>
+    public Task<IReadOnlyList<ContainerListResponse>> ListContainersAsync(
+        bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel) =>
+        ListAsync(new() { All = all, Filters = filters.Count > 0 ? ToFilters(filters) : null }, cancel);
+
+    /// <summary>Lists the running containers with the size of their layers: the engine walks through all of their
+    /// files.</summary>
+    public Task<IReadOnlyList<ContainerListResponse>> ListSizesAsync(CancellationToken cancel) =>
+        ListAsync(new() { Size = true }, cancel);
+
+    /// <returns>Empty where the request is not known: networks only add labels.</returns>
+    public async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
+    {
+        var listed = await FindAsync(
+            AskAsync("networks", (docker, stop) => docker.Networks.ListNetworksAsync(null, stop), cancel));
+        return [.. listed?.Where(network => network is { ID: not null, Name: not null }) ?? []];
+    }
+
+    public async Task<SystemInfoResponse> ReadInfoAsync(CancellationToken cancel) =>
+        await FindAsync(AskAsync("info", (docker, stop) => docker.System.GetSystemInfoAsync(stop), cancel)) ?? new();
+
+    /// <returns>Null: there is no such container (any more).</returns>
+    public Task<ContainerInspectResponse?> InspectAsync(string id, CancellationToken cancel)
+    {
+        var name = Uri.EscapeDataString(id);
+        return FindContainerAsync(AskAsync(
+            $"containers/{name}/json", (docker, stop) => docker.Containers.InspectContainerAsync(name, stop), cancel));
+    }
+
+    /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
+    /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
+    /// <param name="take">Gets each event. While it waits, the engine does.</param>
+    public async Task FollowEventsAsync(
+        Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel)
+    {
+        var pace = new EventPace(take);
+        using var transport = new EngineTransport(http, body =>
+        {
+            opened();
+            return pace.Wrap(body);
+        });
+        using var docker = transport.CreateClient();
+        try
+        {
+            await docker.System.MonitorEventsAsync(new() { Filters = ToFilters(Events) }, pace, cancel);
+            await pace.HandOnAsync(cancel);
+        }
+        catch (JsonException fault)
+        {
+            throw new DockerException($"the engine's event stream is not readable: {fault.Message}", cause: fault);
+        }
+    }
+
+    /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and while it runs what
+    /// comes. Its bytes do not pass the library.</summary>
+    /// <param name="since">Unix nanoseconds, included; 0 for all.</param>
+    /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
+    public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel)
+    {
+        // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
+        var from = string.Create(CultureInfo.InvariantCulture, $"{since / 1_000_000_000}.{since % 1_000_000_000:d9}");
+        var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow=1&stdout=1&stderr=1&timestamps=1&since={from}";
+        return FindContainerAsync(
+            _transport.GetAsync(new Uri(http.BaseAddress!, path), HttpCompletionOption.ResponseHeadersRead, cancel));
+    }
+
+    public void Dispose()
+    {
+        _transport.Dispose();
+        http.Dispose();
+    }
+
+    private async Task<IReadOnlyList<ContainerListResponse>> ListAsync(
+        ContainersListParameters which, CancellationToken cancel)
+    {
+        var listed = await AskAsync(
+            "containers/json", (docker, stop) => docker.Containers.ListContainersAsync(which, stop), cancel);
+        return [.. listed?.Where(container => container?.ID is not null) ?? []];
+    }
+
+    /// <param name="path">For messages.</param>
+    private async Task<T> AskAsync<T>(
+        string path, Func<DockerClient, CancellationToken, Task<T>> ask, CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(AnswerTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        using var docker = _transport.CreateClient(); // it holds no connection
+        try
+        {
+            return await ask(docker, either.Token);
+        }
+        // All but the first come from the library's readers of times and spans.
+        catch (Exception odd) when (odd is JsonException or NotImplementedException or OverflowException
+            or ArgumentException or InvalidOperationException)
+        {
+            throw new DockerException($"GET /{path}: the answer is not readable: {odd.Message}", cause: odd);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
+        {
+            throw new DockerException($"GET /{path}: no answer within {AnswerTimeout.TotalSeconds} s");
+        }
+    }
+
+    /// <summary>Only the engine can say that a container is gone: the 404 of a proxy is a failure.</summary>
+    private static Task<T?> FindContainerAsync<T>(Task<T> asking)
+        where T : class => FindAsync(asking, needsEngine: true);
+
+    /// <returns>Null: the answer was 404.</returns>
+    private static async Task<T?> FindAsync<T>(Task<T> asking, bool needsEngine = false)
+        where T : class
+    {
+        try
+        {
+            return await asking;
+        }
+        catch (DockerException refusal)
+            when (refusal.Status == HttpStatusCode.NotFound && (refusal.IsOfEngine || !needsEngine))
+        {
+            return null;
+        }
+    }
+
+    private static SortedDictionary<string, IDictionary<string, bool>> ToFilters(
+        IReadOnlyDictionary<string, IReadOnlyList<string>> filters)
+    {
+        var sets = new SortedDictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal);
+        foreach (var (name, values) in filters) sets[name] = values.Distinct().ToDictionary(value => value, _ => true);
+        return sets;
+    }
+}

@@ -1,0 +1,58 @@
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Library;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Relabeling;
+
+namespace Weir.Node.Docker;
+
+/// <summary><c>loki.source.docker</c> reads the logs of containers through the API of a Docker engine.</summary>
+[Component("loki.source.docker")]
+public sealed record DockerSourceOptions : IValidated
+{
+    /// <summary>Address of the engine: <c>unix://</c>, <c>tcp://</c>, <c>http://</c> or <c>https://</c>.</summary>
+    [Argument("host", Required = true)]
+    public string Host { get; init; } = "";
+
+    /// <summary>Containers from <c>discovery.docker</c>. Targets without
+    /// <c>__meta_docker_container_id</c> are ignored.</summary>
+    [Argument("targets", Required = true)]
+    public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
+
+    /// <summary>Receivers of the lines.</summary>
+    [Argument("forward_to", Required = true)]
+    public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
+
+    /// <summary>Labels for every line. They win over labels of the target.</summary>
+    [Argument("labels")]
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Rules for the labels of each stream. They see the labels of the target, and
+    /// <c>__meta_docker_container_log_stream</c> with <c>stdout</c> or <c>stderr</c>. Labels that begin with <c>__</c>
+    /// are removed after them.</summary>
+    [Argument("relabel_rules")]
+    public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
+
+    /// <summary>How often the containers are compared with the targets, in case an event was missed.</summary>
+    [Argument("refresh_interval")]
+    [Range(Min = "1s")]
+    public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Positions file of Promtail or Alloy. Containers without a position in Weir
+    /// continue from there.</summary>
+    [Argument("legacy_positions_file")]
+    public string LegacyPositionsFile { get; init; } = "";
+
+    /// <summary>How to connect to an engine at a network address.</summary>
+    [Block("http_client_config")]
+    public HttpClientOptions Http { get; init; } = new();
+
+    internal bool SameEngine(DockerSourceOptions other) =>
+        Host == other.Host && OptionEquality.AreEqual(Http, other.Http);
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (DockerHost.ProblemOf(Host) is { } problem) problems.Add("host", problem, DockerHost.Hint);
+    }
+}

@@ -1,0 +1,159 @@
+using System.CommandLine;
+using System.Globalization;
+using Weir.Node.Cluster;
+using Weir.Node.Cluster.Commands;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Settings;
+using Weir.Node.Spool;
+using Weir.Node.Terminal;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Hosting;
+
+/// <summary><c>weir cluster create</c> and <c>weir cluster join</c>: each makes a node a member, and then does what
+/// <c>weir run</c> does. Given again, they only start the node.</summary>
+internal static class ClusterStartCommands
+{
+    /// <summary>The writer that has printed the token may still be starting.</summary>
+    private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
+
+    /// <returns>What is printed when the node is a member.</returns>
+    private delegate Task<string> Enrol(NodeSettings settings, CancellationToken cancel);
+
+    public static Command CreateCreate() => Complete(
+        new Command("create", "Make a cluster, start this node as its first writer, and print how others join."),
+        _ =>
+        {
+            WriterBuild.Demand();
+            return FoundAsync;
+        });
+
+    public static Command CreateJoin()
+    {
+        var token = new Argument<string>("TOKEN")
+        {
+            Description = "What `weir cluster create` or `weir cluster token` has printed, a file that holds it, or - "
+                + "for standard input.",
+        };
+        var command = new Command("join", "Join a cluster as a host or a writer, and start the node.") { token };
+        return Complete(command, parsed =>
+        {
+            var text = parsed.GetValue(token)!;
+            if (text == "-") text = Console.In.ReadLine() ?? "";
+            var read = JoinToken.Read(File.Exists(text) ? File.ReadAllText(text) : text);
+            if (read.IsForWriters) WriterBuild.Demand();
+            return (settings, cancel) => JoinAsync(read, settings, cancel);
+        });
+    }
+
+    /// <param name="prepare">Runs as the user who has given the command.</param>
+    private static Command Complete(Command command, Func<ParseResult, Enrol> prepare)
+    {
+        var flags = new RunFlags();
+        var staysOff = new Option<bool>("--no-start") { Description = "Only enrol the node; `weir run` starts it." };
+        flags.AddTo(command);
+        command.Add(staysOff);
+        command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, async () =>
+        {
+            var streams = parsed.InvocationConfiguration;
+            var isService = !flags.HasStorage(parsed) && InstalledService.Exists;
+            if (flags.TryRead(parsed, out var settings, out var problem) && isService
+                && settings.Configuration is not null)
+                problem =
+                    "the service reads /etc/weir/config.alloy: put the configuration there, or give --storage.path";
+            if (flags.IsDryRun(parsed)) problem = "--dry-run belongs to `weir run`";
+            if (settings is null || problem.Length > 0)
+            {
+                await streams.Error.WriteLineAsync($"weir: {problem}");
+                return ExitCodes.Misused;
+            }
+
+            var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
+            if (WriterBuild.HasTakenOver) return await NodeProcess.RunAsync(settings, log, cancel);
+            var (enrol, starts) = (prepare(parsed), !parsed.GetValue(staysOff));
+            if (isService) return await EnrolServiceAsync(enrol, settings, starts, streams.Output, cancel);
+            StorageFolder.CloseWhatIsMade();
+            SpoolLock.Check(settings.SpoolPath);
+            StorageFolder.Prepare(settings.StoragePath, log);
+            await streams.Output.WriteLineAsync(await enrol(settings, cancel));
+            return starts ? await NodeProcess.RunAsync(settings, log, cancel) : ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    private static async Task<int> EnrolServiceAsync(
+        Enrol enrol, NodeSettings settings, bool starts, TextWriter output, CancellationToken cancel)
+    {
+        var said = await InstalledService.AsOwnerAsync(
+            () => enrol(settings with { StoragePath = InstalledService.Storage }, cancel));
+        if (starts) await InstalledService.ControlAsync("restart");
+        await output.WriteLineAsync(
+            $"{said}\n" + (starts ? "The service runs as this node." : "`systemctl restart weir` puts it in force."));
+        return ExitCodes.Done;
+    }
+
+    private static async Task<string> FoundAsync(NodeSettings settings, CancellationToken cancel)
+    {
+        var member = Membership.Read(settings.StoragePath) ?? Membership.Create(settings.StoragePath);
+        if (member is { IsEnrolled: true, IsWriter: false })
+            throw new EnrolmentException("this node is a host of a cluster: `weir cluster leave` comes first");
+        member.Change(settings.Fleet.ApplyTo);
+        var address = WriterAddress.Of(member.Stored).Advertised;
+        if (member.IsEnrolled) await member.SaveAsync();
+        else
+        {
+            var token = ClusterTokenCommands.FoundingToken(Authority.Create(SlotsOf(settings)), [address]);
+            await Enroller.EnrolAsync(member, token, settings.Fleet.NodeName, TimeProvider.System, cancel);
+        }
+
+        var life = ClusterTokenCommands.LifeDefault;
+        return $"""
+            This node is a writer of its cluster, at {address}.
+
+            On each host:
+              weir cluster join {ClusterTokenCommands.Write(member, isForWriters: false, life)}
+
+            On each further writer:
+              weir cluster join {ClusterTokenCommands.Write(member, isForWriters: true, life)}
+
+            The tokens expire in {life.TotalHours:0} hours. `weir cluster token` prints new ones.
+            """;
+    }
+
+    private static async Task<string> JoinAsync(TokenContent token, NodeSettings settings, CancellationToken cancel)
+    {
+        var member = Membership.Read(settings.StoragePath) ?? Membership.Create(settings.StoragePath);
+        if (member.IsEnrolled && (member.Stored.Authority != token.Authority || member.IsWriter != token.IsForWriters))
+        {
+            throw new EnrolmentException(
+                $"this node is a {(member.IsWriter ? "writer" : "host")} of "
+                + $"{(member.Stored.Authority == token.Authority ? "this" : "another")} cluster already: "
+                + "`weir cluster leave` comes first");
+        }
+
+        if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
+        if (member.IsEnrolled) await member.SaveAsync();
+        var time = TimeProvider.System;
+        for (var began = time.GetTimestamp(); !member.IsEnrolled;)
+        {
+            try
+            {
+                await Enroller.EnrolAsync(member, token, settings.Fleet.NodeName, time, cancel);
+            }
+            catch (EnrolmentException away) when (away.MayPass && time.GetElapsedTime(began) < JoinWithin)
+            {
+                await Task.Delay(AskAgainAfter, time, cancel);
+            }
+        }
+
+        return $"This node is a {(member.IsWriter ? "writer" : "host")} of the cluster at {token.Addresses[0]}.";
+    }
+
+    private static int SlotsOf(NodeSettings settings) => settings.Cluster.Shards is not { } text
+        ? Authority.SlotsDefault
+        : int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots is >= 1 and <= 1024 ? slots
+        : throw new EnrolmentException($"--cluster.shards {text} is no number from 1 to 1024");
+}

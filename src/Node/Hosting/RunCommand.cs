@@ -1,0 +1,37 @@
+using System.CommandLine;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Settings;
+using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Hosting;
+
+/// <summary><c>weir run [PATH]</c>, with Alloy's flags where they exist.</summary>
+internal static class RunCommand
+{
+    public static Command Create()
+    {
+        var flags = new RunFlags();
+        var command = new Command("run", "Run the node.");
+        flags.AddTo(command);
+        var idle = new IdleFlags();
+        idle.AddTo(command);
+        command.SetAction((parsed, cancel) =>
+        {
+            if (!flags.TryRead(parsed, out var settings, out var problem))
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"weir: {problem}");
+                return Task.FromResult(ExitCodes.Misused);
+            }
+
+            var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
+            foreach (var flag in idle.Given(parsed))
+                log.Write(LogSeverity.Warn, "node", "this flag has no effect", new LogField("flag", flag));
+            return flags.IsDryRun(parsed)
+                ? new DryRun(settings, log, Console.Out).RunAsync(cancel)
+                : NodeProcess.RunAsync(settings, log, cancel);
+        });
+        return command;
+    }
+}

@@ -1,0 +1,73 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Settings;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Hosting;
+
+/// <summary>What a node says after its start: where to look, and whether the first lines arrive.</summary>
+internal sealed class StartAnnouncements(
+    NodeSettings settings, ProcessLog log, MetricRegistry metrics, TimeProvider time)
+{
+    private const string Part = "node";
+
+    /// <summary>After this every listener of the configuration has bound its address, or said why not.</summary>
+    private static readonly TimeSpan ListenersStartTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>What may be delivered, and the metrics that count it.</summary>
+    private static readonly (string What, string[] Metrics)[] Delivered =
+    [
+        ("lines", ["loki_write_sent_entries_total"]),
+        ("samples", ["prometheus_remote_storage_samples_total"]),
+        ("records", ["otelcol_exporter_sent_log_records_total", "otelcol_exporter_sent_metric_points_total",
+            "otelcol_exporter_sent_spans_total"]),
+    ];
+
+    public void SayWhereToLook(Uri address, AdminAccess access)
+    {
+        log.Write(LogSeverity.Info, Part, "listening", new LogField("address", address),
+            new LogField("version", NodeVersion.Text));
+        if (access.IsShut) log.Write(LogSeverity.Warn, Part, AdminAccess.ShutText);
+        if (settings.Configuration is not null) return;
+        var token = access.NeedsToken ? $" -H \"Authorization: Bearer ${AdminToken.Variable}\"" : "";
+        Console.WriteLine($"""
+            Weir collects this host's containers, the log files below /var/log that it may read, and its own log.
+              page        {address}
+              metrics     {address}metrics
+            """);
+        if (!settings.ServesStore) return;
+        var loki = new Uri(address, "/loki/api/v1/");
+        Console.WriteLine($$"""
+              query       curl -sG{{token}} {{loki}}query_range --data-urlencode 'query={component="weir"}'
+              labels      {{loki}}labels
+            """);
+    }
+
+    /// <summary>Says what shows only some time after the start.</summary>
+    public Task FollowAsync(NodeEvents events, CancellationToken stop) =>
+        Task.WhenAll(SayFirstDeliveryAsync(events, stop), SayUnusedSocketsAsync(stop));
+
+    /// <summary>Logs the first delivery, so that a new user sees that it works.</summary>
+    private async Task SayFirstDeliveryAsync(NodeEvents events, CancellationToken stop)
+    {
+        await events.FirstDelivery.WaitAsync(stop);
+        foreach (var (what, names) in Delivered)
+        {
+            var count = names.Sum(metrics.Sum);
+            if (count == 0) continue;
+            log.Write(LogSeverity.Info, Part, $"delivered the first {what}", new LogField(what, count));
+            return;
+        }
+    }
+
+    /// <summary>Whoever connects to a socket that nothing listens on waits in vain.</summary>
+    private async Task SayUnusedSocketsAsync(CancellationToken stop)
+    {
+        await Task.Delay(ListenersStartTime, time, stop);
+        foreach (var unused in HandedSockets.OfProcess.Unused)
+            log.Write(LogSeverity.Warn, Part, "systemd holds a socket on which nothing listens: remove it from the "
+                + "socket unit, or add a listener to the configuration", new LogField("address", unused));
+    }
+}

@@ -1,0 +1,53 @@
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Api;
+
+/// <summary>How components work with the API of a cluster.</summary>
+internal static class KubernetesLoop
+{
+    /// <summary>Changes come in bursts: a deployment replaces many pods.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(15);
+
+    /// <summary>Opens the API and works with it. If its options cannot be used, the component says so, and the call
+    /// returns after a while.</summary>
+    public static async Task RunAsync(
+        IComponentHost host, Func<KubernetesApi> open, Func<KubernetesApi, Task> work, CancellationToken cancel)
+    {
+        try
+        {
+            using var api = open();
+            await work(api);
+        }
+        catch (ComponentException unusable)
+        {
+            host.Report(HealthState.Unhealthy, unusable.Message);
+            await Task.Delay(RetryDelay, host.Time, cancel);
+        }
+    }
+
+    /// <summary>Runs watches, and acts after each burst of changes. When one of the tasks ends, all do.</summary>
+    /// <param name="changed">The watches set it.</param>
+    public static async Task FollowAsync(
+        Signal changed, Action act, TimeProvider time, CancellationToken cancel,
+        params Func<CancellationToken, Task>[] watches)
+    {
+        using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task[] running = [.. watches.Select(watch => watch(all.Token)), ActAsync()];
+        await Task.WhenAny(running);
+        await all.CancelAsync();
+        await Task.WhenAll(running);
+
+        async Task ActAsync()
+        {
+            while (true)
+            {
+                await changed.WaitAsync(all.Token);
+                await Task.Delay(Pause, time, all.Token);
+                act();
+            }
+        }
+    }
+}

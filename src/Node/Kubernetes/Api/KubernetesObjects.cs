@@ -1,0 +1,166 @@
+namespace Weir.Node.Kubernetes.Api;
+
+// Of each object only what is used is kept: a cluster has tens of thousands, and most of their bytes say nothing here.
+
+internal enum ChangeKind : byte
+{
+    /// <summary>Only the version has moved on.</summary>
+    None,
+    Present,
+    Deleted,
+}
+
+/// <param name="Version">From which on changes can be watched.</param>
+internal readonly record struct ObjectChange<T>(ChangeKind Kind, T Object, string Version);
+
+internal sealed record ObjectList<T>(ListMetadata? Metadata, IReadOnlyList<T>? Items);
+
+internal sealed record ListMetadata(string? ResourceVersion, string? Continue);
+
+/// <summary>What every object has.</summary>
+internal abstract record KubernetesObject
+{
+    public ObjectMetadata Metadata { get; init; } = new();
+
+    /// <summary>Unique among the objects of its resource.</summary>
+    public string Key => KeyOf(Metadata.Namespace, Metadata.Name);
+
+    public static string KeyOf(string @namespace, string name) => $"{@namespace}/{name}";
+}
+
+internal sealed record ObjectMetadata
+{
+    public string Name { get; init; } = "";
+
+    public string Namespace { get; init; } = "";
+
+    public string Uid { get; init; } = "";
+
+    /// <summary>RFC 3339, in UTC: the order of texts is that of times.</summary>
+    public string? CreationTimestamp { get; init; }
+
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    public IReadOnlyDictionary<string, string>? Annotations { get; init; }
+
+    public IReadOnlyList<OwnerReference>? OwnerReferences { get; init; }
+}
+
+internal sealed record OwnerReference(string? Kind, string? Name, string? Uid, bool Controller);
+
+internal sealed record Namespace : KubernetesObject;
+
+/// <summary>What pods belong to: a Deployment, ReplicaSet, StatefulSet, DaemonSet or Job.</summary>
+internal sealed record Workload : KubernetesObject;
+
+internal sealed record ClusterNode : KubernetesObject
+{
+    public NodeSpec? Spec { get; init; }
+
+    public NodeStatus? Status { get; init; }
+}
+
+internal sealed record NodeSpec(string? ProviderId);
+
+internal sealed record NodeStatus(IReadOnlyList<NodeAddress>? Addresses, DaemonEndpoints? DaemonEndpoints);
+
+internal sealed record NodeAddress(string Type, string Address);
+
+internal sealed record DaemonEndpoints(DaemonEndpoint? KubeletEndpoint);
+
+internal sealed record DaemonEndpoint(int Port);
+
+internal sealed record Pod : KubernetesObject
+{
+    public PodSpec? Spec { get; init; }
+
+    public PodStatus? Status { get; init; }
+}
+
+internal sealed record PodSpec(
+    string? NodeName, string? RestartPolicy, IReadOnlyList<Container>? Containers,
+    IReadOnlyList<Container>? InitContainers, string? Hostname, bool HostNetwork);
+
+/// <param name="RestartPolicy">Null: that of the pod. <c>Always</c> makes an init container a sidecar.</param>
+/// <param name="RestartPolicyRules">Exit codes after which it restarts, whatever the policy says.</param>
+internal sealed record Container(
+    string Name, string? Image, IReadOnlyList<PodPort>? Ports, string? RestartPolicy,
+    IReadOnlyList<RestartRule>? RestartPolicyRules);
+
+internal sealed record RestartRule(string? Action);
+
+internal sealed record PodPort(string? Name, int ContainerPort, string? Protocol);
+
+internal sealed record PodStatus(
+    string? Phase, string? PodIp, string? HostIp, IReadOnlyList<PodCondition>? Conditions,
+    IReadOnlyList<ContainerStatus>? ContainerStatuses, IReadOnlyList<ContainerStatus>? InitContainerStatuses,
+    IReadOnlyList<PodAddress>? PodIps);
+
+internal sealed record PodAddress(string? Ip);
+
+internal sealed record PodCondition(string Type, string Status);
+
+/// <param name="ImageId">The image by its digest.</param>
+internal sealed record ContainerStatus(
+    string Name, string? ContainerId, ContainerState? State, string? ImageId, int RestartCount);
+
+internal sealed record ContainerState(ContainerEnd? Terminated);
+
+internal sealed record ContainerEnd(int ExitCode, DateTimeOffset? FinishedAt);
+
+internal sealed record Service : KubernetesObject
+{
+    public ServiceSpec? Spec { get; init; }
+}
+
+internal sealed record ServiceSpec(
+    string? Type, string? ClusterIp, string? ExternalName, string? LoadBalancerIp, IReadOnlyList<ServicePort>? Ports);
+
+internal sealed record ServicePort(string? Name, int Port, string? Protocol);
+
+internal sealed record Endpoints : KubernetesObject
+{
+    public IReadOnlyList<EndpointSubset>? Subsets { get; init; }
+}
+
+internal sealed record EndpointSubset(
+    IReadOnlyList<EndpointAddress>? Addresses, IReadOnlyList<EndpointAddress>? NotReadyAddresses,
+    IReadOnlyList<EndpointPort>? Ports);
+
+internal sealed record EndpointAddress(string Ip, string? Hostname, string? NodeName, ObjectReference? TargetRef);
+
+/// <param name="AppProtocol">Of slices alone.</param>
+internal sealed record EndpointPort(string? Name, int? Port, string? Protocol, string? AppProtocol);
+
+internal sealed record ObjectReference(string? Kind, string? Namespace, string? Name);
+
+internal sealed record EndpointSlice : KubernetesObject
+{
+    public string AddressType { get; init; } = "";
+
+    public IReadOnlyList<SliceEndpoint>? Endpoints { get; init; }
+
+    public IReadOnlyList<EndpointPort>? Ports { get; init; }
+}
+
+internal sealed record SliceEndpoint(
+    IReadOnlyList<string>? Addresses, EndpointConditions? Conditions, string? Hostname, string? NodeName, string? Zone,
+    ObjectReference? TargetRef, IReadOnlyDictionary<string, string>? DeprecatedTopology);
+
+internal sealed record EndpointConditions(bool? Ready, bool? Serving, bool? Terminating);
+
+internal sealed record Ingress : KubernetesObject
+{
+    public IngressSpec? Spec { get; init; }
+}
+
+internal sealed record IngressSpec(
+    string? IngressClassName, IReadOnlyList<IngressTls>? Tls, IReadOnlyList<IngressRule>? Rules);
+
+internal sealed record IngressTls(IReadOnlyList<string>? Hosts);
+
+internal sealed record IngressRule(string? Host, IngressPaths? Http);
+
+internal sealed record IngressPaths(IReadOnlyList<IngressPath>? Paths);
+
+internal sealed record IngressPath(string? Path);

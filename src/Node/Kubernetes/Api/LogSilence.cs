@@ -1,0 +1,123 @@
+namespace Weir.Node.Kubernetes.Api;
+
+/// <summary>Ends the connection to a container's log when it is silent for longer than usual.</summary>
+/// <remarks>A kubelet before 1.29 stays at the old file when it rotates a log: the connection is open, and nothing
+/// comes. Only a new one finds the new file. Each costs the kubelet a pass over that file, so a quiet container is
+/// asked ever more rarely.</remarks>
+internal sealed class LogSilence(TimeProvider time)
+{
+    /// <summary>A silence is suspect when it is this many times as long as the pauses before it.</summary>
+    private const int Factor = 3;
+
+    /// <summary>What is left of a long pause with each shorter one that follows.</summary>
+    private const double Memory = 0.875;
+
+    private static readonly TimeSpan LimitMin = TimeSpan.FromSeconds(5);
+
+    /// <summary>Behind a new line, however rare lines are.</summary>
+    private static readonly TimeSpan UsualLimitMax = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan LimitMax = TimeSpan.FromHours(1);
+
+    private readonly Lock _gate = new();
+    private long _heardAt = time.GetTimestamp();
+    private TimeSpan _pause;
+    private CancellationTokenSource? _waiting;
+    private bool _hasEnded;
+
+    /// <summary>How long a read may wait from now on.</summary>
+    public TimeSpan Limit
+    {
+        get
+        {
+            var usual = Math.Clamp(Factor * _pause.Ticks, LimitMin.Ticks, UsualLimitMax.Ticks);
+            return new TimeSpan(Math.Clamp(Factor * time.GetElapsedTime(_heardAt).Ticks, usual, LimitMax.Ticks));
+        }
+    }
+
+    /// <summary>New lines came. Those that every connection repeats do not count.</summary>
+    public void NoteLines()
+    {
+        lock (_gate)
+        {
+            var pause = time.GetElapsedTime(_heardAt);
+            _pause = pause > _pause * Memory ? pause : _pause * Memory;
+            _heardAt = time.GetTimestamp();
+            _waiting?.CancelAfter(Limit);
+        }
+    }
+
+    /// <summary>Whether it was silence that ended the last connection. Told once.</summary>
+    public bool TakeEnd() => Interlocked.Exchange(ref _hasEnded, false);
+
+    /// <summary>The same bytes, until a read waits for longer than <see cref="Limit"/>.</summary>
+    public Stream Guard(Stream log) => new Guarded(this, log, new(Timeout.InfiniteTimeSpan, time));
+
+    /// <summary>Only a read that waits is timed: a reader that waits for its pipeline keeps its connection.</summary>
+    private void Time(CancellationTokenSource? waiting)
+    {
+        lock (_gate)
+        {
+            _waiting?.CancelAfter(Timeout.InfiniteTimeSpan);
+            _waiting = waiting;
+            _waiting?.CancelAfter(Limit);
+        }
+    }
+
+    private sealed class Guarded(LogSilence silence, Stream log, CancellationTokenSource silent) : Stream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanSeek => false;
+
+        public override bool CanWrite => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position { get => throw new NotSupportedException(); set => Seek(value, default); }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancel = default)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
+            silence.Time(silent);
+            try
+            {
+                either.Token.ThrowIfCancellationRequested();
+                return await log.ReadAsync(buffer, either.Token);
+            }
+            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                Volatile.Write(ref silence._hasEnded, true);
+                return 0;
+            }
+            finally
+            {
+                silence.Time(null);
+            }
+        }
+
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Flush()
+        {
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+            {
+                silence.Time(null);
+                log.Dispose();
+                silent.Dispose();
+            }
+
+            base.Dispose(disposing);
+        }
+    }
+}

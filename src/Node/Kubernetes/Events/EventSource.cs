@@ -1,0 +1,72 @@
+using System.Globalization;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Sources;
+using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Events;
+
+/// <summary><c>loki.source.kubernetes_events</c>: the events of a cluster, each change of one once.</summary>
+/// <param name="open">Opens the API that the options name.</param>
+/// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
+internal sealed class EventSource(
+    IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
+    Func<IWorkSharing?> sharing) : Component<EventSourceOptions>(host)
+{
+    private const int NanosecondsPerMicrosecond = 1000;
+
+    private readonly RunningArguments<EventSourceOptions> _arguments = new();
+
+    /// <summary>Where an Alloy before this node kept its positions.</summary>
+    public Func<AlloyStorage> Alloy { get; init; } = () => AlloyStorage.None;
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
+        KubernetesLoop.RunAsync(
+            Host, () => open(options.Client), api => WatchAsync(api, options.Namespaces, either), either), cancel);
+
+    /// <inheritdoc/>
+    protected override ValueTask ApplyAsync(EventSourceOptions options, CancellationToken cancel)
+    {
+        var goesOn = _arguments.Current is { } before
+            && OptionEquality.AreEqual(before.Client, options.Client)
+            && before.Namespaces.SequenceEqual(options.Namespaces);
+        return _arguments.ReplaceAsync(options, goesOn);
+    }
+
+    private async Task WatchAsync(KubernetesApi api, IReadOnlyList<string> namespaces, CancellationToken cancel)
+    {
+        var watches = new List<EventWatch>();
+        var names = namespaces.Count == 0 ? [""] : namespaces.Distinct().ToList();
+        foreach (var name in names)
+        {
+            var hash = Host.Labels.Of([new Label("events", name.Length == 0 ? "*" : name)]).Hash;
+            watches.Add(new EventWatch(Host, positions, api, name, () => _arguments.Current!,
+                () => !_arguments.Current!.IsClustered || sharing()?.IsOurs(Id, hash) != false,
+                () => ReadBefore(name), Report));
+        }
+
+        await Task.WhenAll(watches.Zip(names, (watch, name) => Host.Supervisor
+            .CreateChild(name.Length == 0 ? "events" : name, "namespace")
+            .RunAsync(watch.RunAsync, RestartPolicy.Forever, cancel)));
+
+        void Report()
+        {
+            if (watches.Find(watch => watch.Problem is { Length: > 0 }) is { } failing)
+                Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched: {failing.Problem}");
+            else Host.Report(HealthState.Healthy, "events are read");
+        }
+    }
+
+    private long ReadBefore(string name)
+    {
+        if (!Alloy().TryFind(Id, out var file)) return 0;
+        var cursor = LegacyPositions.Read(file, Host)
+            .FindCursor(name.Length == 0 ? "cursor-events" : $"cursor-events-{name}");
+        return long.TryParse(cursor, NumberStyles.None, CultureInfo.InvariantCulture, out var microseconds)
+            ? microseconds * NanosecondsPerMicrosecond : 0;
+    }
+}

@@ -1,0 +1,62 @@
+using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Events;
+
+/// <summary>How an event becomes a line.</summary>
+public enum EventFormat : byte
+{
+    /// <summary>Pairs like <c>reason=BackOff</c>.</summary>
+    Logfmt,
+
+    /// <summary>An object with the same fields.</summary>
+    Json,
+}
+
+/// <summary><c>loki.source.kubernetes_events</c> makes a line of each event of a Kubernetes cluster.</summary>
+[Component("loki.source.kubernetes_events")]
+public sealed record EventSourceOptions : IClusteredOptions, IValidated
+{
+    /// <summary>Receivers of the lines.</summary>
+    [Argument("forward_to", Required = true)]
+    public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
+
+    /// <summary>Label <c>job</c> of the lines.</summary>
+    [Argument("job_name")]
+    public string JobName { get; init; } = "loki.source.kubernetes_events";
+
+    /// <summary>How an event becomes a line.</summary>
+    [Argument("log_format")]
+    public EventFormat Format { get; init; }
+
+    /// <summary>Namespaces whose events are wanted. When it is empty, those of the whole cluster.</summary>
+    [Argument("namespaces")]
+    public IReadOnlyList<string> Namespaces { get; init; } = [];
+
+    /// <summary>Address and credentials of the cluster.</summary>
+    [Block("client")]
+    public KubernetesClientOptions Client { get; init; } = new();
+
+    /// <summary>Lets one node of the cluster of Weir read the events of a namespace.</summary>
+    [Block("clustering")]
+    public EventClusteringOptions? Clustering { get; init; }
+
+    /// <inheritdoc/>
+    public bool IsClustered => Clustering is { Enabled: true };
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (JobName.Length == 0)
+            problems.Add("job_name", "it is empty", "to remove the label, send the lines through a loki.relabel");
+    }
+}
+
+/// <summary><c>clustering</c> lets one of the nodes that have this component read the events.</summary>
+public sealed record EventClusteringOptions
+{
+    /// <summary>Whether it does. Otherwise each node reads them all.</summary>
+    [Argument("enabled", Required = true)]
+    public bool Enabled { get; init; }
+}

@@ -1,0 +1,180 @@
+using System.Globalization;
+using System.Net;
+using Weir.Node.Kubernetes.Api;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Events;
+
+/// <summary>Reads the events of a namespace, or of the whole cluster, from the last committed one on.</summary>
+/// <param name="name">The namespace; "": all.</param>
+/// <param name="options">Those that are in force.</param>
+/// <param name="isOurs">Whether no other node of Weir's cluster reads them.</param>
+/// <param name="readBefore">Until when events were read before this node ran, in Unix nanoseconds.</param>
+/// <param name="report">Called when <see cref="Problem"/> has changed.</param>
+internal sealed class EventWatch(
+    IComponentHost host, ISourcePositions positions, KubernetesApi api, string name, Func<EventSourceOptions> options,
+    Func<bool> isOurs, Func<long> readBefore, Action report)
+{
+    private const int BatchEvents = 500;
+
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(30));
+
+    // As others do, so that not all clients come back to a server at once.
+    private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
+
+    /// <summary>Other nodes may come and go.</summary>
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
+    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
+
+    private readonly string _path = name.Length == 0 ? "api/v1/events" : $"api/v1/namespaces/{name}/events";
+    private readonly SourceKey _source = new(host.Id, name.Length == 0 ? "events" : $"events/{name}");
+    private long _version;
+    private bool _isListed;
+
+    /// <summary>Why events are not known now; null before the server has answered, "" while they are.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            if (isOurs()) await ReadAsync(cancel);
+            else await Task.Delay(LookInterval, host.Time, cancel);
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken cancel)
+    {
+        var position = await positions.ResumeAsync(_source, cancel);
+        (_version, _isListed) = (position?.Offset ?? 0, position is not null);
+        using var inlet = new FanOut(() => options().ForwardTo);
+        try
+        {
+            for (var failures = 0; isOurs();)
+            {
+                failures = await TryFollowAsync(inlet, cancel) ? 0 : failures + 1;
+                // A server that ends every watch at once is not asked in a busy loop.
+                await Task.Delay(Retries.Delay(failures + 1, Random.Shared), host.Time, cancel);
+            }
+
+            await inlet.EndAsync(host.Time);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            await inlet.EndAsync(host.Time);
+            throw;
+        }
+    }
+
+    /// <returns>False: the server refused, or did not answer.</returns>
+    private async Task<bool> TryFollowAsync(FanOut inlet, CancellationToken cancel)
+    {
+        try
+        {
+            if (!_isListed) await ListAsync(inlet, cancel);
+            await FollowAsync(inlet, cancel);
+            return true;
+        }
+        catch (KubernetesException fault)
+        {
+            // It has forgotten the version, or it was restored from a backup and does not know it yet.
+            var isUsual = _isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout;
+            if (!isUsual) Say(fault.Message);
+            if (fault.NeedsList) _isListed = false;
+            return false;
+        }
+    }
+
+    private async Task ListAsync(FanOut inlet, CancellationToken cancel)
+    {
+        var events = new List<ClusterEvent>();
+        var before = _version == 0 ? readBefore() : 0;
+        var version = ClusterEvent.VersionOf(await api.ListAsync<ClusterEvent>(_path, "", events.Add, cancel));
+        if (version < _version)
+        {
+            host.Events.Log.Write(LogSeverity.Warn, host.Id,
+                "the cluster counts its changes anew, as after a restore: all its events are read again",
+                new LogField("events", events.Count));
+            _version = 0;
+        }
+
+        var unread = events.Where(one => one.Version > _version && one.Time > before).OrderBy(one => one.Version);
+        foreach (var some in unread.Chunk(BatchEvents)) await SendAsync(some, inlet, cancel);
+        (_version, _isListed) = (version, true);
+        Say("");
+    }
+
+    private async Task FollowAsync(FanOut inlet, CancellationToken cancel)
+    {
+        var longest = options().IsClustered ? LookInterval : WatchMin * (1 + Random.Shared.NextDouble());
+        var version = _version.ToString(CultureInfo.InvariantCulture);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await using var changes = api.WatchAsync<ClusterEvent>(_path, "", version, longest, () => Say(""), ending.Token)
+            .GetAsyncEnumerator(CancellationToken.None);
+        var next = Task.FromResult(true);
+        try
+        {
+            while (true)
+            {
+                next = changes.MoveNextAsync().AsTask();
+                while (inlet.HoldsLines && !next.IsCompleted)
+                {
+                    await Task.WhenAny(next, Task.Delay(ReleaseInterval, host.Time, cancel));
+                    await inlet.ReleaseAsync(ending: false, cancel);
+                }
+
+                if (!await next) return;
+                var change = changes.Current;
+                if (change.Kind == ChangeKind.Present) await SendAsync([change.Object], inlet, cancel);
+                _version = ClusterEvent.VersionOf(change.Version);
+            }
+        }
+        finally
+        {
+            // What is asked for its next change cannot be disposed.
+            await ending.CancelAsync();
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async ValueTask SendAsync(ClusterEvent[] events, FanOut inlet, CancellationToken cancel)
+    {
+        LogBatch? batch = new(entries: events.Length);
+        try
+        {
+            var current = options();
+            foreach (var one in events)
+            {
+                if (string.IsNullOrEmpty(one.InvolvedObject?.Name)) continue; // Alloy leaves these out too
+                var labels = host.Labels.Of(
+                [
+                    new Label("namespace", one.InvolvedObject.Namespace ?? ""), new Label("job", current.JobName),
+                    new Label("instance", host.Id),
+                ]);
+                batch.Add(one.Time, labels, one.ToLine(current.Format), resume: one.Version - 1);
+            }
+
+            batch.Checkpoint = positions.Begin(new SourcePosition(_source, events[^1].Version, ""));
+            var filled = batch;
+            batch = null;
+            await inlet.SendAsync(filled, cancel);
+        }
+        finally
+        {
+            batch?.Dispose();
+        }
+    }
+
+    private void Say(string problem)
+    {
+        if (problem == Problem) return;
+        Problem = problem;
+        report();
+    }
+}

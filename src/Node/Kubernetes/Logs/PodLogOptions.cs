@@ -1,0 +1,38 @@
+using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Logs;
+
+/// <summary><c>loki.source.kubernetes</c> reads the logs of pods through the API of a Kubernetes cluster.</summary>
+[Component("loki.source.kubernetes")]
+public sealed record PodLogOptions : IClusteredOptions
+{
+    /// <summary>Containers from <c>discovery.kubernetes</c> with the role pod. Targets that name no namespace, pod,
+    /// container and UID are ignored.</summary>
+    [Argument("targets", Required = true)]
+    public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
+
+    /// <summary>Receivers of the lines.</summary>
+    [Argument("forward_to", Required = true)]
+    public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
+
+    /// <summary>Address and credentials of the cluster.</summary>
+    [Block("client")]
+    public KubernetesClientOptions Client { get; init; } = new();
+
+    /// <summary>Divides the containers over the nodes of the cluster of Weir.</summary>
+    [Block("clustering")]
+    public PodClusteringOptions? Clustering { get; init; }
+
+    /// <inheritdoc/>
+    public bool IsClustered => Clustering is { Enabled: true };
+}
+
+/// <summary><c>clustering</c> divides the containers over the nodes that have this component.</summary>
+public sealed record PodClusteringOptions
+{
+    /// <summary>Whether it does.</summary>
+    [Argument("enabled", Required = true)]
+    public bool Enabled { get; init; }
+}

@@ -1,0 +1,73 @@
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Sources;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Logs;
+
+/// <summary><c>loki.source.kubernetes</c>: the logs of the containers that its targets name.</summary>
+/// <param name="open">Opens the API that the options name.</param>
+/// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
+internal sealed class PodLogSource(
+    IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
+    Func<IWorkSharing?> sharing) : Component<PodLogOptions>(host)
+{
+    private readonly PodMetrics _metrics = new(host.Events, host.Id);
+    private readonly RunningArguments<Arguments> _arguments = new();
+    private volatile PodTails? _tails;
+
+    /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
+    public override object? Status => _tails?.Status;
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((arguments, either) =>
+        KubernetesLoop.RunAsync(
+            Host, () => open(arguments.Options.Client), api => ReadAsync(api, either), either), cancel);
+
+    private Task ReadAsync(KubernetesApi api, CancellationToken cancel)
+    {
+        var context = new PodContext(
+            Host, positions, api, _metrics, () => _arguments.Current!.Options.ForwardTo, FromEnd: false)
+        {
+            Find = key => _arguments.Current!.Targets.GetValueOrDefault(key),
+        };
+        var tails = new PodTails(context, target => !_arguments.Current!.Options.IsClustered
+            || sharing()?.IsOurs(Id, target.Hash) != false);
+        _tails = tails;
+        Report(_arguments.Current!);
+        return tails.RunAsync(() => _arguments.Current!.Targets, cancel);
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask ApplyAsync(PodLogOptions options, CancellationToken cancel)
+    {
+        var targets = new Dictionary<string, PodTarget>(StringComparer.Ordinal);
+        var nameless = 0;
+        foreach (var labels in options.Targets)
+        {
+            // Of several targets of a container (one a port) the first counts.
+            if (PodTarget.Of(labels, Id, Labels) is { } target) targets.TryAdd(target.Key, target);
+            else nameless++;
+        }
+
+        if (nameless > 0)
+        {
+            Log.Write(LogSeverity.Warn, Id, "targets that name no container of a pod are ignored: pass those of "
+                + "discovery.kubernetes with the role pod, or keep its __meta labels in relabelling",
+                new LogField("targets", nameless));
+        }
+
+        var arguments = new Arguments(options, targets);
+        var goesOn = OptionEquality.AreEqual(_arguments.Current?.Options.Client, options.Client);
+        await _arguments.ReplaceAsync(arguments, goesOn);
+        if (!goesOn) return;
+        Report(arguments);
+        _tails?.Look();
+    }
+
+    private void Report(Arguments arguments) =>
+        Host.Report(HealthState.Healthy, $"{arguments.Targets.Count} containers are targets");
+
+    private sealed record Arguments(PodLogOptions Options, IReadOnlyDictionary<string, PodTarget> Targets);
+}

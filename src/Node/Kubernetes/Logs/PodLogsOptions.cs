@@ -1,0 +1,98 @@
+using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Logs;
+
+/// <summary><c>loki.source.podlogs</c> reads the logs of the pods that <c>PodLogs</c> objects of a cluster
+/// select.</summary>
+[Component("loki.source.podlogs")]
+public sealed record PodLogsOptions : IClusteredOptions
+{
+    /// <summary>Receivers of the lines.</summary>
+    [Argument("forward_to", Required = true)]
+    public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
+
+    /// <summary>Whether lines keep the labels <c>__meta_kubernetes_…</c>, for the components that follow.</summary>
+    [Argument("preserve_discovered_labels")]
+    public bool PreservesDiscoveredLabels { get; init; }
+
+    /// <summary>Whether containers that were never read are read from now on. Otherwise from their first
+    /// line.</summary>
+    [Argument("tail_from_end")]
+    public bool TailFromEnd { get; init; }
+
+    /// <summary>Address and credentials of the cluster.</summary>
+    [Block("client")]
+    public KubernetesClientOptions Client { get; init; } = new();
+
+    /// <summary>Divides the containers over the nodes of the cluster of Weir.</summary>
+    [Block("clustering")]
+    public PodClusteringOptions? Clustering { get; init; }
+
+    /// <summary>Which <c>PodLogs</c> objects count.</summary>
+    [Block("selector")]
+    public LabelSelectorOptions Selector { get; init; } = new();
+
+    /// <summary>In which namespaces <c>PodLogs</c> objects count.</summary>
+    [Block("namespace_selector")]
+    public LabelSelectorOptions NamespaceSelector { get; init; } = new();
+
+    /// <summary>Reads only the pods of one node.</summary>
+    [Block("node_filter")]
+    public NodeFilterOptions NodeFilter { get; init; } = new();
+
+    /// <inheritdoc/>
+    public bool IsClustered => Clustering is { Enabled: true };
+}
+
+/// <summary><c>node_filter</c> selects the pods of one node.</summary>
+public sealed record NodeFilterOptions
+{
+    /// <summary>Whether it does.</summary>
+    [Argument("enabled")]
+    public bool Enabled { get; init; }
+
+    /// <summary>Name of the node. When it is empty, the environment variable <c>NODE_NAME</c>.</summary>
+    [Argument("node_name")]
+    public string NodeName { get; init; } = "";
+}
+
+/// <summary>Selects objects by their labels. All conditions have to match.</summary>
+public sealed record LabelSelectorOptions
+{
+    /// <summary>Labels with their values.</summary>
+    [Argument("match_labels")]
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>A condition for a label.</summary>
+    [Block("match_expression")]
+    public IReadOnlyList<MatchExpressionOptions> Expressions { get; init; } = [];
+
+    internal LabelSelector Selector => new(Labels,
+        [.. Expressions.Select(one => new LabelCondition(one.Key, one.Operator, one.Values))]);
+}
+
+/// <summary><c>match_expression</c> is a condition for a label.</summary>
+public sealed record MatchExpressionOptions : IValidated
+{
+    /// <summary>Name of the label.</summary>
+    [Argument("key", Required = true)]
+    public string Key { get; init; } = "";
+
+    /// <summary><c>In</c>, <c>NotIn</c>, <c>Exists</c> or <c>DoesNotExist</c>.</summary>
+    [Argument("operator", Required = true)]
+    public string Operator { get; init; } = "";
+
+    /// <summary>Values for <c>In</c> and <c>NotIn</c>.</summary>
+    [Argument("values")]
+    public IReadOnlyList<string> Values { get; init; } = [];
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Operator is not ("In" or "NotIn" or "Exists" or "DoesNotExist"))
+            problems.Add("operator", $"\"{Operator}\" is none", "use In, NotIn, Exists or DoesNotExist");
+        if (Operator is "In" or "NotIn" && Values.Count == 0) problems.Add("values", $"{Operator} needs values");
+    }
+}

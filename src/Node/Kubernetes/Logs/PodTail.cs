@@ -1,0 +1,189 @@
+using System.Net;
+using Weir.Node.Docker;
+using Weir.Node.Kubernetes.Api;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Logs;
+
+/// <summary>What all tails of one component share.</summary>
+/// <param name="FromEnd">Containers that were never read are read from now on.</param>
+internal sealed record PodContext(
+    IComponentHost Host, ISourcePositions Positions, KubernetesApi Api, PodMetrics Metrics,
+    Func<IReadOnlyList<ILogsReceiver>> Receivers, bool FromEnd) : LogContext(Host, Positions)
+{
+    /// <summary>By its key.</summary>
+    public required Func<string, PodTarget?> Find { get; init; }
+
+    /// <summary>Of one container: each tail reads with a copy of its own.</summary>
+    public LogSilence Silence { get; init; } = Api.CreateLogSilence();
+
+    /// <inheritdoc/>
+    public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
+        Find(id) is { } target ? Api.OpenLogAsync(PathOf(target), target.Container, since, Silence, cancel)
+            : Task.FromResult<HttpResponseMessage?>(null);
+
+    /// <inheritdoc/>
+    internal override void Count(in LineCounts counts)
+    {
+        Metrics.Add(counts);
+        if (counts.Entries + counts.Empty > 0) Silence.NoteLines();
+    }
+
+    public static string PathOf(PodTarget target) => $"api/v1/namespaces/{target.Namespace}/pods/{target.Pod}";
+}
+
+/// <summary>The actor that reads the log of one container, from its last committed position on.</summary>
+internal sealed class PodTail(PodContext context, PodTarget target)
+{
+    /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
+    private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
+
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(30));
+
+    private readonly LogSilence _silence = context.Api.CreateLogSilence();
+    private readonly SourceKey _source = new(context.Host.Id, target.Key);
+    private readonly ContainerProgress _progress = new(target.Key, target.Name, new TailLabels(target.Labels, null));
+
+    private enum Fate : byte
+    {
+        /// <summary>It runs, or may run again.</summary>
+        Open,
+
+        /// <summary>It will never run again. Its log is still there.</summary>
+        Over,
+
+        /// <summary>Its pod is gone, or another one has taken the name.</summary>
+        Gone,
+    }
+
+    /// <summary>The container will not run again, and its log was read to the end.</summary>
+    public bool HasEnded { get; private set; }
+
+    public TailStatus Status => _progress.Status;
+
+    /// <summary>Lines that are read from now on get these labels.</summary>
+    public void Label(LabelSet labels) => _progress.Labels = new TailLabels(labels, null);
+
+    /// <summary>Runs until the container has ended for good, or cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        await context.Host.Supervisor.CreateChild(target.Name, "container", $"{_source.Component}/{target.Key}")
+            .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+        _progress.State = "ended";
+    }
+
+    private async Task RunOnceAsync(CancellationToken cancel)
+    {
+        while (!HasEnded)
+        {
+            using var timer = new CancellationTokenSource(ConnectionMax, context.Host.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
+            try
+            {
+                await FollowAsync(either.Token);
+            }
+            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                // It goes on from what is durable.
+            }
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken cancel)
+    {
+        var position = await context.Positions.ResumeAsync(_source, cancel);
+        using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
+        using var inlet = new FanOut(context.Receivers);
+        var pump = new LogPump(context with { Silence = _silence }, _source, lines, inlet, _progress);
+        try
+        {
+            await TailAsync(pump, cancel);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            await inlet.EndAsync(context.Host.Time);
+            throw;
+        }
+    }
+
+    private ContainerPlace StartOf() => !context.FromEnd ? ContainerPlace.Start
+        : ContainerPlace.OfSeconds($"{context.Host.Time.GetUtcNow().ToUnixTimeSeconds()}") ?? ContainerPlace.Start;
+
+    private async Task TailAsync(LogPump pump, CancellationToken cancel)
+    {
+        for (var (failures, fate) = (0, Fate.Open); ;)
+        {
+            try
+            {
+                var ending = await ReadAsync(pump, cancel);
+                if (ending == LogPump.Ending.More) failures = 0;
+                if (_silence.TakeEnd()) continue;
+                if (ending != LogPump.Ending.More)
+                {
+                    if (fate == Fate.Open && (fate = await FindFateAsync(cancel)) == Fate.Over)
+                        continue; // once more: it may have written since the connection ended
+                    if (fate != Fate.Open) break;
+                }
+
+                _progress.State = "waiting";
+            }
+            catch (IOException fault)
+            {
+                Complain(fault);
+            }
+
+            await Task.Delay(Retries.Delay(++failures), context.Host.Time, cancel);
+        }
+
+        await pump.FinishAsync(0, cancel); // its last line may lack a line break
+        HasEnded = true;
+    }
+
+    private async Task<LogPump.Ending> ReadAsync(LogPump pump, CancellationToken cancel)
+    {
+        try
+        {
+            _progress.State = "following";
+            return await pump.ReadAsync(isTerminal: true, cancel);
+        }
+        catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
+        {
+            _progress.State = "waiting"; // the container has not started
+            return LogPump.Ending.Nothing;
+        }
+    }
+
+    private async Task<Fate> FindFateAsync(CancellationToken cancel)
+    {
+        var pod = await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel);
+        if (pod is null || pod.Metadata.Uid != target.Uid) return Fate.Gone;
+        return pod.Status?.Phase is "Succeeded" or "Failed" || HasEndedForGood(pod) ? Fate.Over : Fate.Open;
+    }
+
+    private bool HasEndedForGood(Pod pod)
+    {
+        var init = pod.Spec?.InitContainers?.FirstOrDefault(one => one.Name == target.Container);
+        var container = init ?? pod.Spec?.Containers?.FirstOrDefault(one => one.Name == target.Container);
+        var states = init is not null ? pod.Status?.InitContainerStatuses : pod.Status?.ContainerStatuses;
+        var end = states?.FirstOrDefault(one => one.Name == target.Container)?.State?.Terminated;
+        if (end is null || container is { RestartPolicy: "Always" } or { RestartPolicyRules.Count: > 0 }) return false;
+        var restarts = container?.RestartPolicy ?? pod.Spec?.RestartPolicy ?? "Always";
+        return restarts == "Never" || (end.ExitCode == 0 && (init is not null || restarts == "OnFailure"));
+    }
+
+    private void Complain(IOException fault)
+    {
+        context.Metrics.Reconnections.Increment();
+        if (_progress.LastError != fault.Message)
+        {
+            context.Host.Events.Log.Write(LogSeverity.Info, _source.Component,
+                "a container's log cannot be read now; it is tried again", new("container", target.Name),
+                new("error", fault.Message));
+        }
+
+        (_progress.State, _progress.LastError) = ("reconnecting", fault.Message);
+    }
+}

@@ -1,0 +1,96 @@
+using Weir.Node.Kubernetes.Api;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>The objects of one resource in some namespaces, or in all.</summary>
+internal sealed class WatchedObjects<T>(IReadOnlyList<ObjectWatch<T>> watches)
+    where T : KubernetesObject
+{
+    public IEnumerable<T> All => watches.SelectMany(watch => watch.Objects);
+
+    /// <returns>Null: there is none, or it is not watched.</returns>
+    public T? Find(string? @namespace, string? name)
+    {
+        foreach (var watch in watches)
+            if (watch.Find(@namespace ?? "", name ?? "") is { } found) return found;
+        return null;
+    }
+}
+
+/// <summary>What <c>discovery.kubernetes</c> watches of a cluster: the objects of its role, and those that their labels
+/// come from.</summary>
+internal sealed class ClusterObjects
+{
+    private const string Core = "api/v1";
+
+    private readonly KubernetesApi _api;
+    private readonly KubernetesTargetsOptions _options;
+    private readonly IReadOnlyList<string> _namespaces;
+    private readonly Action _changed;
+    private readonly TimeProvider _time;
+    private readonly List<IObjectWatch> _watches = [];
+
+    /// <param name="changed">Called after each change, from any thread.</param>
+    public ClusterObjects(KubernetesApi api, KubernetesTargetsOptions options, Action changed, TimeProvider time)
+    {
+        (_api, _options, _changed, _time) = (api, options, changed, time);
+        _namespaces =
+        [
+            .. options.Namespaces.Names.Concat(options.Namespaces.OwnNamespace ? [api.OwnNamespace] : []).Distinct(),
+        ];
+        Nodes = Watch<ClusterNode>(KubernetesRole.Node, Core, "nodes", isNamespaced: false);
+        Pods = Watch<Pod>(KubernetesRole.Pod, Core, "pods");
+        Services = Watch<Service>(KubernetesRole.Service, Core, "services");
+        Endpoints = Watch<Endpoints>(KubernetesRole.Endpoints, Core, "endpoints");
+        Slices = Watch<EndpointSlice>(KubernetesRole.EndpointSlice, "apis/discovery.k8s.io/v1", "endpointslices");
+        Ingresses = Watch<Ingress>(KubernetesRole.Ingress, "apis/networking.k8s.io/v1", "ingresses");
+        Namespaces = options.AttachMetadata.Namespace ? Add<Namespace>($"{Core}/namespaces", "") : new([]);
+    }
+
+    public WatchedObjects<ClusterNode> Nodes { get; }
+
+    public WatchedObjects<Pod> Pods { get; }
+
+    public WatchedObjects<Service> Services { get; }
+
+    public WatchedObjects<Endpoints> Endpoints { get; }
+
+    public WatchedObjects<EndpointSlice> Slices { get; }
+
+    public WatchedObjects<Ingress> Ingresses { get; }
+
+    public WatchedObjects<Namespace> Namespaces { get; }
+
+    /// <summary>All objects are known: targets made before would lack labels.</summary>
+    public bool AreListed => _watches.TrueForAll(watch => watch.IsListed);
+
+    /// <summary>Why changes are not known now; "" while they are.</summary>
+    public string Problem => _watches.Find(watch => watch.Problem.Length > 0)?.Problem ?? "";
+
+    /// <summary>Keeps all of them current until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancel) => Task.WhenAll(_watches.Select(watch => watch.RunAsync(cancel)));
+
+    /// <summary>Nothing, where the role does not need them.</summary>
+    private WatchedObjects<T> Watch<T>(KubernetesRole role, string group, string resource, bool isNamespaced = true)
+        where T : KubernetesObject
+    {
+        if (!_options.Reads(role)) return new WatchedObjects<T>([]);
+        var selector = _options.Selectors.FirstOrDefault(one => one.Role == role) ?? new SelectorOptions();
+        var query = (selector.Label.Length == 0 ? "" : "&labelSelector=" + Uri.EscapeDataString(selector.Label))
+            + (selector.Field.Length == 0 ? "" : "&fieldSelector=" + Uri.EscapeDataString(selector.Field));
+        return isNamespaced && _namespaces.Count > 0
+            ? new([.. _namespaces.Select(one => Open<T>($"{group}/namespaces/{one}/{resource}", query))])
+            : Add<T>($"{group}/{resource}", query);
+    }
+
+    private WatchedObjects<T> Add<T>(string path, string query)
+        where T : KubernetesObject => new([Open<T>(path, query)]);
+
+    private ObjectWatch<T> Open<T>(string path, string query)
+        where T : KubernetesObject
+    {
+        var watch = new ObjectWatch<T>(_api, path, query, _changed, _time);
+        _watches.Add(watch);
+        return watch;
+    }
+}

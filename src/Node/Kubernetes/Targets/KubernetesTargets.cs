@@ -1,0 +1,64 @@
+using Weir.Node.Discovery;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Sources;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary><c>discovery.kubernetes</c>: targets made of the objects of a cluster, current within a second. While its
+/// API does not answer, the last targets stay.</summary>
+/// <param name="open">Opens the API that the options name.</param>
+internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
+    : Component<KubernetesTargetsOptions>(host)
+{
+    private readonly RunningArguments<KubernetesTargetsOptions> _arguments = new();
+    private DiscoveredTargets? _exported;
+
+    /// <inheritdoc/>
+    public override object? Status => Volatile.Read(ref _exported)?.Targets;
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
+        KubernetesLoop.RunAsync(
+            Host, () => open(options.Client), api => FollowAsync(api, options, either), either), cancel);
+
+    /// <inheritdoc/>
+    protected override ValueTask ApplyAsync(KubernetesTargetsOptions options, CancellationToken cancel)
+    {
+        // Until the first list there is nothing: what refers to the targets can be evaluated at once.
+        if (_exported is null) Publish(DiscoveredTargets.None);
+        return _arguments.ReplaceAsync(options, goesOn: false);
+    }
+
+    private Task FollowAsync(KubernetesApi api, KubernetesTargetsOptions options, CancellationToken cancel)
+    {
+        var changed = new Signal();
+        var objects = new ClusterObjects(api, options, changed.Set, Time);
+        var targets = new ObjectTargets(objects, options.AttachMetadata);
+        return KubernetesLoop.FollowAsync(changed, Export, Time, cancel, objects.RunAsync);
+
+        void Export()
+        {
+            if (objects.AreListed) Publish(new([.. targets.Of(options.Role).Select(target => target.Labels)]));
+            Report(api, objects);
+        }
+    }
+
+    private void Publish(DiscoveredTargets targets)
+    {
+        Volatile.Write(ref _exported, targets);
+        Host.Export(targets);
+    }
+
+    private void Report(KubernetesApi api, ClusterObjects objects)
+    {
+        var count = _exported!.Targets.Count;
+        if (objects.Problem.Length == 0) Host.Report(HealthState.Healthy, $"{count} targets");
+        else
+        {
+            Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; the last {count} "
+                + $"targets are kept: {objects.Problem}");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Weir.Node.Discovery;
+using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Configuration.Binding;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>Kinds of objects that targets are made of.</summary>
+public enum KubernetesRole : byte
+{
+    Node,
+    Pod,
+    Service,
+    Endpoints,
+
+    [Spelling("endpointslice")]
+    EndpointSlice,
+    Ingress,
+}
+
+/// <summary><c>discovery.kubernetes</c> makes targets of the objects of a Kubernetes cluster.</summary>
+[Component("discovery.kubernetes", Exports = typeof(DiscoveredTargets))]
+public sealed record KubernetesTargetsOptions : IValidated
+{
+    /// <summary>Kind of the objects.</summary>
+    [Argument("role", Required = true)]
+    public KubernetesRole Role { get; init; }
+
+    /// <summary>Address and credentials of the cluster.</summary>
+    [Inline]
+    public KubernetesClientOptions Client { get; init; } = new();
+
+    /// <summary>Namespaces to look in. Without this block, all.</summary>
+    [Block("namespaces")]
+    public NamespacesOptions Namespaces { get; init; } = new();
+
+    /// <summary>Selects among the objects of a role.</summary>
+    [Block("selectors")]
+    public IReadOnlyList<SelectorOptions> Selectors { get; init; } = [];
+
+    /// <summary>Adds labels of the node and of the namespace.</summary>
+    [Block("attach_metadata")]
+    public AttachMetadataOptions AttachMetadata { get; init; } = new();
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Selectors.Select(selector => selector.Role).Distinct().Count() != Selectors.Count)
+            problems.Add("selectors", "a role has two of them", "join their conditions with commas in one");
+        foreach (var selector in Selectors.Where(selector => !Reads(selector.Role)))
+        {
+            problems.Add("selectors", $"the role {Word(Role)} reads no objects of the role {Word(selector.Role)}",
+                $"select by the role {Word(Role)}");
+        }
+    }
+
+    /// <summary>Whether objects of a role are read.</summary>
+    internal bool Reads(KubernetesRole role) => role == Role
+        || (role is KubernetesRole.Pod or KubernetesRole.Service
+            && Role is KubernetesRole.Endpoints or KubernetesRole.EndpointSlice)
+        || (role == KubernetesRole.Node && AttachMetadata.Node
+            && Role is KubernetesRole.Pod or KubernetesRole.Endpoints or KubernetesRole.EndpointSlice);
+
+    private static string Word(KubernetesRole role) => role.ToString().ToLowerInvariant();
+}
+
+/// <summary><c>namespaces</c> names the namespaces to look in.</summary>
+public sealed record NamespacesOptions
+{
+    /// <summary>Names of namespaces.</summary>
+    [Argument("names")]
+    public IReadOnlyList<string> Names { get; init; } = [];
+
+    /// <summary>Whether the namespace of this pod is one of them.</summary>
+    [Argument("own_namespace")]
+    public bool OwnNamespace { get; init; }
+}
+
+/// <summary><c>selectors</c> selects among the objects of a role.</summary>
+public sealed record SelectorOptions
+{
+    /// <summary>Role of the objects.</summary>
+    [Argument("role", Required = true)]
+    public KubernetesRole Role { get; init; }
+
+    /// <summary>Selector by labels, as <c>kubectl -l</c> takes it.</summary>
+    [Argument("label")]
+    public string Label { get; init; } = "";
+
+    /// <summary>Selector by fields, as <c>kubectl --field-selector</c> takes it: <c>spec.nodeName=a</c>.</summary>
+    [Argument("field")]
+    public string Field { get; init; } = "";
+}
+
+/// <summary><c>attach_metadata</c> adds labels of related objects.</summary>
+public sealed record AttachMetadataOptions
+{
+    /// <summary>Whether targets get labels and annotations of their node. For the roles pod, endpoints and
+    /// endpointslice.</summary>
+    [Argument("node")]
+    public bool Node { get; init; }
+
+    /// <summary>Whether targets get labels and annotations of their namespace.</summary>
+    [Argument("namespace")]
+    public bool Namespace { get; init; }
+}

@@ -1,0 +1,101 @@
+using Weir.Node.Kubernetes.Api;
+
+namespace Weir.Node.Kubernetes.Targets;
+
+/// <summary>Makes targets of the objects of a cluster, with the labels that Prometheus gives them.</summary>
+internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOptions attached)
+{
+    // In this order the first address that a node has is its target's.
+    private static readonly string[] NodeAddresses = ["InternalIP", "ExternalIP", "LegacyHostIP", "Hostname"];
+
+    public IEnumerable<MetaLabels> Of(KubernetesRole role) => role switch
+    {
+        KubernetesRole.Node => objects.Nodes.All.SelectMany(OfNode),
+        KubernetesRole.Pod => objects.Pods.All.SelectMany(OfPod),
+        KubernetesRole.Service => objects.Services.All.SelectMany(OfService),
+        KubernetesRole.Endpoints => objects.Endpoints.All.SelectMany(one => new EndpointTargets(objects, this).Of(one)),
+        KubernetesRole.EndpointSlice => objects.Slices.All.SelectMany(
+            one => new EndpointTargets(objects, this).Of(one)),
+        _ => objects.Ingresses.All.SelectMany(OfIngress),
+    };
+
+    /// <summary>Adds labels of the namespace, where they are wanted.</summary>
+    public MetaLabels AddNamespace(MetaLabels labels, string name)
+    {
+        if (attached.Namespace && objects.Namespaces.Find("", name) is { } found)
+            labels.SetMaps("namespace", found.Metadata);
+        return labels;
+    }
+
+    /// <summary>Adds labels of the node, where they are wanted.</summary>
+    public MetaLabels AddNode(MetaLabels labels, string? name)
+    {
+        if (attached.Node && objects.Nodes.Find("", name) is { } found) labels.SetObject("node", found.Metadata);
+        return labels;
+    }
+
+    private static IEnumerable<MetaLabels> OfNode(ClusterNode node)
+    {
+        var addresses = node.Status?.Addresses ?? [];
+        var first = NodeAddresses.Select(type => addresses.FirstOrDefault(one => one.Type == type))
+            .FirstOrDefault(one => one is not null);
+        if (first is null) yield break;
+        var labels = new MetaLabels().SetObject("node", node.Metadata)
+            .Set("node_provider_id", node.Spec?.ProviderId)
+            .SetAddress(first.Address, node.Status?.DaemonEndpoints?.KubeletEndpoint?.Port ?? 0)
+            .SetPlain("instance", node.Metadata.Name);
+        foreach (var same in addresses.GroupBy(one => one.Type))
+            labels.Set($"node_address_{same.Key}", same.First().Address);
+        yield return labels;
+    }
+
+    private IEnumerable<MetaLabels> OfPod(Pod pod)
+    {
+        // It has no address while it starts, and after it was evicted.
+        if (string.IsNullOrEmpty(pod.Status?.PodIp)) yield break;
+        var common = AddNamespace(PodLabels.AddTo(new MetaLabels(), pod), pod.Metadata.Namespace);
+        AddNode(common, pod.Spec?.NodeName);
+        foreach (var (container, isInit) in PodLabels.ContainersOf(pod))
+        {
+            var labels = PodLabels.AddContainer(common.Copy(), pod, container, isInit);
+            if (container.Ports is not { Count: > 0 }) yield return labels.SetAddress(pod.Status.PodIp, port: null);
+            foreach (var port in container.Ports ?? [])
+                yield return PodLabels.AddPort(labels.Copy(), port).SetAddress(pod.Status.PodIp, port.ContainerPort);
+        }
+    }
+
+    private IEnumerable<MetaLabels> OfService(Service service)
+    {
+        var isElsewhere = service.Spec?.Type == "ExternalName";
+        var (name, @namespace) = (service.Metadata.Name, service.Metadata.Namespace);
+        var common = AddNamespace(new MetaLabels().SetObject("service", service.Metadata), @namespace)
+            .Set("service_type", service.Spec?.Type)
+            .Set("service_external_name", isElsewhere ? service.Spec?.ExternalName : null)
+            .Set("service_cluster_ip", isElsewhere ? null : service.Spec?.ClusterIp)
+            .Set("service_loadbalancer_ip", service.Spec?.Type == "LoadBalancer" ? service.Spec.LoadBalancerIp : null);
+        foreach (var port in service.Spec?.Ports ?? [])
+        {
+            yield return common.Copy().SetAddress($"{name}.{@namespace}.svc", port.Port)
+                .Set("service_port_name", port.Name).Set("service_port_number", port.Port)
+                .Set("service_port_protocol", port.Protocol);
+        }
+    }
+
+    private IEnumerable<MetaLabels> OfIngress(Ingress ingress)
+    {
+        var common = AddNamespace(new MetaLabels().SetObject("ingress", ingress.Metadata), ingress.Metadata.Namespace)
+            .Set("ingress_class_name", ingress.Spec?.IngressClassName);
+        var secured = (ingress.Spec?.Tls ?? []).SelectMany(tls => tls.Hosts ?? []).ToHashSet(StringComparer.Ordinal);
+        foreach (var rule in ingress.Spec?.Rules ?? [])
+        {
+            var host = rule.Host ?? "";
+            var parent = host.IndexOf('.', StringComparison.Ordinal) is var dot and > 0 ? $"*{host[dot..]}" : host;
+            var scheme = secured.Contains(host) || secured.Contains(parent) ? "https" : "http";
+            foreach (var path in rule.Http?.Paths?.Select(one => one.Path) ?? ["/"])
+            {
+                yield return common.Copy().SetPlain("__address__", host).Set("ingress_host", host)
+                    .Set("ingress_scheme", scheme).Set("ingress_path", string.IsNullOrEmpty(path) ? "/" : path);
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using Weir.Node.Discovery;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary><c>prometheus.exporter.blackbox</c>: asks servers from outside, over HTTP, TCP, ICMP and DNS. Each scrape
+/// of a target is a probe.</summary>
+internal sealed class BlackboxComponent(IComponentHost host, ExporterPages pages)
+    : Component<BlackboxOptions>(host)
+{
+    private BlackboxProber? _prober;
+    private IDisposable? _page;
+
+    /// <inheritdoc/>
+    public override object? Status => _prober?.Statuses;
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _page?.Dispose();
+        return base.DisposeAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask ApplyAsync(BlackboxOptions options, CancellationToken cancel)
+    {
+        var modules = ProbeModule.ReadAll(await TextOf(options, cancel), out var problem);
+        if (problem.Length > 0) throw new ComponentException($"{options.ConfigurationFile}: {problem}");
+        var targets = options.AllTargets().ToList();
+        if (targets.Find(target => target.Name.Length == 0 || target.Address.Length == 0) is { } half)
+            throw new ComponentException($"a target has no {(half.Name.Length == 0 ? "name" : "address")}");
+        var addresses = targets.Select(target => target.Address).ToHashSet(StringComparer.Ordinal);
+        _prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, Time);
+        var before = _page;
+        _page = pages.Add(Id, _prober);
+        before?.Dispose();
+        Host.Export(new DiscoveredTargets([.. targets.Select(LabelsOf)]));
+        Host.Report(HealthState.Healthy, targets.Count == 1 ? "1 target" : $"{targets.Count} targets");
+    }
+
+    private static async ValueTask<string> TextOf(BlackboxOptions options, CancellationToken cancel)
+    {
+        if (options.ConfigurationFile.Length == 0) return options.Configuration?.Reveal() ?? "";
+        try
+        {
+            return await File.ReadAllTextAsync(options.ConfigurationFile, cancel);
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new ComponentException($"config_file: {fault.Message}");
+        }
+    }
+
+    /// <summary>What the exporter says of itself wins over the target's labels.</summary>
+    private Dictionary<string, string> LabelsOf(ProbeTarget target)
+    {
+        var labels = new Dictionary<string, string>(target.Labels, StringComparer.Ordinal);
+        foreach (var (name, value) in ExporterPages.TargetOf(Id, "integrations/blackbox/" + target.Name))
+            labels[name] = value;
+        labels["__param_target"] = target.Address;
+        if (target.Module.Length > 0) labels["__param_module"] = target.Module;
+        return labels;
+    }
+}

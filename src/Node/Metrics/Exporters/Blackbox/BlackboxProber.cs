@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>How a target was when it was asked last.</summary>
+/// <param name="Problem">Null where the probe succeeded.</param>
+public sealed record ProbeStatus(string Target, string Module, string? Problem, DateTimeOffset At);
+
+/// <summary>Runs the modules of a configuration against targets.</summary>
+/// <param name="known">Targets of the configuration: others are asked for this process alone.</param>
+/// <param name="margin">A probe ends this long before the scrape that wants it.</param>
+internal sealed class BlackboxProber(
+    IReadOnlyDictionary<string, ProbeModule> modules, IReadOnlySet<string> known, TimeSpan margin, TimeProvider time)
+    : IProber
+{
+    private const string DefaultModule = "http_2xx";
+
+    /// <summary>Targets may come and go; the last of each are shown.</summary>
+    private const int StatusesMax = 1000;
+
+    private static readonly Family Success = Family.Gauge(
+        "probe_success", "Displays whether or not the probe was a success");
+
+    private static readonly Family Duration = Family.Gauge(
+        "probe_duration_seconds", "Returns how long the probe took to complete in seconds");
+
+    private readonly ConcurrentDictionary<(string, string), ProbeStatus> _last = new();
+
+    public IReadOnlyList<ProbeStatus> Statuses => [.. _last.Values];
+
+    public async ValueTask<string> ProbeAsync(PageQuery query, FamilyPage page, CancellationToken cancel)
+    {
+        var name = query.Module.Length > 0 ? query.Module : DefaultModule;
+        if (!modules.TryGetValue(name, out var module)) return $"there is no module {name}";
+        if (module.Prober == ProbeKind.Grpc) return $"Weir does not have the prober grpc of module {name}";
+        if (query.Target.Length == 0) return "the parameter target is missing";
+        if (query.IsForeign && !known.Contains(query.Target)) return "the target is none of this component";
+
+        var probe = new Probe(query.Target, page, time);
+        var started = probe.Now;
+        var limit = query.Timeout - margin;
+        if (limit <= TimeSpan.Zero || (module.Timeout > TimeSpan.Zero && module.Timeout < limit))
+            limit = module.Timeout > TimeSpan.Zero ? module.Timeout : query.Timeout;
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        var isGood = false;
+        try
+        {
+            isGood = await RunAsync(module, probe, either.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            probe.Fail($"it took more than {limit.TotalSeconds} s");
+        }
+        catch (Exception fault) when (fault is HttpRequestException or IOException or SocketException
+            or AuthenticationException or ComponentException or UnauthorizedAccessException)
+        {
+            probe.Fail(FailureText.Of(fault));
+        }
+
+        page.Add(Success, isGood ? 1 : 0);
+        page.Add(Duration, probe.SecondsSince(started));
+        if (_last.Count >= StatusesMax) _last.Clear();
+        _last[(query.Target, name)] =
+            new ProbeStatus(query.Target, name, isGood ? null : probe.Problem, time.GetUtcNow());
+        return "";
+    }
+
+    private static Task<bool> RunAsync(ProbeModule module, Probe probe, CancellationToken cancel) =>
+        module.Prober switch
+        {
+            ProbeKind.Tcp => new TcpProbe(module.Tcp, probe).RunAsync(cancel),
+            ProbeKind.Dns => new DnsProbe(module.Dns, probe).RunAsync(cancel),
+            ProbeKind.Icmp => new IcmpProbe(module.Icmp, probe).RunAsync(cancel),
+            _ => new HttpProbe(module.Http, probe).RunAsync(cancel),
+        };
+}

@@ -1,0 +1,250 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>Prober <c>http</c>: asks for a page over a connection of its own, and times each part of that.</summary>
+internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
+{
+    private const int RedirectsMax = 10;
+
+    /// <summary>Patterns look at a body in one piece.</summary>
+    private const int BodyBytesMax = 16 * 1024 * 1024;
+
+    private static readonly Family Duration = Family.Gauge(
+        "probe_http_duration_seconds", "Duration of http request by phase, summed over all redirects");
+
+    private static readonly Family ContentLength = Family.Gauge(
+        "probe_http_content_length", "Length of http content response");
+
+    private static readonly Family BodyLength = Family.Gauge(
+        "probe_http_uncompressed_body_length", "Length of uncompressed response body");
+
+    private static readonly Family Redirects = Family.Gauge("probe_http_redirects", "The number of redirects");
+
+    private static readonly Family HasTls = Family.Gauge(
+        "probe_http_ssl", "Indicates if SSL was used for the final redirect");
+
+    private static readonly Family StatusCode = Family.Gauge("probe_http_status_code", "Response HTTP status code");
+
+    private static readonly Family HttpVersion = Family.Gauge(
+        "probe_http_version", "Returns the version of HTTP of the probe response");
+
+    private static readonly Family LastModified = Family.Gauge("probe_http_last_modified_timestamp_seconds",
+        "Returns the Last-Modified HTTP response header in unixtime");
+
+    private readonly TlsFacts _tls = new();
+    private readonly ConfiguredProxy? _proxy = ConfiguredProxy.From(options.Client.Proxy);
+    private byte[] _body = [];
+    private (double Resolve, double Connect, double Tls, double Processing, double Transfer) _phases;
+    private IPAddress? _first; // the target's, looked up once
+    private string _firstHost = "";
+    private long _mark; // when the connection was open, then when it was ready
+    private int _redirects;
+    private long _bodyLength;
+
+    /// <returns>Whether the answer is as it should be.</returns>
+    /// <exception cref="HttpRequestException">There was none.</exception>
+    public async Task<bool> RunAsync(CancellationToken cancel)
+    {
+        var text = probe.Target.Contains("://", StringComparison.Ordinal) ? probe.Target : "http://" + probe.Target;
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is no address");
+        if (!options.LeavesNameToProxy || _proxy is null)
+        {
+            _firstHost = url.IdnHost.Trim('[', ']');
+            (_first, _phases.Resolve) = await probe.ResolveAsync(_firstHost, options.Route, cancel);
+            if (_first is null) return false;
+        }
+
+        _body = options.BodyFile.Length > 0
+            ? await File.ReadAllBytesAsync(options.BodyFile, cancel) : Encoding.UTF8.GetBytes(options.Body);
+        using var client = CreateClient();
+        HttpResponseMessage? answer = null;
+        try
+        {
+            while (true)
+            {
+                using var request = RequestFor(url);
+                _mark = probe.Now;
+                answer?.Dispose();
+                answer = await client.SendAsync(request, cancel);
+                _phases.Processing += probe.SecondsSince(_mark);
+                if (NextOf(answer, url) is not { } next) break;
+                _redirects++;
+                url = next;
+            }
+
+            return await JudgeAsync(answer, url, cancel);
+        }
+        finally
+        {
+            AddTo(probe.Page, answer, url);
+            answer?.Dispose();
+        }
+    }
+
+    private HttpMessageInvoker CreateClient()
+    {
+        var tls = new TlsMaterial(options.Client.Tls ?? new()).ToClientOptions();
+        var sockets = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            AutomaticDecompression = options.Compression switch
+            {
+                ProbeCompression.Br => DecompressionMethods.Brotli,
+                ProbeCompression.Deflate => DecompressionMethods.Deflate,
+                ProbeCompression.Identity => DecompressionMethods.None,
+                _ => DecompressionMethods.GZip,
+            },
+            ActivityHeadersPropagator = null,
+            SslOptions = _tls.Watch(tls),
+            Proxy = _proxy,
+            UseProxy = _proxy is not null,
+            ConnectCallback = ConnectAsync,
+            PlaintextStreamFilter = (context, _) =>
+            {
+                if (context.PlaintextStream is SslStream secure)
+                {
+                    _phases.Tls += probe.SecondsSince(_mark);
+                    _tls.Note(secure);
+                }
+
+                _mark = probe.Now;
+                return ValueTask.FromResult(context.PlaintextStream);
+            },
+        };
+        return new HttpMessageInvoker(new CredentialsHandler(
+            Credentials.From(options.Client, TimeProvider.System), options.Client, sockets));
+    }
+
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
+        var (host, started) = (context.DnsEndPoint.Host.Trim('[', ']'), probe.Now);
+        var address = _first;
+        if (host != _firstHost)
+        {
+            // A redirect led elsewhere, or there is a proxy.
+            address = (await Dns.GetHostAddressesAsync(host, cancel))[0];
+            _phases.Resolve += probe.SecondsSince(started);
+            started = probe.Now;
+        }
+
+        var to = new IPEndPoint(address!, context.DnsEndPoint.Port);
+        var socket = await Probe.ConnectAsync(to, options.Route, ProtocolType.Tcp, cancel);
+        _phases.Connect += probe.SecondsSince(started);
+        _mark = probe.Now;
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
+    private HttpRequestMessage RequestFor(Uri url)
+    {
+        var request = new HttpRequestMessage(new HttpMethod(options.Method.ToUpperInvariant()), url)
+        {
+            Version = HttpClients.VersionOf(options.Client),
+            VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
+        };
+        if (_body.Length > 0) request.Content = new ByteArrayContent(_body);
+        foreach (var (name, value) in options.Headers)
+        {
+            if (!request.Headers.TryAddWithoutValidation(name, value))
+                request.Content?.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        if (!request.Headers.NonValidated.Contains("User-Agent"))
+            request.Headers.TryAddWithoutValidation("User-Agent", HttpClients.UserAgent);
+        _proxy?.Authorize(request);
+        return request;
+    }
+
+    private Uri? NextOf(HttpResponseMessage answer, Uri from)
+    {
+        var isRedirect = answer.StatusCode is HttpStatusCode.MovedPermanently or HttpStatusCode.Found
+            or HttpStatusCode.SeeOther or HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect;
+        var follows = options.Client.FollowRedirects && !options.StaysPut && _redirects < RedirectsMax;
+        return isRedirect && follows && answer.Headers.Location is { } to ? new Uri(from, to) : null;
+    }
+
+    private async ValueTask<bool> JudgeAsync(HttpResponseMessage answer, Uri url, CancellationToken cancel)
+    {
+        var started = probe.Now;
+        var hasPatterns = options.UnwantedBodies.Count + options.WantedBodies.Count > 0;
+        var body = await ReadAsync(answer, hasPatterns, cancel);
+        _phases.Transfer = probe.SecondsSince(started);
+        var status = (int)answer.StatusCode;
+        var isValid = options.ValidStatusCodes.Count == 0
+            ? answer.IsSuccessStatusCode : options.ValidStatusCodes.Contains(status);
+        if (!isValid) return probe.Fail($"it answered {status}");
+        if (body is null) return probe.Fail("its body is too long");
+        if (!probe.PassesPatterns(ProblemOf(answer, body))) return false;
+        var version = $"HTTP/{answer.Version.Major}.{answer.Version.Minor}";
+        if (options.ValidVersions.Count > 0 && !options.ValidVersions.Contains(version))
+            return probe.Fail($"it answered with {version}");
+        var isSecure = url.Scheme == Uri.UriSchemeHttps;
+        if (isSecure && options.FailsIfTls) return probe.Fail("the answer came over TLS");
+        return isSecure || !options.FailsIfNotTls || probe.Fail("the answer did not come over TLS");
+    }
+
+    /// <returns>Empty where nobody looks at it; null where it is too long.</returns>
+    private async ValueTask<byte[]?> ReadAsync(HttpResponseMessage answer, bool isKept, CancellationToken cancel)
+    {
+        var limit = options.BodySizeLimit.Bytes > 0 ? options.BodySizeLimit.Bytes
+            : isKept ? BodyBytesMax : long.MaxValue;
+        await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
+        using var kept = new MemoryStream();
+        var buffer = new byte[16 * 1024];
+        for (int read; (read = await stream.ReadAsync(buffer, cancel)) > 0;)
+        {
+            _bodyLength += read;
+            if (_bodyLength > limit) return null;
+            if (isKept) kept.Write(buffer, 0, read);
+        }
+
+        return kept.ToArray();
+    }
+
+    private string ProblemOf(HttpResponseMessage answer, byte[] body)
+    {
+        foreach (var match in options.UnwantedHeaders)
+            if (ProblemOf(answer, match, isWanted: false) is { Length: > 0 } problem) return problem;
+        foreach (var match in options.WantedHeaders)
+            if (ProblemOf(answer, match, isWanted: true) is { Length: > 0 } problem) return problem;
+        foreach (var pattern in options.UnwantedBodies)
+            if (GoRegex.Compile(pattern).IsMatch(body)) return $"its body matches {pattern}";
+        foreach (var pattern in options.WantedBodies)
+            if (!GoRegex.Compile(pattern).IsMatch(body)) return $"its body does not match {pattern}";
+        return "";
+    }
+
+    private static string ProblemOf(HttpResponseMessage answer, HeaderMatch match, bool isWanted)
+    {
+        var values = answer.Headers.Concat(answer.Content.Headers)
+            .Where(header => header.Key.Equals(match.Header, StringComparison.OrdinalIgnoreCase))
+            .SelectMany(header => header.Value).ToList();
+        if (values.Count == 0) return match.AllowsMissing ? "" : $"it has no header {match.Header}";
+        var isMatch = values.Any(GoRegex.Compile(match.Pattern).IsMatch);
+        return isMatch == isWanted ? ""
+            : $"its header {match.Header} {(isWanted ? "does not match" : "matches")} {match.Pattern}";
+    }
+
+    private void AddTo(FamilyPage page, HttpResponseMessage? answer, Uri url)
+    {
+        page.Add(Duration, _phases.Resolve, ("phase", "resolve"));
+        page.Add(Duration, _phases.Connect, ("phase", "connect"));
+        page.Add(Duration, _phases.Tls, ("phase", "tls"));
+        page.Add(Duration, _phases.Processing, ("phase", "processing"));
+        page.Add(Duration, _phases.Transfer, ("phase", "transfer"));
+        page.Add(StatusCode, answer is null ? 0 : (int)answer.StatusCode);
+        page.Add(ContentLength, answer is null ? 0 : answer.Content.Headers.ContentLength ?? -1);
+        page.Add(BodyLength, _bodyLength);
+        page.Add(Redirects, _redirects);
+        page.Add(HasTls, answer is not null && url.Scheme == Uri.UriSchemeHttps ? 1 : 0);
+        page.Add(HttpVersion, answer is null ? 0 : answer.Version.Major + answer.Version.Minor / 10.0);
+        if (answer?.Content.Headers.LastModified is { } modified) page.Add(LastModified, modified.ToUnixTimeSeconds());
+        _tls.AddTo(page);
+    }
+}

@@ -1,0 +1,344 @@
+using Weir.Protocol.Dns;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>How a module asks its targets.</summary>
+public enum ProbeKind
+{
+    Http,
+    Tcp,
+    Dns,
+    Icmp,
+
+    /// <summary>Known, so that the other modules of a file with it work.</summary>
+    Grpc,
+}
+
+/// <summary>Which addresses of a host are taken.</summary>
+public enum ProbeProtocol
+{
+    [Spelling("ip6")]
+    Ip6,
+
+    [Spelling("ip4")]
+    Ip4,
+}
+
+/// <summary>A module of blackbox_exporter's file: what is asked, and what counts as success.</summary>
+public sealed record ProbeModule : IValidated
+{
+    [Argument("prober", Required = true)]
+    public ProbeKind Prober { get; init; }
+
+    /// <summary>0: the scrape's, a little shortened.</summary>
+    [Argument("timeout")]
+    public TimeSpan Timeout { get; init; }
+
+    [Block("http")]
+    public HttpProbeOptions Http { get; init; } = new();
+
+    [Block("tcp")]
+    public TcpProbeOptions Tcp { get; init; } = new();
+
+    [Block("dns")]
+    public DnsProbeOptions Dns { get; init; } = new();
+
+    [Block("icmp")]
+    public IcmpProbeOptions Icmp { get; init; } = new();
+
+    [Argument("grpc")]
+    public Value? Grpc { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Prober == ProbeKind.Dns && Dns.QueryName.Length == 0) problems.Add("dns", "it needs a query_name");
+    }
+
+    /// <summary>Reads the modules of a file.</summary>
+    /// <param name="problem">The first mistake; "" otherwise.</param>
+    public static IReadOnlyDictionary<string, ProbeModule> ReadAll(string yaml, out string problem)
+    {
+        var modules = new Dictionary<string, ProbeModule>(StringComparer.Ordinal);
+        if (RecordReader.ParseYaml(yaml, out problem) is not { } file) return modules;
+        var all = (file as ObjectValue)?.Fields.FirstOrDefault(field => field.Key == "modules").Value as ObjectValue;
+        if (all is null)
+        {
+            problem = "it has no modules";
+            return modules;
+        }
+
+        foreach (var (name, fields) in all.Fields)
+        {
+            if (RecordReader.Read<ProbeModule>(fields, $"modules.{name}", out problem) is not { } module) break;
+            modules[name] = module;
+        }
+
+        return modules;
+    }
+
+    /// <summary>Patterns of an argument; one that is none is a problem of it.</summary>
+    internal static void CheckPatterns(IEnumerable<string> patterns, string name, OptionProblems problems)
+    {
+        foreach (var pattern in patterns)
+            if (!GoRegex.TryCompile(pattern, out _, out var error)) problems.Add(name, error);
+    }
+}
+
+/// <summary>Arguments that all probers have.</summary>
+public sealed record ProbeRoute
+{
+    [Argument("preferred_ip_protocol")]
+    public ProbeProtocol Preferred { get; init; }
+
+    /// <summary>Whether the other protocol is taken where the host has no address of the preferred one.</summary>
+    [Argument("ip_protocol_fallback")]
+    public bool FallsBack { get; init; } = true;
+
+    /// <summary>Address of this host that is sent from; "" for the one that the system chooses.</summary>
+    [Argument("source_ip_address")]
+    public string Source { get; init; } = "";
+}
+
+/// <summary>What a header of an answer is held against.</summary>
+public sealed record HeaderMatch : IValidated
+{
+    [Argument("header", Required = true)]
+    public string Header { get; init; } = "";
+
+    [Argument("regexp", Required = true)]
+    public string Pattern { get; init; } = "";
+
+    /// <summary>Whether answers without the header pass.</summary>
+    [Argument("allow_missing")]
+    public bool AllowsMissing { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Header.Length == 0) problems.Add("header", "it must name a header");
+        if (Pattern.Length == 0) problems.Add("regexp", "it must not be empty");
+        ProbeModule.CheckPatterns([Pattern], "regexp", problems);
+    }
+}
+
+/// <summary>How the body of an answer may be packed.</summary>
+public enum ProbeCompression
+{
+    Gzip,
+    Br,
+    Deflate,
+    Identity,
+}
+
+/// <summary>Prober <c>http</c>.</summary>
+public sealed record HttpProbeOptions : IValidated
+{
+    [Inline]
+    public ProbeRoute Route { get; init; } = new();
+
+    /// <summary>Authentication, TLS, proxy and redirects.</summary>
+    [Inline]
+    public HttpClientOptions Client { get; init; } = new();
+
+    /// <summary>Empty: 200 to 299.</summary>
+    [Argument("valid_status_codes")]
+    public IReadOnlyList<int> ValidStatusCodes { get; init; } = [];
+
+    /// <summary><c>HTTP/1.1</c>, <c>HTTP/2.0</c>; empty: any.</summary>
+    [Argument("valid_http_versions")]
+    public IReadOnlyList<string> ValidVersions { get; init; } = [];
+
+    [Argument("method")]
+    public string Method { get; init; } = "GET";
+
+    [Argument("headers")]
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
+
+    [Argument("body")]
+    public string Body { get; init; } = "";
+
+    /// <summary>Holds the body instead; read for each probe.</summary>
+    [Argument("body_file")]
+    public string BodyFile { get; init; } = "";
+
+    [Argument("compression")]
+    public ProbeCompression Compression { get; init; }
+
+    /// <summary>Whether a proxy alone looks up the target's name.</summary>
+    [Argument("skip_resolve_phase_with_proxy")]
+    public bool LeavesNameToProxy { get; init; }
+
+    /// <summary>The former opposite of <c>follow_redirects</c>.</summary>
+    [Argument("no_follow_redirects")]
+    public bool StaysPut { get; init; }
+
+    [Argument("fail_if_ssl")]
+    public bool FailsIfTls { get; init; }
+
+    [Argument("fail_if_not_ssl")]
+    public bool FailsIfNotTls { get; init; }
+
+    [Argument("fail_if_body_matches_regexp")]
+    public IReadOnlyList<string> UnwantedBodies { get; init; } = [];
+
+    [Argument("fail_if_body_not_matches_regexp")]
+    public IReadOnlyList<string> WantedBodies { get; init; } = [];
+
+    [Block("fail_if_header_matches")]
+    public IReadOnlyList<HeaderMatch> UnwantedHeaders { get; init; } = [];
+
+    [Block("fail_if_header_not_matches")]
+    public IReadOnlyList<HeaderMatch> WantedHeaders { get; init; } = [];
+
+    /// <summary>Longest body; 0: any.</summary>
+    [Argument("body_size_limit")]
+    public ByteSize BodySizeLimit { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Body.Length > 0 && BodyFile.Length > 0) problems.Add("body_file", "there is a body beside it");
+        ProbeModule.CheckPatterns(UnwantedBodies, "fail_if_body_matches_regexp", problems);
+        ProbeModule.CheckPatterns(WantedBodies, "fail_if_body_not_matches_regexp", problems);
+    }
+}
+
+/// <summary>A step of a talk over TCP: wait for a line, answer it, go over to TLS.</summary>
+public sealed record TalkStep : IValidated
+{
+    /// <summary>Lines are read until one matches.</summary>
+    [Argument("expect")]
+    public string Expected { get; init; } = "";
+
+    /// <summary>A line; <c>${1}</c> is a group of what was expected.</summary>
+    [Argument("send")]
+    public string Answer { get; init; } = "";
+
+    [Argument("starttls")]
+    public bool StartsTls { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems) => ProbeModule.CheckPatterns([Expected], "expect", problems);
+}
+
+/// <summary>Prober <c>tcp</c>.</summary>
+public sealed record TcpProbeOptions
+{
+    [Inline]
+    public ProbeRoute Route { get; init; } = new();
+
+    [Block("query_response")]
+    public IReadOnlyList<TalkStep> Talk { get; init; } = [];
+
+    [Argument("tls")]
+    public bool HasTls { get; init; }
+
+    [Block("tls_config")]
+    public TlsOptions Tls { get; init; } = new();
+}
+
+/// <summary>Prober <c>icmp</c>.</summary>
+public sealed record IcmpProbeOptions
+{
+    [Inline]
+    public ProbeRoute Route { get; init; } = new();
+
+    [Argument("dont_fragment")]
+    public bool DontFragment { get; init; }
+
+    /// <summary>Bytes that the echo carries; 0: 28.</summary>
+    [Argument("payload_size")]
+    [Range(Min = "0", Max = "65507")]
+    public int PayloadBytes { get; init; }
+
+    /// <summary>How many routers it may pass; 0: as many as the system says.</summary>
+    [Argument("ttl")]
+    [Range(Min = "0", Max = "255")]
+    public int HopsMax { get; init; }
+}
+
+/// <summary>Prober <c>dns</c>.</summary>
+public sealed record DnsProbeOptions : IValidated
+{
+    [Inline]
+    public ProbeRoute Route { get; init; } = new();
+
+    [Argument("query_name")]
+    public string QueryName { get; init; } = "";
+
+    [Argument("query_type")]
+    public string QueryType { get; init; } = "ANY";
+
+    /// <summary><c>udp</c> or <c>tcp</c>.</summary>
+    [Argument("transport_protocol")]
+    public string Transport { get; init; } = "udp";
+
+    [Argument("recursion_desired")]
+    public bool Recurses { get; init; } = true;
+
+    /// <summary>Empty: NOERROR alone.</summary>
+    [Argument("valid_rcodes")]
+    public IReadOnlyList<string> ValidCodes { get; init; } = [];
+
+    [Block("validate_answer_rrs")]
+    public RecordRules Answers { get; init; } = new();
+
+    [Block("validate_authority_rrs")]
+    public RecordRules Authorities { get; init; } = new();
+
+    [Block("validate_additional_rrs")]
+    public RecordRules Additional { get; init; } = new();
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (Transport is not ("udp" or "tcp")) problems.Add("transport_protocol", "it must be udp or tcp");
+        if (DnsReply.TypeOf(QueryType) == 0)
+            problems.Add("query_type", $"\"{QueryType}\" is no type that Weir knows");
+    }
+}
+
+/// <summary>What records of an answer are held against, each as a zone file would have it.</summary>
+public sealed record RecordRules : IValidated
+{
+    [Argument("fail_if_matches_regexp")]
+    public IReadOnlyList<string> NoneMay { get; init; } = [];
+
+    /// <summary>In spite of its name the exporter fails unless all match; so do we.</summary>
+    [Argument("fail_if_all_match_regexp")]
+    public IReadOnlyList<string> AllMatch { get; init; } = [];
+
+    [Argument("fail_if_not_matches_regexp")]
+    public IReadOnlyList<string> AllMust { get; init; } = [];
+
+    [Argument("fail_if_none_matches_regexp")]
+    public IReadOnlyList<string> OneMust { get; init; } = [];
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        ProbeModule.CheckPatterns(NoneMay, "fail_if_matches_regexp", problems);
+        ProbeModule.CheckPatterns(AllMatch, "fail_if_all_match_regexp", problems);
+        ProbeModule.CheckPatterns(AllMust, "fail_if_not_matches_regexp", problems);
+        ProbeModule.CheckPatterns(OneMust, "fail_if_none_matches_regexp", problems);
+    }
+
+    /// <returns>Why the records fail; "" when they pass.</returns>
+    public string ProblemOf(IReadOnlyList<string> records)
+    {
+        bool Matches(string pattern, string text) =>
+            GoRegex.TryCompile(pattern, out var regex, out _) && regex.IsMatch(text);
+
+        if (records.Count == 0 && AllMust.Count + OneMust.Count > 0) return "there is no record to match";
+        if (NoneMay.Any(pattern => records.Any(record => Matches(pattern, record)))) return "a record is unwanted";
+        if (AllMust.Concat(AllMatch).Any(pattern => records.Any(record => !Matches(pattern, record))))
+            return "a record does not match";
+        return OneMust.Count > 0 && !OneMust.Any(pattern => records.Any(record => Matches(pattern, record)))
+            ? "no record matches" : "";
+    }
+}

@@ -1,0 +1,91 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>Prober <c>tcp</c>: opens a connection and, where the module says so, talks line by line.</summary>
+internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
+{
+    private const int LineBytesMax = 64 * 1024;
+
+    private readonly TlsFacts _tls = new();
+
+    /// <exception cref="IOException">The connection broke, or is refused by TLS.</exception>
+    /// <exception cref="SocketException">There is none.</exception>
+    public async Task<bool> RunAsync(CancellationToken cancel)
+    {
+        var colon = probe.Target.LastIndexOf(':');
+        if (colon < 1 || !ushort.TryParse(probe.Target.AsSpan(colon + 1), out var port))
+            return probe.Fail("it is no host with a port");
+        var host = probe.Target[..colon];
+        var (address, _) = await probe.ResolveAsync(host, options.Route, cancel);
+        if (address is null) return false;
+        using var socket = await Probe.ConnectAsync(
+            new IPEndPoint(address, port), options.Route, ProtocolType.Tcp, cancel);
+        Stream stream = new NetworkStream(socket);
+        try
+        {
+            if (options.HasTls) stream = await SecureAsync(stream, host, cancel);
+            var problem = "";
+            foreach (var step in options.Talk)
+            {
+                problem = await TakeAsync(stream, step, cancel);
+                if (problem.Length > 0) break;
+                if (step.StartsTls) stream = await SecureAsync(stream, host, cancel);
+            }
+
+            return probe.PassesPatterns(problem);
+        }
+        finally
+        {
+            _tls.AddTo(probe.Page);
+            await stream.DisposeAsync();
+        }
+    }
+
+    /// <returns>Why the talk ends here; "" where it goes on.</returns>
+    private static async ValueTask<string> TakeAsync(Stream stream, TalkStep step, CancellationToken cancel)
+    {
+        var answer = step.Answer;
+        if (step.Expected.Length > 0)
+        {
+            var expected = GoRegex.Compile(step.Expected);
+            string? line;
+            do line = await ReadLineAsync(stream, cancel);
+            while (line is not null && !expected.TryExpand(line, new GoReplacement(step.Answer), out answer));
+            if (line is null) return $"no line matches {step.Expected}";
+        }
+
+        if (answer.Length > 0) await stream.WriteAsync(Encoding.UTF8.GetBytes(answer + "\n"), cancel);
+        return "";
+    }
+
+    /// <summary>Byte by byte: what follows the line may belong to TLS.</summary>
+    /// <returns>Null at the end.</returns>
+    private static async ValueTask<string?> ReadLineAsync(Stream stream, CancellationToken cancel)
+    {
+        var line = new byte[LineBytesMax];
+        for (var length = 0; length < line.Length; length++)
+        {
+            if (await stream.ReadAsync(line.AsMemory(length, 1), cancel) == 0)
+                return length == 0 ? null : Encoding.UTF8.GetString(line, 0, length);
+            if (line[length] == (byte)'\n') return Encoding.UTF8.GetString(line, 0, length).TrimEnd('\r');
+        }
+
+        return null;
+    }
+
+    private async ValueTask<Stream> SecureAsync(Stream stream, string host, CancellationToken cancel)
+    {
+        var tls = _tls.Watch(new TlsMaterial(options.Tls).ToClientOptions());
+        if (string.IsNullOrEmpty(tls.TargetHost)) tls.TargetHost = host;
+        var secure = new SslStream(stream);
+        await secure.AuthenticateAsClientAsync(tls, cancel);
+        _tls.Note(secure);
+        return secure;
+    }
+}

@@ -1,0 +1,91 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Weir.Node.Metrics.Exporters.Blackbox;
+
+/// <summary>What a server shows of itself in a TLS handshake: above all, when its certificate ends.</summary>
+internal sealed class TlsFacts
+{
+    private const string AlternativeNames = "2.5.29.17";
+
+    private static readonly Family EarliestExpiry = Family.Gauge(
+        "probe_ssl_earliest_cert_expiry", "Returns last SSL chain expiry in unixtime");
+
+    private static readonly Family ChainExpiry = Family.Gauge("probe_ssl_last_chain_expiry_timestamp_seconds",
+        "Returns last SSL chain expiry in timestamp");
+
+    private static readonly Family ChainInfo = Family.Gauge(
+        "probe_ssl_last_chain_info", "Contains SSL leaf certificate information");
+
+    private static readonly Family Version = Family.Gauge(
+        "probe_tls_version_info", "Returns the TLS version used or NaN when unknown");
+
+    private static readonly Family Cipher = Family.Gauge(
+        "probe_tls_cipher_info", "Returns the TLS cipher negotiated during handshake");
+
+    private DateTime _earliest;
+    private DateTime? _chain;
+    private (string Name, string Value)[] _leaf = [];
+    private SslProtocols _protocol;
+    private TlsCipherSuite _cipher;
+
+    /// <summary>A handshake was completed.</summary>
+    public bool IsKnown { get; private set; }
+
+    /// <summary>Notes the certificates that the callback of these options is asked about.</summary>
+    public SslClientAuthenticationOptions Watch(SslClientAuthenticationOptions options)
+    {
+        var decide = options.RemoteCertificateValidationCallback;
+        options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+        {
+            if (certificate is X509Certificate2 leaf && chain is not null) Note(leaf, chain, errors);
+            return decide?.Invoke(sender, certificate, chain, errors) ?? errors == SslPolicyErrors.None;
+        };
+        return options;
+    }
+
+    /// <summary>The handshake is done.</summary>
+    public void Note(SslStream stream) =>
+        (IsKnown, _protocol, _cipher) = (true, stream.SslProtocol, stream.NegotiatedCipherSuite);
+
+    public void AddTo(FamilyPage page)
+    {
+        if (!IsKnown) return;
+        page.Add(EarliestExpiry, SecondsOf(_earliest));
+        if (_chain is { } chain) page.Add(ChainExpiry, SecondsOf(chain));
+        page.Add(Version, 1, ("version", NameOf(_protocol)));
+        page.Add(Cipher, 1, ("cipher", _cipher.ToString()));
+        if (_leaf.Length > 0) page.Add(ChainInfo, 1, _leaf);
+    }
+
+    private void Note(X509Certificate2 leaf, X509Chain chain, SslPolicyErrors errors)
+    {
+        // The server's own certificates; the chain also has those of this host.
+        _earliest = chain.ChainPolicy.ExtraStore.Append(leaf).Min(certificate => certificate.NotAfter);
+        _chain = errors == SslPolicyErrors.None
+            ? chain.ChainElements.Min(element => element.Certificate.NotAfter) : null;
+        var names = leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
+            ?? (leaf.Extensions[AlternativeNames] is { } raw
+                ? new X509SubjectAlternativeNameExtension(raw.RawData, raw.Critical) : null);
+        _leaf =
+        [
+            ("fingerprint_sha256", leaf.GetCertHashString(HashAlgorithmName.SHA256).ToLowerInvariant()),
+            ("issuer", leaf.Issuer.Replace(", ", ",", StringComparison.Ordinal)),
+            ("serialnumber", leaf.SerialNumber.TrimStart('0').ToLowerInvariant()),
+            ("subject", leaf.Subject.Replace(", ", ",", StringComparison.Ordinal)),
+            ("subjectalternative", string.Join(',', names?.EnumerateDnsNames() ?? [])),
+        ];
+    }
+
+    private static double SecondsOf(DateTime local) => new DateTimeOffset(local.ToUniversalTime()).ToUnixTimeSeconds();
+
+    private static string NameOf(SslProtocols protocol) => protocol switch
+    {
+        SslProtocols.Tls12 => "TLS 1.2",
+        SslProtocols.Tls13 => "TLS 1.3",
+        _ => protocol.ToString(),
+    };
+}

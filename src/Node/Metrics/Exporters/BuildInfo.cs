@@ -1,0 +1,21 @@
+using System.Runtime.InteropServices;
+using Weir.Protocol.Prometheus;
+
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary>The metric by which dashboards find exporters, <c>process_exporter_build_info</c>.</summary>
+internal static class BuildInfo
+{
+    /// <summary>Weir's own.</summary>
+    public static string Version { get; } = typeof(BuildInfo).Assembly.GetName().Version?.ToString(3) ?? "";
+
+    /// <param name="exporter">As the separate program names itself, <c>process_exporter</c>.</param>
+    public static void Write(ExpositionWriter page, string exporter)
+    {
+        var name = exporter + "_build_info";
+        page.Head(name, "Always 1; the labels say what serves these metrics.", "gauge");
+        page.Sample(name, 1,
+            ("branch", ""), ("goarch", RuntimeInformation.ProcessArchitecture == Architecture.X64 ? "amd64" : "arm64"),
+            ("goos", "linux"), ("goversion", ""), ("revision", ""), ("tags", ""), ("version", Version));
+    }
+}

@@ -1,0 +1,166 @@
+using System.Text;
+using Weir.Node.Docker;
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Prometheus;
+using static Weir.Node.Metrics.Exporters.Containers.ContainerFamilies;
+
+namespace Weir.Node.Metrics.Exporters.Containers;
+
+/// <summary>The metrics of cAdvisor: what cgroups use, with the names that the Docker engine gives them.</summary>
+internal sealed class ContainerExporter : IMetricsExporter
+{
+    // A page must come within a scrape's timeout, which is 10 s as a rule, whatever the engine does.
+    private static readonly TimeSpan EngineTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly ContainerExporterOptions _options;
+    private readonly ContainerMetricKinds _kinds;
+    private readonly HostFolders _host;
+    private readonly EngineContainers _engine;
+    private readonly TimeProvider _time;
+    private readonly Action<string> _report;
+    private readonly Cgroups _cgroups;
+    private readonly Machine _machine;
+    private readonly FamilyPage _families = new();
+    private readonly ProcessSamples _processes;
+    private readonly FilesystemSamples _filesystems;
+    private readonly LayerSizes _sizes;
+    private string? _trouble;
+
+    /// <param name="open">Connects to the engine.</param>
+    /// <param name="report">Told why the engine does not answer, "" when it does; only when that changes.</param>
+    public ContainerExporter(
+        ContainerExporterOptions options, HostFolders host, Func<DockerEngine> open, LayerSizes sizes,
+        TimeProvider time, Action<string> report)
+    {
+        _options = options;
+        _kinds = options.Kinds;
+        _host = host;
+        _engine = new EngineContainers(open, host.Proc);
+        _sizes = sizes;
+        _time = time;
+        _report = report;
+        _cgroups = Cgroups.Open(host.Cgroups);
+        _machine = new Machine(host);
+        _processes = new ProcessSamples(_families, _kinds, host.Proc);
+        _filesystems = new FilesystemSamples(_families, _kinds, host);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
+    {
+        var containers = await ListAsync(cancel);
+        // A host may do without an engine: that is no error.
+        var isLost = _trouble is { Length: > 0 } && _engine.Info.ServerVersion.Length > 0;
+        _families.Add(ScrapeError, isLost ? 1 : 0);
+        _machine.Add(_families, _engine.Info.ServerVersion, BuildInfo.Version);
+        var devices = ReadDevices();
+        _filesystems.Refresh(devices);
+        var samples = new ContainerSamples(_families, _kinds, devices.NameOf);
+        foreach (var path in _cgroups.List())
+        {
+            var id = ContainerIds.Find(Encoding.UTF8.GetBytes(path));
+            if (!IsCounted(path, id)) continue;
+            if (_cgroups.Read(path, _kinds) is not { } usage) continue;
+            Add(path, containers.GetValueOrDefault(id), usage, samples);
+        }
+
+        _families.MoveTo(page);
+        BuildInfo.Write(page, "cadvisor");
+    }
+
+    private void Add(string path, EngineContainer? container, CgroupUsage usage, ContainerSamples samples)
+    {
+        var labels = new SampleLabels([("id", path), .. container is null ? [] : LabelsOf(container)]);
+        var isRoot = path == Cgroups.Root;
+        if (isRoot)
+        {
+            _machine.Complete(usage);
+            // The devices themselves say more of the host.
+            usage.Devices.Clear();
+            _filesystems.AddHost(labels);
+            _processes.AddNetwork(labels, id: 1);
+        }
+        else if (container is { HasNetwork: true }) _processes.AddNetwork(labels, container.Pid);
+
+        if (container is not null && _kinds.HasFlag(ContainerMetricKinds.DiskUse)
+            && _sizes.Find(container.Summary.ID) is { } bytes)
+            _filesystems.AddLayer(labels, _engine.Info.DockerRootDir, bytes);
+        var created = isRoot ? _machine.BootTime : container?.Details.Created.ToMoment().ToUnixTimeSeconds()
+            ?? _cgroups.ReadCreated(path);
+        _families.Add(LastSeen, _time.GetUtcNow().ToUnixTimeSeconds(), labels.With());
+        _families.Add(Created, created, labels.With());
+        _families.Add(Started, container?.Details.GetStartedAt().ToUnixTimeSeconds() ?? created, labels.With());
+        _families.Add(Health, container?.Health ?? -1, labels.With());
+        samples.Add(labels, usage);
+        if (_kinds.HasFlag(ContainerMetricKinds.Processes))
+            _processes.AddProcesses(labels, _cgroups.ReadProcesses(path));
+    }
+
+    private IEnumerable<(string Name, string Value)> LabelsOf(EngineContainer container)
+    {
+        yield return ("name", container.Details.Name.TrimStart('/'));
+        yield return ("image", container.Summary.Image);
+        foreach (var (name, value) in container.Summary.Labels ?? new Dictionary<string, string>())
+        {
+            if (_options.StoreLabels || _options.AllowedLabels.Contains(name))
+                yield return ("container_label_" + name, value);
+        }
+
+        if (_options.StoreLabels && container.Details.RestartCount > 0)
+            yield return ("container_label_restartcount", $"{container.Details.RestartCount}");
+        foreach (var variable in container.Details.Config?.Env ?? [])
+        {
+            var equals = variable.IndexOf('=', StringComparison.Ordinal);
+            if (equals < 0) continue;
+            if (_options.AllowedVariables.Any(start => variable.StartsWith(start, StringComparison.Ordinal)))
+                yield return ("container_env_" + variable[..equals].ToLowerInvariant(), variable[(equals + 1)..]);
+        }
+    }
+
+    private bool IsCounted(string path, string container)
+    {
+        if (path == Cgroups.Root) return !_options.DisableRoot;
+        if (container.Length > 0) return true;
+        // Each mount has a cgroup under systemd, and none ever has a process.
+        if (path.EndsWith(".mount", StringComparison.Ordinal)) return false;
+        return _options.AllowedCgroups.Count > 0
+            ? _options.AllowedCgroups.Any(begin => path.StartsWith(begin, StringComparison.Ordinal))
+            : !_options.DockerOnly;
+    }
+
+    private BlockDevices ReadDevices()
+    {
+        var text = new byte[16 * 1024];
+        if (!KernelFolder.TryOpen(_host.Proc, out var proc)) return new BlockDevices([]);
+        using (proc) return new BlockDevices(proc.TryRead("diskstats"u8, ref text, out var devices) ? devices : []);
+    }
+
+    private async ValueTask<IReadOnlyDictionary<string, EngineContainer>> ListAsync(CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(EngineTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        try
+        {
+            var containers = await _engine.ListAsync(either.Token);
+            Report("");
+            return containers;
+        }
+        catch (DockerException silent)
+        {
+            Report(silent.Message);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            Report($"no answer within {EngineTimeout.TotalSeconds} s");
+        }
+
+        return new Dictionary<string, EngineContainer>();
+    }
+
+    private void Report(string trouble)
+    {
+        if (trouble == _trouble) return;
+        _trouble = trouble;
+        _report(trouble);
+    }
+}

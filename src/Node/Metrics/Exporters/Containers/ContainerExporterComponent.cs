@@ -1,0 +1,36 @@
+using Weir.Node.Docker;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Metrics.Exporters.Containers;
+
+/// <summary><c>prometheus.exporter.cadvisor</c>: what containers and other cgroups use.</summary>
+internal sealed class ContainerExporterComponent : ExporterComponent<ContainerExporterOptions>
+{
+    private readonly LayerSizes _sizes;
+    private volatile ContainerExporterOptions _options = new();
+
+    public ContainerExporterComponent(IComponentHost host, ExporterPages pages)
+        : base(host, pages, "integrations/cadvisor") => _sizes = new LayerSizes(Open, Time);
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => _sizes.RunAsync(cancel);
+
+    /// <inheritdoc/>
+    protected override IMetricsExporter Create(ContainerExporterOptions options)
+    {
+        _options = options;
+        Open().Dispose(); // a certificate that cannot be read is said now
+        if (options.Unused.ToList() is { Count: > 0 } unused)
+            Log.Write(LogSeverity.Warn, Id, $"accepted without effect: {string.Join(", ", unused)}");
+        return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, Report);
+    }
+
+    private DockerEngine Open() => DockerEngine.Connect(_options.DockerHost, _options.DockerClient, Time);
+
+    private void Report(string trouble)
+    {
+        if (trouble.Length == 0) Host.Report(HealthState.Healthy, "");
+        else Host.Report(HealthState.Degraded, $"cgroups are counted without names of containers: {trouble}");
+    }
+}

@@ -1,0 +1,117 @@
+using System.Text;
+using Weir.Node.Platform.Linux;
+using static Weir.Node.Metrics.Exporters.Family;
+using Kinds = Weir.Node.Metrics.Exporters.Containers.ContainerMetricKinds;
+
+namespace Weir.Node.Metrics.Exporters.Containers;
+
+/// <summary>Writes file systems on block devices: the host's belong to the root cgroup.</summary>
+internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolders host)
+{
+    private const int SectorBytes = 512;
+    private const double Thousand = 1000;
+
+    private static readonly Family Limit = Gauge("container_fs_limit_bytes", "The size of the file system.");
+    private static readonly Family Used = Gauge("container_fs_usage_bytes", "What is used of the file system.");
+    private static readonly Family Files = Gauge("container_fs_inodes_total", "Files that it can have.");
+    private static readonly Family FreeFiles = Gauge("container_fs_inodes_free", "Files that can still be made.");
+    private static readonly Family MergedReads = Counter(
+        "container_fs_reads_merged_total", "Reads that were joined with others.");
+    private static readonly Family ReadSectors = Counter("container_fs_sector_reads_total", "Sectors read.");
+    private static readonly Family ReadSeconds = Counter(
+        "container_fs_read_seconds_total", "The time of all reads added up.");
+    private static readonly Family MergedWrites = Counter(
+        "container_fs_writes_merged_total", "Writes that were joined with others.");
+    private static readonly Family WrittenSectors = Counter("container_fs_sector_writes_total", "Sectors written.");
+    private static readonly Family WriteSeconds = Counter(
+        "container_fs_write_seconds_total", "The time of all writes added up.");
+    private static readonly Family Running = Gauge("container_fs_io_current", "Requests that are not done yet.");
+    private static readonly Family BusySeconds = Counter(
+        "container_fs_io_time_seconds_total", "How long the device was busy.");
+    private static readonly Family WeightedSeconds = Counter(
+        "container_fs_io_time_weighted_seconds_total", "The time of all requests added up.");
+
+    private readonly List<(BlockDevice Device, string Point)> _mounts = [];
+    private byte[] _text = new byte[16 * 1024];
+
+    /// <summary>Reads what is mounted; once a page.</summary>
+    public void Refresh(BlockDevices devices)
+    {
+        _mounts.Clear();
+        if ((kinds & (Kinds.DiskUse | Kinds.DiskTraffic)) == 0) return;
+        if (!KernelFolder.TryOpen(host.Proc, out var proc)) return;
+        using (proc)
+        {
+            if (!proc.TryRead("1/mountinfo"u8, ref _text, out var text)) return;
+            foreach (var range in text.Split((byte)'\n'))
+            {
+                // 27 1 8:1 / /data rw,relatime shared:1 - ext4 /dev/sda1 rw
+                var line = text[range];
+                var source = new KernelFields(line[Math.Max(line.IndexOf(" - "u8), 0)..]);
+                source.Skip(2);
+                if (!source.Next().StartsWith("/dev/"u8)) continue;
+                var fields = new KernelFields(line);
+                fields.Skip(2);
+                var device = devices.Find(Encoding.ASCII.GetString(fields.Next()));
+                fields.Skip(1);
+                if (device is not null) _mounts.Add((device, Encoding.UTF8.GetString(fields.Next())));
+            }
+        }
+    }
+
+    /// <summary>Writes each file system once, however often it is mounted.</summary>
+    public void AddHost(SampleLabels labels)
+    {
+        foreach (var (device, point) in _mounts.DistinctBy(mount => mount.Device.Name)) Add(labels, device, point);
+    }
+
+    /// <summary>Writes what a container uses of the file system that its files are on.</summary>
+    /// <param name="folder">The folder of all containers.</param>
+    public void AddLayer(SampleLabels labels, string folder, long bytes)
+    {
+        var (device, point) = _mounts.Where(mount => IsBelow(folder, mount.Point)).MaxBy(mount => mount.Point.Length);
+        if (device is null || !KernelFolder.TryOpen(host.Root + point, out var mounted)) return;
+        using (mounted)
+        {
+            page.Add(Used, bytes, labels.With(("device", device.Name)));
+            if (mounted.TryReadCapacity(out var capacity))
+                page.Add(Limit, capacity.Bytes, labels.With(("device", device.Name)));
+        }
+    }
+
+    private static bool IsBelow(string folder, string point) =>
+        folder.StartsWith(point.TrimEnd('/') + "/", StringComparison.Ordinal);
+
+    private void Add(SampleLabels labels, BlockDevice device, string mountPoint)
+    {
+        var name = ("device", device.Name);
+        if (kinds.HasFlag(Kinds.DiskUse) && KernelFolder.TryOpen(host.Root + mountPoint, out var folder))
+        {
+            using (folder)
+            {
+                if (folder.TryReadCapacity(out var capacity))
+                {
+                    page.Add(Limit, capacity.Bytes, labels.With(name));
+                    page.Add(Used, capacity.Bytes - capacity.FreeBytes, labels.With(name));
+                    page.Add(Files, capacity.Files, labels.With(name));
+                    page.Add(FreeFiles, capacity.FreeFiles, labels.With(name));
+                }
+            }
+        }
+
+        if (!kinds.HasFlag(Kinds.DiskTraffic)) return;
+        page.Add(ContainerFamilies.Reads, device.Reads, labels.With(name));
+        page.Add(ContainerFamilies.ReadBytes, device.ReadSectors * SectorBytes, labels.With(name));
+        page.Add(ReadSectors, device.ReadSectors, labels.With(name));
+        page.Add(MergedReads, device.MergedReads, labels.With(name));
+        page.Add(ReadSeconds, device.ReadMilliseconds / Thousand, labels.With(name));
+        page.Add(ContainerFamilies.Writes, device.Writes, labels.With(name));
+        page.Add(ContainerFamilies.WrittenBytes, device.WrittenSectors * SectorBytes, labels.With(name));
+        page.Add(WrittenSectors, device.WrittenSectors, labels.With(name));
+        page.Add(MergedWrites, device.MergedWrites, labels.With(name));
+        page.Add(WriteSeconds, device.WriteMilliseconds / Thousand, labels.With(name));
+        page.Add(Running, device.Running, labels.With(name));
+        page.Add(BusySeconds, device.BusyMilliseconds / Thousand, labels.With(name));
+        page.Add(WeightedSeconds, device.WeightedMilliseconds / Thousand, labels.With(name));
+    }
+}

@@ -1,0 +1,142 @@
+using System.Buffers.Text;
+using Weir.Node.Platform.Linux;
+using static Weir.Node.Metrics.Exporters.Containers.ContainerFamilies;
+using Kinds = Weir.Node.Metrics.Exporters.Containers.ContainerMetricKinds;
+
+namespace Weir.Node.Metrics.Exporters.Containers;
+
+/// <summary>Writes what is read of a container's processes and not of its cgroup: network, files, limits.</summary>
+/// <param name="proc">Where the kernel's process files are.</param>
+internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
+{
+    // The order is that of the kernel's numbers, from 1.
+    private static readonly string[] ConnectionStates =
+    [
+        "established", "synsent", "synrecv", "finwait1", "finwait2", "timewait", "close", "closewait", "lastack",
+        "listen", "closing",
+    ];
+
+    private readonly byte[] _entries = new byte[32 * 1024];
+    private readonly byte[] _link = new byte[64];
+    private readonly NameTable _names = new();
+    private byte[] _text = new byte[16 * 1024];
+
+    /// <summary>Writes what the network of a process has seen.</summary>
+    /// <param name="id">Of the container's first process.</param>
+    public void AddNetwork(SampleLabels labels, int id)
+    {
+        if (!KernelFolder.TryOpen($"{proc}/{id}", out var process)) return;
+        using (process)
+        {
+            if (kinds.HasFlag(Kinds.Network) && process.TryRead("net/dev"u8, ref _text, out var text))
+                AddInterfaces(labels, text);
+            if (kinds.HasFlag(Kinds.Connections))
+            {
+                AddConnections(labels, Connections, process, "net/tcp"u8);
+                AddConnections(labels, Connections6, process, "net/tcp6"u8);
+            }
+
+            if (!kinds.HasFlag(Kinds.Datagrams)) return;
+            AddDatagrams(labels, Datagrams, process, "net/udp"u8);
+            AddDatagrams(labels, Datagrams6, process, "net/udp6"u8);
+        }
+    }
+
+    /// <summary>Writes how many processes there are, and what they have open.</summary>
+    public void AddProcesses(SampleLabels labels, IReadOnlyList<int> processes)
+    {
+        var (files, sockets) = (0, 0);
+        foreach (var id in processes)
+        {
+            if (!KernelFolder.TryOpen($"{proc}/{id}/fd", out var open)) continue;
+            using (open)
+            {
+                foreach (var file in open.ReadNames(_entries))
+                {
+                    files++;
+                    if (open.ReadLink(file, _link).StartsWith("socket:"u8)) sockets++;
+                }
+            }
+        }
+
+        page.Add(ProcessCount, processes.Count, labels.With());
+        page.Add(OpenFiles, files, labels.With());
+        page.Add(Sockets, sockets, labels.With());
+        if (processes.Count == 0 || !KernelFolder.TryOpen($"{proc}/{processes[0]}", out var first)) return;
+        using (first)
+        {
+            if (!first.TryRead("limits"u8, ref _text, out var limits)) return;
+            var isLimited = KernelFields.TryFind(limits, "Max open files"u8, out var most);
+            page.Add(Limits, isLimited ? most : -1, labels.With(("ulimit", "max_open_files")));
+        }
+    }
+
+    //   eth0: 1500 10 0 0 0 0 0 0 900 8 0 0 0 0 0 0, below two lines of headings.
+    private void AddInterfaces(SampleLabels labels, ReadOnlySpan<byte> text)
+    {
+        foreach (var range in text.Split((byte)'\n'))
+        {
+            var line = text[range];
+            var colon = line.IndexOf((byte)':');
+            if (colon < 0) continue;
+            var name = line[..colon].Trim((byte)' ');
+            // As cAdvisor: the host's ends of containers' networks would count their traffic again.
+            if (name.StartsWith("lo"u8) || name.StartsWith("veth"u8) || name.StartsWith("docker"u8)) continue;
+            var device = ("interface", _names.Get(name));
+            var fields = new KernelFields(line[(colon + 1)..]);
+            page.Add(ReceivedBytes, fields.NextNumber(), labels.With(device));
+            page.Add(ReceivedPackets, fields.NextNumber(), labels.With(device));
+            page.Add(ReceiveErrors, fields.NextNumber(), labels.With(device));
+            page.Add(ReceiveDropped, fields.NextNumber(), labels.With(device));
+            fields.Skip(4);
+            page.Add(SentBytes, fields.NextNumber(), labels.With(device));
+            page.Add(SentPackets, fields.NextNumber(), labels.With(device));
+            page.Add(SendErrors, fields.NextNumber(), labels.With(device));
+            page.Add(SendDropped, fields.NextNumber(), labels.With(device));
+        }
+    }
+
+    //   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 …, below a line of headings; the fourth field is the state.
+    private void AddConnections(SampleLabels labels, Family family, KernelFolder process, ReadOnlySpan<byte> file)
+    {
+        if (!process.TryRead(file, ref _text, out var text)) return;
+        Span<int> counts = stackalloc int[ConnectionStates.Length];
+        counts.Clear();
+        foreach (var range in text.Split((byte)'\n'))
+        {
+            var fields = new KernelFields(text[range]);
+            fields.Skip(3);
+            if (Utf8Parser.TryParse(fields.Next(), out int state, out _, 'x') && state > 0 && state <= counts.Length)
+                counts[state - 1]++;
+        }
+
+        for (var i = 0; i < counts.Length; i++)
+            page.Add(family, counts[i], labels.With(("tcp_state", ConnectionStates[i])));
+    }
+
+    // As above; the fifth field is both queues in hexadecimal, the last one what was dropped.
+    private void AddDatagrams(SampleLabels labels, Family family, KernelFolder process, ReadOnlySpan<byte> file)
+    {
+        if (!process.TryRead(file, ref _text, out var text)) return;
+        var (sockets, dropped, receiving, sending) = (0, 0L, 0L, 0L);
+        foreach (var range in text.Split((byte)'\n'))
+        {
+            var fields = new KernelFields(text[range]);
+            fields.Skip(4);
+            var queues = fields.Next();
+            var colon = queues.IndexOf((byte)':');
+            if (colon < 0 || !Utf8Parser.TryParse(queues, out long toSend, out _, 'x')
+                || !Utf8Parser.TryParse(queues[(colon + 1)..], out long received, out _, 'x')) continue;
+            fields.Skip(7);
+            sockets++;
+            sending += toSend;
+            receiving += received;
+            dropped += fields.NextNumber();
+        }
+
+        page.Add(family, sockets, labels.With(("udp_state", "listen")));
+        page.Add(family, dropped, labels.With(("udp_state", "dropped")));
+        page.Add(family, receiving, labels.With(("udp_state", "rxqueued")));
+        page.Add(family, sending, labels.With(("udp_state", "txqueued")));
+    }
+}

@@ -1,0 +1,36 @@
+using Weir.Node.Discovery;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary>A <c>prometheus.exporter.…</c>: it exports one target, whose page this process writes itself.</summary>
+/// <param name="job">The target's <c>job</c>, <c>integrations/unix</c>.</param>
+internal abstract class ExporterComponent<TOptions>(IComponentHost host, ExporterPages pages, string job)
+    : Component<TOptions>(host)
+    where TOptions : class
+{
+    private IDisposable? _page;
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        _page?.Dispose();
+        return base.DisposeAsync();
+    }
+
+    /// <summary>Makes the exporter for these arguments.</summary>
+    /// <exception cref="ComponentException">They cannot work.</exception>
+    protected abstract IMetricsExporter Create(TOptions options);
+
+    /// <inheritdoc/>
+    protected override ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
+    {
+        var before = _page;
+        _page = pages.Add(Id, Create(options));
+        before?.Dispose();
+        Host.Export(new DiscoveredTargets([ExporterPages.TargetOf(Id, job)]));
+        Host.Report(HealthState.Healthy, "");
+        return ValueTask.CompletedTask;
+    }
+}

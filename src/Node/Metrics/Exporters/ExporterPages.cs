@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using Weir.Protocol.Prometheus;
+
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary>The exporters that run in this process, by the id of their component: scraped without a socket, and served
+/// by the admin endpoint.</summary>
+internal sealed class ExporterPages
+{
+    /// <summary>The address of targets that are scraped in process, as Alloy names it.</summary>
+    public const string Address = "alloy.internal:12345";
+
+    /// <summary>Where the paths of all pages begin.</summary>
+    public const string Prefix = "/api/v0/component/";
+
+    private const string Suffix = "/metrics";
+
+    private readonly ConcurrentDictionary<string, Page> _pages = new(StringComparer.Ordinal);
+
+    /// <summary>Where the page of a component is found, on the in-process address and the admin endpoint.</summary>
+    public static string PathOf(string id) => Prefix + id + Suffix;
+
+    /// <returns>The component's id; "" when the path is none of a page.</returns>
+    public static string IdOf(string path) =>
+        path.StartsWith(Prefix, StringComparison.Ordinal) && path.EndsWith(Suffix, StringComparison.Ordinal)
+        && path.Length > Prefix.Length + Suffix.Length ? path[Prefix.Length..^Suffix.Length] : "";
+
+    /// <summary>The target by which <c>prometheus.scrape</c> finds the page of a component.</summary>
+    public static Dictionary<string, string> TargetOf(string id, string job) => new(StringComparer.Ordinal)
+    {
+        ["__address__"] = Address,
+        ["__metrics_path__"] = PathOf(id),
+        ["instance"] = Environment.MachineName,
+        ["job"] = job,
+    };
+
+    /// <param name="id">The component's, <c>prometheus.exporter.unix.default</c>.</param>
+    /// <returns>Dispose it when the exporter ends.</returns>
+    public IDisposable Add(string id, IMetricsExporter exporter)
+    {
+        var one = new SemaphoreSlim(1, 1);
+        return Add(id, async (_, page, cancel) =>
+        {
+            await one.WaitAsync(cancel);
+            try
+            {
+                await exporter.WriteAsync(page, cancel);
+                return "";
+            }
+            finally
+            {
+                one.Release();
+            }
+        });
+    }
+
+    /// <summary>Adds an exporter that has a page for each target.</summary>
+    /// <returns>Likewise.</returns>
+    public IDisposable Add(string id, IProber prober) => Add(id, async (query, page, cancel) =>
+    {
+        var found = new FamilyPage();
+        var problem = await prober.ProbeAsync(query, found, cancel);
+        if (problem.Length == 0) found.MoveTo(page);
+        return problem;
+    });
+
+    /// <summary>Writes the exporter's metrics as they are now, in the Prometheus text format.</summary>
+    /// <returns>Why there is no page; "" when it was written.</returns>
+    public ValueTask<string> WriteAsync(
+        string id, PageQuery query, IBufferWriter<byte> destination, CancellationToken cancel) =>
+        _pages.TryGetValue(id, out var page)
+            ? page.Write(query, new ExpositionWriter(destination), cancel)
+            : ValueTask.FromResult($"no exporter runs as {id}");
+
+    private Page Add(string id, Func<PageQuery, ExpositionWriter, CancellationToken, ValueTask<string>> write)
+    {
+        var page = new Page(this, id, write);
+        _pages[id] = page;
+        return page;
+    }
+
+    private sealed class Page(
+        ExporterPages pages, string id, Func<PageQuery, ExpositionWriter, CancellationToken, ValueTask<string>> write)
+        : IDisposable
+    {
+        public Func<PageQuery, ExpositionWriter, CancellationToken, ValueTask<string>> Write => write;
+
+        public void Dispose() => pages._pages.TryRemove(new KeyValuePair<string, Page>(id, this));
+    }
+}

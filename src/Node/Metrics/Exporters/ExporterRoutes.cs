@@ -1,0 +1,34 @@
+using System.Buffers;
+using System.Globalization;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary><c>/api/v0/component/{id}/metrics</c>: the page of a <c>prometheus.exporter.…</c>, where Alloy serves
+/// it.</summary>
+/// <remarks>An id within a custom component has slashes.</remarks>
+internal sealed class ExporterRoutes(ExporterPages pages) : IAdminRoutes
+{
+    /// <summary>Of a scrape that does not say how long it waits.</summary>
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromMinutes(2);
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(ExporterPages.Prefix + "{**rest}", async context =>
+    {
+        var id = ExporterPages.IdOf(ExporterPages.Prefix + context.Request.RouteValues["rest"]);
+        var buffer = new ArrayBufferWriter<byte>(16 * 1024);
+        _ = double.TryParse(context.Request.Headers["X-Prometheus-Scrape-Timeout-Seconds"], NumberStyles.Float,
+            CultureInfo.InvariantCulture, out var seconds);
+        var timeout = seconds is > 0 and < 3600 ? TimeSpan.FromSeconds(seconds) : TimeoutMax;
+        var query = PageQuery.Parse(context.Request.QueryString.ToString(), timeout, isForeign: true);
+        var problem = await pages.WriteAsync(id, query, buffer, context.RequestAborted);
+        if (problem.Length > 0)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
+                $"{problem}: /api/v1/components lists the components that run");
+            return;
+        }
+
+        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        await context.Response.Body.WriteAsync(buffer.WrittenMemory, context.RequestAborted);
+    });
+}

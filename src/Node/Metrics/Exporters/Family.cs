@@ -1,0 +1,20 @@
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary>A metric family: what its samples share. Made once and kept; compared by identity.</summary>
+/// <param name="name">Its full name, <c>node_load1</c>.</param>
+/// <param name="help">One line; the text that the original exporter has.</param>
+/// <param name="type"><c>counter</c>, <c>gauge</c> or <c>untyped</c>.</param>
+internal sealed class Family(string name, string help, string type)
+{
+    public string Name => name;
+
+    public string Help => help;
+
+    public string Type => type;
+
+    public static Family Counter(string name, string help) => new(name, help, "counter");
+
+    public static Family Gauge(string name, string help) => new(name, help, "gauge");
+
+    public static Family Untyped(string name, string help) => new(name, help, "untyped");
+}

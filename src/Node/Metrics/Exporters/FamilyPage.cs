@@ -1,0 +1,84 @@
+using System.Buffers;
+using Weir.Protocol.Prometheus;
+
+namespace Weir.Node.Metrics.Exporters;
+
+/// <summary>Takes samples in any order and writes them family by family, as the text format wants them.</summary>
+/// <remarks>Its buffers are kept from page to page. Not for use from two threads at once.</remarks>
+internal sealed class FamilyPage
+{
+    private const int NoSample = -1;
+
+    private readonly ArrayBufferWriter<byte> _text = new(4096);
+    private readonly ExpositionWriter _writer;
+    private readonly Dictionary<Family, int> _places = [];
+    private readonly List<Chain> _families = [];
+    private readonly List<Line> _lines = [];
+
+    public FamilyPage() => _writer = new ExpositionWriter(_text);
+
+    /// <summary>Samples since the last <see cref="Clear"/>.</summary>
+    public int Count => _lines.Count;
+
+    /// <param name="labels">The same names, in the same order, for all samples of the family.</param>
+    public void Add(Family family, double value, params ReadOnlySpan<(string Name, string Value)> labels)
+    {
+        var start = _text.WrittenCount;
+        _writer.Sample(family.Name, value, labels);
+        Join(family, start);
+    }
+
+    /// <param name="line">A sample that is in the text format already, without the end of its line.</param>
+    public void AddLine(Family family, ReadOnlySpan<byte> line)
+    {
+        var start = _text.WrittenCount;
+        _writer.Samples(line);
+        _writer.Samples("\n"u8);
+        Join(family, start);
+    }
+
+    /// <summary>Writes all families in the order in which they first came, and forgets them.</summary>
+    public void MoveTo(ExpositionWriter page)
+    {
+        var text = _text.WrittenSpan;
+        foreach (var chain in _families)
+        {
+            page.Head(chain.Family.Name, chain.Family.Help, chain.Family.Type);
+            for (var i = chain.First; i != NoSample; i = _lines[i].Next)
+                page.Samples(text.Slice(_lines[i].Start, _lines[i].Length));
+        }
+
+        Clear();
+    }
+
+    /// <summary>Forgets all samples.</summary>
+    public void Clear()
+    {
+        _text.ResetWrittenCount();
+        _places.Clear();
+        _families.Clear();
+        _lines.Clear();
+    }
+
+    /// <summary>Makes the text since <paramref name="start"/> the family's last sample.</summary>
+    private void Join(Family family, int start)
+    {
+        var line = _lines.Count;
+        _lines.Add(new Line(start, _text.WrittenCount - start, NoSample));
+        if (!_places.TryGetValue(family, out var place))
+        {
+            _places.Add(family, _families.Count);
+            _families.Add(new Chain(family, line, line));
+            return;
+        }
+
+        var chain = _families[place];
+        _lines[chain.Last] = _lines[chain.Last] with { Next = line };
+        _families[place] = chain with { Last = line };
+    }
+
+    /// <summary>The samples of a family, by their places in the list of all lines.</summary>
+    private readonly record struct Chain(Family Family, int First, int Last);
+
+    private readonly record struct Line(int Start, int Length, int Next);
+}

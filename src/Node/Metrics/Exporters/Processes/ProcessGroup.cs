@@ -1,0 +1,107 @@
+namespace Weir.Node.Metrics.Exporters.Processes;
+
+/// <summary>The processes of one name: what they use now, and all that was ever used in it.</summary>
+internal sealed class ProcessGroup(string name)
+{
+    /// <summary>What a process or a thread can be doing, in the order of <see cref="States"/>.</summary>
+    public static readonly string[] StateNames = ["Running", "Sleeping", "Waiting", "Zombie", "Other"];
+
+    private readonly Dictionary<string, ThreadGroup> _threads = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _waits = new(StringComparer.Ordinal);
+
+    public string Name => name;
+
+    /// <summary>Also what ended processes have used: it never falls.</summary>
+    public ResourceCounts Total;
+
+    public int ProcessCount { get; private set; }
+
+    public long ThreadCount { get; private set; }
+
+    public long ResidentBytes { get; private set; }
+
+    public long VirtualBytes { get; private set; }
+
+    public long SwappedBytes { get; private set; }
+
+    public long ProportionalBytes { get; private set; }
+
+    public long ProportionalSwapBytes { get; private set; }
+
+    public long OpenFiles { get; private set; }
+
+    /// <summary>Open files to their limit, of the process that is closest to it.</summary>
+    public double WorstFilesRatio { get; private set; }
+
+    /// <summary>Since boot, of the oldest process; 0 without one.</summary>
+    public long OldestStartTicks { get; private set; }
+
+    /// <summary>How many processes and threads are in each state.</summary>
+    public int[] States { get; } = new int[StateNames.Length];
+
+    /// <summary>How many processes and threads wait in each function of the kernel.</summary>
+    public IReadOnlyDictionary<string, int> Waits => _waits;
+
+    /// <summary>By their name; only processes with several threads have any.</summary>
+    public IReadOnlyDictionary<string, ThreadGroup> Threads => _threads;
+
+    /// <summary>Forgets what is now, keeps what is added up.</summary>
+    public void Begin()
+    {
+        (ProcessCount, ThreadCount, OldestStartTicks) = (0, 0, 0);
+        (ResidentBytes, VirtualBytes, SwappedBytes) = (0, 0, 0);
+        (ProportionalBytes, ProportionalSwapBytes) = (0, 0);
+        (OpenFiles, WorstFilesRatio) = (0, 0);
+        Array.Clear(States);
+        _waits.Clear();
+        foreach (var threads in _threads.Values) threads.Count = 0;
+    }
+
+    public void Add(TrackedProcess process)
+    {
+        ProcessCount++;
+        ThreadCount += process.ThreadCount;
+        ResidentBytes += process.ResidentBytes;
+        VirtualBytes += process.VirtualBytes;
+        SwappedBytes += process.SwappedBytes;
+        ProportionalBytes += process.ProportionalBytes;
+        ProportionalSwapBytes += process.ProportionalSwapBytes;
+        OpenFiles += Math.Max(process.OpenFiles, 0);
+        if (process.OpenFilesMax > 0)
+            WorstFilesRatio = Math.Max(WorstFilesRatio, (double)process.OpenFiles / process.OpenFilesMax);
+        if (ProcessCount == 1 || process.StartTicks < OldestStartTicks) OldestStartTicks = process.StartTicks;
+        Total.Add(process.Growth);
+        AddTask(process);
+        if (process.Threads is null) return;
+        foreach (var thread in process.Threads.Values)
+        {
+            // So the original counts: the process, and each of its threads if there are several.
+            AddTask(thread);
+            if (!_threads.TryGetValue(thread.Name, out var threads))
+                _threads[thread.Name] = threads = new ThreadGroup();
+            threads.Count++;
+            threads.Total.Add(thread.Growth);
+        }
+    }
+
+    /// <summary>Drops names that no thread has any more: they may be without end.</summary>
+    public void End()
+    {
+        foreach (var (threadName, threads) in _threads)
+            if (threads.Count == 0) _threads.Remove(threadName);
+    }
+
+    private void AddTask(TrackedTask task)
+    {
+        States[task.State switch { (byte)'R' => 0, (byte)'S' => 1, (byte)'D' => 2, (byte)'Z' => 3, _ => 4 }]++;
+        if (task.Wait.Length > 0) _waits[task.Wait] = _waits.GetValueOrDefault(task.Wait) + 1;
+    }
+}
+
+/// <summary>The threads of one name in a group.</summary>
+internal sealed class ThreadGroup
+{
+    public int Count { get; set; }
+
+    public ResourceCounts Total;
+}

@@ -1,0 +1,62 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>What each CPU spent its time on, from <c>/proc/stat</c>, and how often it was slowed down.</summary>
+internal sealed class CpuCollector(HostPaths host, CpuOptions options) : ICollector
+{
+    private const double TicksASecond = 100; // USER_HZ, the same on every Linux that runs .NET
+    private const double JumpMax = 3; // seconds; an idle time that falls by more begins anew: the CPU was away
+    private const int Idle = 3;
+    private const int GuestUser = 8;
+
+    private static readonly string[] Modes =
+        ["user", "nice", "system", "idle", "iowait", "irq", "softirq", "steal", "user", "nice"];
+
+    private static readonly Family Seconds = Family.Counter(
+        "node_cpu_seconds_total", "Seconds the CPUs spent in each mode.");
+
+    private static readonly Family GuestSeconds = Family.Counter(
+        "node_cpu_guest_seconds_total", "Seconds the CPUs spent in guests (VMs) for each mode.");
+
+    private readonly Dictionary<string, double[]> _last = new(StringComparer.Ordinal);
+    private readonly CpuThrottles _throttles = new(host);
+    private readonly CpuInfo? _info = CpuInfo.Of(host, options);
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        _info?.Collect(files, page);
+        if (!files.TryReadLines($"{host.Proc}/stat", out var lines)) return false;
+        var count = 0;
+        while (lines.TryTakeLine(out var line))
+        {
+            var name = line.Take();
+            if (!name.StartsWith("cpu"u8) || name.Length == 3) continue;
+            count++;
+            var cpu = files.ToText(name[3..]);
+            AddSeconds(cpu, ref line, page);
+        }
+
+        _throttles.Collect(count, files, page);
+        return true;
+    }
+
+    private void AddSeconds(string cpu, ref TextFields line, FamilyPage page)
+    {
+        Span<double> now = stackalloc double[Modes.Length];
+        for (var mode = 0; mode < GuestUser; mode++) now[mode] = line.TakeNumber() / TicksASecond;
+        // Guests came with Linux 2.6.33.
+        for (var mode = GuestUser; mode < Modes.Length && line.TryTakeNumber(out var ticks); mode++)
+            now[mode] = ticks / TicksASecond;
+
+        if (!_last.TryGetValue(cpu, out var seconds)) _last[cpu] = seconds = new double[Modes.Length];
+        if (seconds[Idle] - now[Idle] >= JumpMax) Array.Clear(seconds);
+        // The kernel's own sums fall by a tick now and then; a counter must not.
+        for (var mode = 0; mode < Modes.Length; mode++) seconds[mode] = Math.Max(seconds[mode], now[mode]);
+
+        for (var mode = 0; mode < GuestUser; mode++)
+            page.Add(Seconds, seconds[mode], ("cpu", cpu), ("mode", Modes[mode]));
+        for (var mode = GuestUser; options.Guest && mode < Modes.Length; mode++)
+            page.Add(GuestSeconds, seconds[mode], ("cpu", cpu), ("mode", Modes[mode]));
+    }
+}

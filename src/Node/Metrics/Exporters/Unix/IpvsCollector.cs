@@ -1,0 +1,113 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>What the kernel's load balancer did, from <c>/proc/net/ip_vs</c> and <c>ip_vs_stats</c>.</summary>
+internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : ICollector
+{
+    // Columns of the third line of the statistics.
+    private static readonly Family[] Totals =
+    [
+        Family.Counter("node_ipvs_connections_total", "The total number of connections made."),
+        Family.Counter("node_ipvs_incoming_packets_total", "The total number of incoming packets."),
+        Family.Counter("node_ipvs_outgoing_packets_total", "The total number of outgoing packets."),
+        Family.Counter("node_ipvs_incoming_bytes_total", "The total amount of incoming data."),
+        Family.Counter("node_ipvs_outgoing_bytes_total", "The total amount of outgoing data."),
+    ];
+
+    private static readonly Family Weight = Family.Gauge(
+        "node_ipvs_backend_weight", "The current backend weight by local and remote address.");
+
+    private static readonly Family Active = Family.Gauge(
+        "node_ipvs_backend_connections_active", "The current active connections by local and remote address.");
+
+    private static readonly Family Inactive = Family.Gauge(
+        "node_ipvs_backend_connections_inactive", "The current inactive connections by local and remote address.");
+
+    // In the order of the original, whatever that of the option is.
+    private readonly string[] _labels = [.. IpvsOptions.Labels.Where(label => options.BackendLabels.Contains(label))];
+    private readonly Dictionary<string, Backend> _backends = new(StringComparer.Ordinal);
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        if (!files.TryReadLines($"{host.Net}/ip_vs_stats", out var lines)) return false;
+        lines.TryTakeLine(out _);
+        lines.TryTakeLine(out _); // names of the columns take two lines
+        lines.TryTakeLine(out var totals);
+        foreach (var total in Totals) page.Add(total, totals.TakeHexadecimal());
+        if (files.TryReadLines($"{host.Net}/ip_vs", out lines)) AddBackends(lines, files);
+        foreach (var backend in _backends.Values)
+        {
+            page.Add(Active, backend.Active, backend.Labels);
+            page.Add(Inactive, backend.Inactive, backend.Labels);
+            page.Add(Weight, backend.Weight, backend.Labels);
+        }
+
+        return true;
+    }
+
+    /// <summary>Services stand above their backends, which begin with an arrow.</summary>
+    private void AddBackends(TextFields lines, HostFiles files)
+    {
+        _backends.Clear();
+        var (protocol, local, localPort, mark) = ("", "", "", "");
+        while (lines.TryTakeLine(out var line))
+        {
+            var first = files.ToText(line.Take());
+            if (first is "TCP" or "UDP" or "SCTP")
+            {
+                (protocol, mark) = (first, "");
+                (local, localPort) = ParseAddress(line.Take());
+            }
+            else if (first == "FWM")
+            {
+                (protocol, local, localPort, mark) = (first, "", "0", files.ToText(line.Take()));
+            }
+            else if (first == "->" && protocol.Length > 0)
+            {
+                var (remote, remotePort) = ParseAddress(line.Take());
+                line.Skip(1); // how packets get there
+                var backend = Find([local, localPort, remote, remotePort, protocol, mark]);
+                backend.Weight += line.TakeNumber();
+                backend.Active += line.TakeNumber();
+                backend.Inactive += line.TakeNumber();
+            }
+        }
+    }
+
+    /// <param name="values">In the order of <see cref="IpvsOptions.Labels"/>.</param>
+    private Backend Find(string[] values)
+    {
+        var labels = _labels.Select(label => (label, values[Array.IndexOf(IpvsOptions.Labels, label)])).ToArray();
+        var key = string.Join('|', labels);
+        if (!_backends.TryGetValue(key, out var backend)) _backends[key] = backend = new Backend(labels);
+        return backend;
+    }
+
+    /// <summary>Reads <c>C0A80016:0CEA</c> and <c>[2620:0000:…:0001]:0050</c>.</summary>
+    private static (string Address, string Port) ParseAddress(ReadOnlySpan<byte> text)
+    {
+        var colon = text.LastIndexOf((byte)':');
+        var host = Encoding.ASCII.GetString(text[..Math.Max(colon, 0)]);
+        var port = (int)new TextFields(text[(colon + 1)..]).TakeHexadecimal();
+        var isVersion4 = uint.TryParse(host, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var bits);
+        var address = isVersion4 ? new IPAddress(IPAddress.HostToNetworkOrder((int)bits) & 0xFFFFFFFF)
+            : IPAddress.TryParse(host, out var parsed) ? parsed
+            : throw new InvalidDataException($"\"{host}\" is no address of a server");
+        return (address.ToString(), port.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private sealed class Backend((string, string)[] labels)
+    {
+        public (string, string)[] Labels => labels;
+
+        public double Weight { get; set; }
+
+        public double Active { get; set; }
+
+        public double Inactive { get; set; }
+    }
+}

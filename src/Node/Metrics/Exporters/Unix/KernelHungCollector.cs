@@ -1,0 +1,17 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>How many tasks the kernel found that hung, since Linux 6.14.</summary>
+internal sealed class KernelHungCollector(HostPaths host) : ICollector
+{
+    private static readonly Family Tasks = Family.Counter(
+        "node_kernel_hung_tasks_total", "Total number of tasks that the kernel detected as hung.");
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        if (!files.TryReadNumber($"{host.Proc}/sys/kernel/hung_task_detect_count", out var tasks)) return false;
+        page.Add(Tasks, tasks);
+        return true;
+    }
+}

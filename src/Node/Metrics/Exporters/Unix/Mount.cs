@@ -1,0 +1,37 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>A mounted file system, from <c>mountinfo</c>.</summary>
+internal sealed record Mount(
+    string Device, string MountPoint, string Type, string Major, string Minor, bool IsReadOnly)
+{
+    /// <summary>Reads a line such as <c>36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw</c>.</summary>
+    /// <exception cref="InvalidDataException">It is none.</exception>
+    public static Mount Parse(TextFields line, HostFiles files)
+    {
+        line.Skip(2);
+        var number = new TextFields(line.Take());
+        var (major, minor) = (files.ToText(number.TakeUntil((byte)':')), files.ToText(number.Rest));
+        line.Skip(1); // the part of the file system that is mounted
+        var point = Unescape(files.ToText(line.Take()));
+        var isReadOnly = IsReadOnlyIn(line.Take());
+        for (var field = line.Take(); !field.SequenceEqual("-"u8); field = line.Take())
+            if (field.IsEmpty) throw new InvalidDataException($"mountinfo does not say what is mounted on {point}");
+        var (type, device) = (files.ToText(line.Take()), Unescape(files.ToText(line.Take())));
+        return new Mount(device, point, type, major, minor, isReadOnly || IsReadOnlyIn(line.Take()));
+    }
+
+    private static bool IsReadOnlyIn(ReadOnlySpan<byte> options)
+    {
+        var rest = new TextFields(options);
+        while (!rest.Rest.IsEmpty)
+            if (rest.TakeUntil((byte)',').SequenceEqual("ro"u8)) return true;
+        return false;
+    }
+
+    /// <summary>The kernel writes blanks and backslashes as octal numbers.</summary>
+    private static string Unescape(string text) => !text.Contains('\\', StringComparison.Ordinal) ? text
+        : text.Replace(@"\040", " ", StringComparison.Ordinal).Replace(@"\011", "\t", StringComparison.Ordinal)
+            .Replace(@"\012", "\n", StringComparison.Ordinal).Replace(@"\134", @"\", StringComparison.Ordinal);
+}

@@ -1,0 +1,48 @@
+using System.Buffers;
+using System.Text;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>Which devices, mounts or fields are shown.</summary>
+internal sealed class NameFilter
+{
+    private readonly GoRegex? _include;
+    private readonly GoRegex? _exclude;
+
+    /// <param name="include">A pattern; "" takes every name.</param>
+    /// <param name="exclude">A pattern; "" leaves out none.</param>
+    public NameFilter(string include, string exclude)
+    {
+        _include = include.Length > 0 ? GoRegex.Compile(include) : null;
+        _exclude = exclude.Length > 0 ? GoRegex.Compile(exclude) : null;
+    }
+
+    /// <summary>Reports a pattern that is none.</summary>
+    public static void Check(OptionProblems problems, string argument, string pattern)
+    {
+        if (!GoRegex.TryCompile(pattern, out _, out var error)) problems.Add(argument, error);
+    }
+
+    /// <summary>Reports patterns that are none, or that exclude each other.</summary>
+    public static void CheckPair(
+        OptionProblems problems, (string Argument, string Pattern) include, (string Argument, string Pattern) exclude)
+    {
+        Check(problems, include.Argument, include.Pattern);
+        Check(problems, exclude.Argument, exclude.Pattern);
+        if (include.Pattern.Length > 0 && exclude.Pattern.Length > 0)
+            problems.Add(exclude.Argument, $"only one of {include.Argument} and {exclude.Argument} can be given");
+    }
+
+    public bool Takes(ReadOnlySpan<byte> name) =>
+        _include?.IsMatch(name) != false && _exclude?.IsMatch(name) != true;
+
+    public bool Takes(string name)
+    {
+        var bytes = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(name.Length));
+        var takes = Takes(bytes.AsSpan(0, Encoding.UTF8.GetBytes(name, bytes)));
+        ArrayPool<byte>.Shared.Return(bytes);
+        return takes;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>What the protocols counted, from <c>/proc/net/netstat</c>, <c>snmp</c> and <c>snmp6</c>.</summary>
+internal sealed class NetstatCollector : ICollector
+{
+    private const int FieldBytesMax = 256;
+
+    private readonly HostPaths _host;
+    private readonly NamedFamilies _families;
+    private readonly byte[] _field = new byte[FieldBytesMax];
+
+    public NetstatCollector(HostPaths host, NetstatOptions options)
+    {
+        var filter = new NameFilter(options.Fields, "");
+        _host = host;
+        _families = new NamedFamilies(field => filter.Takes(field) ? Create(field) : null);
+    }
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        var isThere = files.TryReadLines($"{_host.Net}/netstat", out var lines);
+        AddPairs(lines, page);
+        isThere &= files.TryReadLines($"{_host.Net}/snmp", out lines);
+        AddPairs(lines, page);
+        // Absent where IPv6 is switched off.
+        if (files.TryReadLines($"{_host.Net}/snmp6", out lines)) AddVersion6(lines, page);
+        return isThere;
+    }
+
+    private static Family Create(string field) => Family.Untyped(
+        $"node_netstat_{field}", $"Statistic {field.Replace("_", "", StringComparison.Ordinal)}.");
+
+    /// <summary>Lines come in pairs: names, then values, both with the protocol in front.</summary>
+    private void AddPairs(TextFields lines, FamilyPage page)
+    {
+        while (lines.TryTakeLine(out var names))
+        {
+            var protocol = names.TakeUntil((byte)':');
+            if (!lines.TryTakeLine(out var values) || !values.TakeUntil((byte)':').SequenceEqual(protocol))
+                throw new InvalidDataException($"values of {Encoding.UTF8.GetString(protocol)} are missing");
+            for (var name = names.Take(); !name.IsEmpty; name = names.Take())
+            {
+                var value = values.TakeNumber();
+                if (Find(protocol, name) is { } family) page.Add(family, value);
+            }
+        }
+    }
+
+    /// <summary>A field a line; <c>Udp6InErrors</c> is the field InErrors of Udp6.</summary>
+    private void AddVersion6(TextFields lines, FamilyPage page)
+    {
+        while (lines.TryTakeLine(out var line))
+        {
+            var name = line.Take();
+            var end = name.IndexOf((byte)'6') + 1;
+            if (end > 0 && Find(name[..end], name[end..]) is { } family) page.Add(family, line.TakeNumber());
+        }
+    }
+
+    private Family? Find(ReadOnlySpan<byte> protocol, ReadOnlySpan<byte> name)
+    {
+        if (protocol.Length + 1 + name.Length > FieldBytesMax) return null;
+        protocol.CopyTo(_field);
+        _field[protocol.Length] = (byte)'_';
+        name.CopyTo(_field.AsSpan(protocol.Length + 1));
+        return _families.Of(_field.AsSpan(0, protocol.Length + 1 + name.Length));
+    }
+}

@@ -1,0 +1,33 @@
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>What the kernel's own memory is used for, from <c>/proc/slabinfo</c>. Only root may read it.</summary>
+internal sealed class SlabinfoCollector(HostPaths host) : ICollector
+{
+    // Columns of the file in their order.
+    private static readonly Family[] Columns =
+    [
+        Family.Gauge("node_slabinfo_active_objects",
+            "The number of objects that are currently active (i.e., in use)."),
+        Family.Gauge("node_slabinfo_objects",
+            "The total number of allocated objects (i.e., objects that are both in use and not in use)."),
+        Family.Gauge("node_slabinfo_object_size_bytes", "The size of objects in this slab, in bytes."),
+        Family.Gauge("node_slabinfo_objects_per_slab", "The number of objects stored in each slab."),
+        Family.Gauge("node_slabinfo_pages_per_slab", "The number of pages allocated for each slab."),
+    ];
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        if (!files.TryReadLines($"{host.Proc}/slabinfo", out var lines)) return false;
+        lines.TryTakeLine(out _);
+        lines.TryTakeLine(out _); // the version, and names of the columns
+        while (lines.TryTakeLine(out var line))
+        {
+            var slab = files.ToText(line.Take());
+            foreach (var column in Columns) page.Add(column, line.TakeNumber(), ("slab", slab));
+        }
+
+        return true;
+    }
+}

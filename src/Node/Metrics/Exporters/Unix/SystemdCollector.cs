@@ -1,0 +1,196 @@
+using System.Buffers;
+using System.Globalization;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>How the units of systemd are, as it says over the system's message bus.</summary>
+internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, TimeProvider time) : ICollector
+{
+    private static readonly SearchValues<char> VersionCharacters = SearchValues.Create("0123456789.");
+
+    private const string Service = "org.freedesktop.systemd1";
+    private const string ManagerInterface = "org.freedesktop.systemd1.Manager";
+    private const string ManagerPath = "/org/freedesktop/systemd1";
+    private const string Socket = "/run/dbus/system_bus_socket";
+    private const double Microsecond = 1e-6;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly string[] States = ["active", "activating", "deactivating", "inactive", "failed"];
+
+    private static readonly Family UnitState = Family.Gauge("node_systemd_unit_state", "Systemd unit");
+    private static readonly Family Units = Family.Gauge("node_systemd_units", "Summary of systemd unit states");
+    private static readonly Family Version = Family.Gauge("node_systemd_version", "Detected systemd version");
+
+    private static readonly Family SystemRunning = Family.Gauge(
+        "node_systemd_system_running", "Whether the system is operational (see 'systemctl is-system-running')");
+
+    private static readonly Family Virtualization = Family.Gauge(
+        "node_systemd_virtualization_info", "Detected virtualization technology");
+
+    private static readonly UnitProperty Restarts = new(".service", "Service", "NRestarts", Family.Counter(
+        "node_systemd_service_restart_total", "Service unit count of Restart triggers"));
+
+    private static readonly UnitProperty StartTime = new("", "Unit", "ActiveEnterTimestamp", Family.Gauge(
+        "node_systemd_unit_start_time_seconds", "Start time of the unit since unix epoch in seconds."), Microsecond);
+
+    private static readonly UnitProperty[] Tasks =
+    [
+        new(".service", "Service", "TasksCurrent", Family.Gauge(
+            "node_systemd_unit_tasks_current", "Current number of tasks per Systemd unit")),
+        new(".service", "Service", "TasksMax", Family.Gauge(
+            "node_systemd_unit_tasks_max", "Maximum number of tasks per Systemd unit")),
+    ];
+
+    private static readonly UnitProperty[] Always =
+    [
+        new(".service", "Service", "Type", null), new(".mount", "Mount", "Type", null),
+        new(".timer", "Timer", "LastTriggerUSec", Family.Gauge(
+            "node_systemd_timer_last_trigger_seconds", "Seconds since epoch of last trigger."), Microsecond),
+        new(".socket", "Socket", "NAccepted", Family.Counter(
+            "node_systemd_socket_accepted_connections_total", "Total number of accepted socket connections")),
+        new(".socket", "Socket", "NConnections", Family.Gauge(
+            "node_systemd_socket_current_connections", "Current number of socket connections")),
+        new(".socket", "Socket", "NRefused", Family.Gauge(
+            "node_systemd_socket_refused_connections_total", "Total number of refused socket connections")),
+    ];
+
+    private readonly NameFilter _filter = new($"^(?:{options.UnitInclude})$", $"^(?:{options.UnitExclude})$");
+    private readonly UnitProperty[] _properties =
+    [
+        .. Always, .. options.EnableRestarts ? [Restarts] : Array.Empty<UnitProperty>(),
+        .. options.StartTime ? [StartTime] : Array.Empty<UnitProperty>(), .. options.TaskMetrics ? Tasks : [],
+    ];
+
+    private readonly List<(string Name, string State)> _units = [];
+    private readonly List<(string Unit, UnitProperty Property)> _asked = [];
+    private byte[]?[] _manager = [];
+    private byte[]?[] _answers = [];
+    private int[] _counts = [];
+
+    public async ValueTask PrepareAsync(CancellationToken cancel)
+    {
+        using var limit = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
+        try
+        {
+            await AskAsync(either.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new IOException($"systemd did not answer within {Patience.TotalSeconds} s");
+        }
+    }
+
+    public bool Collect(HostFiles files, FamilyPage page)
+    {
+        var version = TextOf(_manager[0]);
+        var end = version.AsSpan().IndexOfAnyExcept(VersionCharacters);
+        double.TryParse(end < 0 ? version : version[..end], CultureInfo.InvariantCulture, out var number);
+        page.Add(Version, number, ("version", version));
+        var virtualization = TextOf(_manager[1]);
+        page.Add(Virtualization, 1, ("virtualization_type", virtualization.Length > 0 ? virtualization : "none"));
+        page.Add(SystemRunning, TextOf(_manager[2]) == "running" ? 1 : 0);
+        for (var i = 0; i < States.Length; i++) page.Add(Units, _counts[i], ("state", States[i]));
+
+        var types = new Dictionary<string, string>(StringComparer.Ordinal);
+        for (var i = 0; i < _asked.Count; i++)
+        {
+            var (unit, property) = _asked[i];
+            if (property.Family is null) types[unit] = TextOf(_answers[i]);
+            else if (NumberOf(_answers[i]) is { } value)
+                page.Add(property.Family, value * property.Scale, ("name", unit));
+        }
+
+        foreach (var (name, current) in _units)
+        {
+            var type = types.GetValueOrDefault(name, "");
+            foreach (var state in States)
+                page.Add(UnitState, state == current ? 1 : 0, ("name", name), ("state", state), ("type", type));
+            if (options.StartTime && current != "active") page.Add(StartTime.Family!, 0, ("name", name));
+        }
+
+        return true;
+    }
+
+    private async Task AskAsync(CancellationToken cancel)
+    {
+        var inHost = host.Root + Socket;
+        var address = Path.Exists(inHost) ? inHost : Socket;
+        if (!Path.Exists(address)) throw new IOException($"there is no {Socket}: a container needs it mounted");
+        using var bus = await SystemBus.ConnectAsync(address, Service, cancel);
+        _manager = await bus.CallAsync(
+        [
+            BusCall.Get(ManagerPath, ManagerInterface, "Version"),
+            BusCall.Get(ManagerPath, ManagerInterface, "Virtualization"),
+            BusCall.Get(ManagerPath, ManagerInterface, "SystemState"),
+            new BusCall(ManagerPath, ManagerInterface, "ListUnits"),
+        ], cancel);
+        var calls = new List<BusCall>();
+        ReadUnits(_manager[3] ?? throw new IOException("systemd does not tell its units"), calls);
+        _answers = await bus.CallAsync(calls, cancel);
+    }
+
+    /// <summary>Reads an array of ten fields a unit, and notes what else is to be asked of each.</summary>
+    private void ReadUnits(byte[] list, List<BusCall> calls)
+    {
+        _units.Clear();
+        _asked.Clear();
+        _counts = new int[States.Length];
+        var reader = new BusReader(list);
+        for (var end = reader.ReadArray(alignment: 8); reader.IsBefore(end);)
+        {
+            reader.Align(8);
+            var name = reader.ReadString();
+            reader.ReadString(); // description
+            var isLoaded = reader.ReadString() == "loaded";
+            var state = reader.ReadString();
+            reader.ReadString(); // a finer state
+            reader.ReadString(); // the unit that it follows
+            var path = reader.ReadString();
+            reader.ReadUInt32(); // a job, its kind and its path
+            reader.ReadString();
+            reader.ReadString();
+            if (Array.IndexOf(States, state) is >= 0 and var known) _counts[known]++;
+            if (!isLoaded || !_filter.Takes(name)) continue;
+            _units.Add((name, state));
+            foreach (var property in _properties)
+            {
+                // Of a unit that has ended, the time would be that of its last start.
+                var hasNone = property == StartTime && state != "active";
+                if (hasNone || !name.EndsWith(property.Ending, StringComparison.Ordinal)) continue;
+                _asked.Add((name, property));
+                calls.Add(BusCall.Get(path, $"{Service}.{property.Interface}", property.Name));
+            }
+        }
+    }
+
+    private static string TextOf(byte[]? variant)
+    {
+        if (variant is null) return "";
+        var reader = new BusReader(variant);
+        return reader.ReadSignature() == "s" ? reader.ReadString() : "";
+    }
+
+    /// <returns>Null for what the unit does not count.</returns>
+    private static double? NumberOf(byte[]? variant)
+    {
+        if (variant is null) return null;
+        var reader = new BusReader(variant);
+        var number = reader.ReadSignature() switch
+        {
+            "u" => reader.ReadUInt32(),
+            "t" => reader.ReadUInt64(),
+            _ => ulong.MaxValue,
+        };
+        return number == ulong.MaxValue ? null : number;
+    }
+
+    /// <summary>What is asked of each unit of a kind.</summary>
+    /// <param name="Ending">Of the unit's name.</param>
+    /// <param name="Interface">That has the property, without its prefix.</param>
+    /// <param name="Name">The property's.</param>
+    /// <param name="Family">What it is shown as; null for the type of a unit, which is a label.</param>
+    /// <param name="Scale">What a number is multiplied by.</param>
+    private sealed record UnitProperty(string Ending, string Interface, string Name, Family? Family, double Scale = 1);
+}

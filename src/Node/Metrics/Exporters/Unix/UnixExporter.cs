@@ -1,0 +1,79 @@
+using Weir.Node.Platform.Linux;
+using Weir.Protocol.Prometheus;
+
+namespace Weir.Node.Metrics.Exporters.Unix;
+
+/// <summary>Writes the metrics of a host, collector by collector. One that fails is left out and marked; the others are
+/// not touched by it.</summary>
+/// <param name="collectors">By name, in the order in which they are written.</param>
+/// <param name="hasOwn">Whether the page says what this process uses, too.</param>
+/// <param name="time">Measures how long each takes.</param>
+internal sealed class UnixExporter(
+    IReadOnlyList<KeyValuePair<string, ICollector>> collectors, bool hasOwn, TimeProvider time) : IMetricsExporter
+{
+    private static readonly Family Duration = Family.Gauge(
+        "node_scrape_collector_duration_seconds", "node_exporter: Duration of a collector scrape.");
+
+    private static readonly Family Success = Family.Gauge(
+        "node_scrape_collector_success", "node_exporter: Whether a collector succeeded.");
+
+    private readonly HostFiles _files = new();
+    private readonly FamilyPage _collected = new();
+    private readonly FamilyPage _scrapes = new();
+    private readonly Dictionary<string, string> _problems = new(StringComparer.Ordinal);
+
+    /// <summary>Why collectors, or parts of them, were left out of the last page, by name.</summary>
+    public IReadOnlyDictionary<string, string> Problems
+    {
+        get
+        {
+            lock (_problems) return new SortedDictionary<string, string>(_problems, StringComparer.Ordinal);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
+    {
+        // A page that was given up left what it had.
+        _collected.Clear();
+        _scrapes.Clear();
+        foreach (var (name, collector) in collectors)
+        {
+            var started = time.GetTimestamp();
+            var isCollected = await TryCollectAsync(name, collector, cancel);
+            if (isCollected) _collected.MoveTo(page);
+            else _collected.Clear();
+            _scrapes.Add(Duration, time.GetElapsedTime(started).TotalSeconds, ("collector", name));
+            _scrapes.Add(Success, isCollected ? 1 : 0, ("collector", name));
+        }
+
+        if (hasOwn) OwnMetrics.Collect(_files, _scrapes);
+        _scrapes.MoveTo(page);
+        BuildInfo.Write(page, "node_exporter");
+    }
+
+    private async ValueTask<bool> TryCollectAsync(string name, ICollector collector, CancellationToken cancel)
+    {
+        var problem = "";
+        var isCollected = false;
+        try
+        {
+            await collector.PrepareAsync(cancel);
+            isCollected = collector.Collect(_files, _collected);
+            problem = collector.Problem;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or InvalidDataException
+            or UnauthorizedAccessException)
+        {
+            problem = unreadable.Message;
+        }
+
+        lock (_problems)
+        {
+            if (problem.Length > 0) _problems[name] = problem;
+            else _problems.Remove(name);
+        }
+
+        return isCollected;
+    }
+}

@@ -1,0 +1,163 @@
+using System.IO.Compression;
+using System.Net;
+using System.Net.Http.Headers;
+using Weir.Node.Metrics.Exporters;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Protocol.Prometheus;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Scraping;
+
+namespace Weir.Node.Metrics.Scraping;
+
+/// <summary>Why a scrape failed: the label <c>reason</c> of its counter.</summary>
+internal enum ScrapeFailure
+{
+    None,
+
+    /// <summary>No answer, or one that broke off.</summary>
+    Connection,
+
+    Timeout,
+
+    /// <summary>An answer other than 200.</summary>
+    Status,
+
+    BodySizeLimit,
+    TargetLimit,
+    SampleLimit,
+
+    /// <summary>No metrics, or some that cannot be taken: malformed, cut, above a limit.</summary>
+    Page,
+}
+
+/// <summary>What came of asking a target.</summary>
+/// <param name="Problem">"" where the page was read.</param>
+internal readonly record struct PageAnswer(ExpositionFormat Format, ScrapeFailure Failure, string Problem)
+{
+    public static PageAnswer Failed(ScrapeFailure failure, string problem) => new(default, failure, problem);
+}
+
+/// <summary>Asks targets for their pages, over HTTP or, where they are exporters of this process, directly.</summary>
+/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters, TimeProvider time) : IDisposable
+{
+    /// <summary>No page is larger, whatever <c>body_size_limit</c> says: it is held in one piece.</summary>
+    private const long LimitMax = 1L << 30;
+
+    private static readonly string[] MediaTypes =
+    [
+        "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited",
+        "application/openmetrics-text;version=1.0.0", "application/openmetrics-text;version=0.0.1",
+        "text/plain;version=1.0.0", "text/plain;version=0.0.4",
+    ];
+
+    private static readonly string[] Escapings = ["underscores", "dots", "values", "allow-utf-8"];
+
+    private readonly HttpClient _client = HttpClients.Create(http, time);
+
+    public HttpClientOptions Http => http;
+
+    /// <summary>Reads a target's page into <paramref name="page"/>.</summary>
+    /// <exception cref="OperationCanceledException">By <paramref name="cancel"/> alone.</exception>
+    public async ValueTask<PageAnswer> FetchAsync(
+        ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(target.Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        try
+        {
+            return target.Address == ExporterPages.Address
+                ? await AskExporterAsync(target, page, either.Token)
+                : await AskServerAsync(target, options, page, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return PageAnswer.Failed(ScrapeFailure.Timeout,
+                $"no whole page within scrape_timeout, {target.Timeout.TotalSeconds} s");
+        }
+        catch (Exception fault) when (fault is HttpRequestException or IOException or InvalidDataException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return PageAnswer.Failed(ScrapeFailure.Connection, FailureText.Of(fault));
+        }
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private async ValueTask<PageAnswer> AskExporterAsync(ScrapeTarget target, TargetPage page, CancellationToken cancel)
+    {
+        var query = PageQuery.Parse(target.Url.Query, target.Timeout, isForeign: false);
+        var problem = await exporters.WriteAsync(ExporterPages.IdOf(target.Path), query, page, cancel);
+        return problem.Length == 0
+            ? new PageAnswer(ExpositionFormat.Text, ScrapeFailure.None, "")
+            : PageAnswer.Failed(ScrapeFailure.Connection, problem);
+    }
+
+    private async ValueTask<PageAnswer> AskServerAsync(
+        ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
+    {
+        using var request = RequestFor(target, options);
+        using var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+        if (answer.StatusCode != HttpStatusCode.OK)
+            return PageAnswer.Failed(ScrapeFailure.Status,
+                $"it answered {(int)answer.StatusCode} {answer.ReasonPhrase}".TrimEnd());
+        await using var body = await answer.Content.ReadAsStreamAsync(cancel);
+        var isCompressed = answer.Content.Headers.ContentEncoding.Contains("gzip", StringComparer.OrdinalIgnoreCase);
+        await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
+        var limit = options.BodySizeLimit.Bytes > 0
+            ? Math.Min(options.BodySizeLimit.Bytes, LimitMax) : TargetPage.BytesMax;
+        if (!await page.TryReadAsync(plain, limit, cancel))
+            return PageAnswer.Failed(
+                ScrapeFailure.BodySizeLimit, $"the page has more than {new ByteSize(limit)}, the body_size_limit");
+        var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
+        if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
+            return PageAnswer.Failed(ScrapeFailure.Page,
+                "it answered with a web page, not with metrics: look at metrics_path and the port");
+        return new PageAnswer(format, ScrapeFailure.None, "");
+    }
+
+    private static HttpRequestMessage RequestFor(ScrapeTarget target, ScrapeOptions options)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Get, target.Url)
+        {
+            Version = HttpClients.VersionOf(options.Http),
+            VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
+        };
+        request.Headers.TryAddWithoutValidation("Accept", AcceptOf(options));
+        request.Headers.TryAddWithoutValidation("Accept-Encoding", options.EnableCompression ? "gzip" : "identity");
+        request.Headers.TryAddWithoutValidation("X-Prometheus-Scrape-Timeout-Seconds",
+            target.Timeout.TotalSeconds.ToString(System.Globalization.CultureInfo.InvariantCulture));
+        return request;
+    }
+
+    /// <summary>The formats by preference, as Prometheus lists them: weights fall from 0.6.</summary>
+    internal static string AcceptOf(ScrapeOptions options)
+    {
+        var weight = MediaTypes.Length + 1;
+        var escaping = Escapings[(int)options.Escaping];
+        var wanted = options.Protocols.Select(protocol =>
+        {
+            var type = MediaTypes[(int)protocol];
+            if (protocol is ScrapeProtocol.OpenMetricsText100 or ScrapeProtocol.PrometheusText100)
+                type += $";escaping={escaping}";
+            return $"{type};q=0.{weight--}";
+        }).ToList();
+        return string.Join(',', wanted.Append($"*/*;q=0.{weight}"));
+    }
+
+    private static ExpositionFormat FormatOf(
+        MediaTypeHeaderValue? type, ScrapeProtocol fallback) => type?.MediaType switch
+    {
+        "application/openmetrics-text" => ExpositionFormat.OpenMetrics,
+        "application/vnd.google.protobuf" => ExpositionFormat.Protobuf,
+        "text/plain" => ExpositionFormat.Text,
+        _ => fallback switch
+        {
+            ScrapeProtocol.PrometheusProto => ExpositionFormat.Protobuf,
+            ScrapeProtocol.OpenMetricsText001 or ScrapeProtocol.OpenMetricsText100 => ExpositionFormat.OpenMetrics,
+            _ => ExpositionFormat.Text,
+        },
+    };
+}

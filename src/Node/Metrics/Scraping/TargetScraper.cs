@@ -1,0 +1,239 @@
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Scraping;
+
+namespace Weir.Node.Metrics.Scraping;
+
+/// <summary>How a target is: part of the component's status.</summary>
+/// <param name="Health"><c>up</c>, <c>down</c>, or <c>unknown</c> before the first scrape.</param>
+/// <param name="LastError">Null where there was none.</param>
+/// <param name="LastWarning">Why samples of the last page were left out; null where none were.</param>
+/// <param name="Skipped">Scrapes left out because the one before was not done.</param>
+public sealed record TargetStatus(
+    string Job, string Url, string Health, IReadOnlyDictionary<string, string> Labels, string? LastError,
+    string? LastWarning, DateTimeOffset? LastScrape, TimeSpan? LastScrapeDuration, int Samples, long Skipped);
+
+/// <summary>What all scrapes of a component share until its arguments change.</summary>
+/// <param name="Refusal">Why no target is scraped; "" where they are.</param>
+internal sealed record ScrapeSettings(
+    ScrapeOptions Options, ScrapeRules Rules, PageClient Client, IReadOnlyList<ScrapeTarget> Targets, string Refusal);
+
+/// <summary>Scrapes one target: its series, its state, and its way into what follows.</summary>
+/// <remarks>One scrape at a time; the component's loop starts them.</remarks>
+internal sealed class TargetScraper(
+    IComponentHost host, ScrapeMetrics metrics, Func<IReadOnlyList<ISamplesReceiver>> receivers, Action changed)
+    : IDisposable
+{
+    private readonly SamplesFanOut _inlet = new(receivers);
+    private readonly PageReader _reader = new();
+    private TargetSamples? _samples;
+    private (ScrapeRules Rules, LabelSet Labels) _madeFor;
+    private volatile Outcome _last = new("", "", null, default, 0);
+    private volatile bool _isSending;
+    private volatile bool _hasSkipped;
+    private long _skipped;
+    private int _pageBytes;
+
+    public ScrapeTarget Target { get; set; } = null!;
+
+    /// <summary>Discovery has it no longer: when it is due, its series are marked stale.</summary>
+    public bool IsGone { get; set; }
+
+    /// <summary>Its series were marked stale, and nothing was scraped since.</summary>
+    public bool IsEnded { get; private set; }
+
+    /// <summary>Another node of the cluster scrapes it.</summary>
+    public bool IsElsewhere { get; private set; }
+
+    /// <summary>The scrape at work, or the last one.</summary>
+    public Task Running { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Its samples wait for what follows, and a scrape was left out for that.</summary>
+    public bool IsBlocked => _isSending && _hasSkipped;
+
+    /// <summary>Why the last scrape failed; "" where it did not.</summary>
+    public string Problem => _last.Problem;
+
+    /// <summary>Why samples of the last page were left out; "" where none were.</summary>
+    public string Warning => _last.Warning;
+
+    public TargetStatus Status
+    {
+        get
+        {
+            var (last, labels) = (_last, new Dictionary<string, string>(StringComparer.Ordinal));
+            foreach (var label in Target.Labels.Labels) labels[label.Name] = label.Value;
+            var health = last.At is null ? "unknown" : last.Problem.Length > 0 ? "down" : "up";
+            return new TargetStatus(
+                labels["job"], Target.Url.ToString(), health, labels, last.Problem.Length > 0 ? last.Problem : null,
+                last.Warning.Length > 0 ? last.Warning : null, last.At, last.At is null ? null : last.Took,
+                last.Samples, Interlocked.Read(ref _skipped));
+        }
+    }
+
+    /// <summary>Begins a scrape, or the end of a target that is gone. Nothing may be running.</summary>
+    /// <param name="at">The time of its samples.</param>
+    /// <exception cref="Exception">The scrape before failed for a reason that no target can give.</exception>
+    public async ValueTask StartAsync(ScrapeSettings settings, DateTimeOffset at, CancellationToken cancel)
+    {
+        var (before, target) = (Running, Target);
+        Running = Task.CompletedTask;
+        await before;
+        _hasSkipped = false;
+        IsElsewhere = false;
+        IsEnded = IsGone;
+        Running = Task.Run(() => IsEnded ? EndAsync(at, cancel) : ScrapeAsync(settings, target, at, cancel), cancel);
+    }
+
+    /// <summary>Forgets its series without an end: another node goes on with them. Nothing may be running.</summary>
+    /// <returns>Whether it was scraped here.</returns>
+    public bool Leave()
+    {
+        var wasHere = _samples is not null;
+        (_samples, _madeFor, _last) = (null, default, new Outcome("", "", null, default, 0));
+        IsElsewhere = true;
+        IsEnded = IsGone;
+        return wasHere;
+    }
+
+    /// <summary>The scrape before is still at work: this one is left out.</summary>
+    public void Skip()
+    {
+        Interlocked.Increment(ref _skipped);
+        metrics.Skipped.Increment();
+        _hasSkipped = true;
+        if (_isSending) changed();
+    }
+
+    public void Dispose() => _inlet.Dispose();
+
+    private async Task ScrapeAsync(
+        ScrapeSettings settings, ScrapeTarget target, DateTimeOffset at, CancellationToken cancel)
+    {
+        // Series are labelled by the rules and the target: where these change, the former series end just before.
+        if (_madeFor != (settings.Rules, target.Labels))
+        {
+            await EndAsync(at.AddMilliseconds(-1), cancel);
+            _samples = new TargetSamples(host.Labels, target.Labels, settings.Rules);
+            _madeFor = (settings.Rules, target.Labels);
+        }
+
+        if (_last.At is { } before) metrics.Began(target.Interval, at - before);
+        var (samples, started) = (_samples!, host.Time.GetTimestamp());
+        using var page = new TargetPage(_pageBytes);
+        var answer = settings.Refusal.Length > 0
+            ? PageAnswer.Failed(ScrapeFailure.TargetLimit, settings.Refusal)
+            : await settings.Client.FetchAsync(target, settings.Options, page, cancel);
+        samples.Begin(at.ToUnixTimeMilliseconds());
+        if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, settings.Options, at, samples);
+        var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
+        var outcome = new Outcome(
+            answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept);
+        Report(samples, counts, outcome.Took, answer.Failure);
+        if (settings.Options.ExtraMetrics)
+        {
+            samples.Report("scrape_timeout_seconds", target.Timeout.TotalSeconds);
+            samples.Report("scrape_sample_limit", settings.Options.SampleLimit);
+            samples.Report("scrape_body_size_bytes",
+                answer.Failure == ScrapeFailure.BodySizeLimit ? -1 : page.Written.Length);
+        }
+
+        // Pages grow and shrink a little. What was too large says nothing about the next one.
+        _pageBytes = answer.Failure == ScrapeFailure.None ? page.Written.Length + page.Written.Length / 16 : 0;
+        page.Dispose(); // what follows may take its time
+        if (answer.Failure != ScrapeFailure.None)
+            FailureLog.Write(settings.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
+        Note(answer.Failure, counts, outcome);
+        await SendAsync(samples, cancel);
+    }
+
+    /// <summary>Marks all series stale.</summary>
+    private async Task EndAsync(DateTimeOffset at, CancellationToken cancel)
+    {
+        if (_samples is null) return;
+        _samples.EndTarget(at.ToUnixTimeMilliseconds());
+        await SendAsync(_samples, cancel);
+    }
+
+    private PageAnswer Read(
+        TargetPage page, PageAnswer answer, ScrapeOptions options, DateTimeOffset at, TargetSamples samples)
+    {
+        var reading = new PageOptions(at.ToUnixTimeMilliseconds())
+        {
+            HonorsTimestamps = options.HonorTimestamps,
+            ReadsNativeHistograms = options.ReadsNativeHistograms,
+            HistogramBucketsMax = options.NativeHistogramBucketLimit,
+            HistogramFactorMin = options.NativeHistogramMinBucketFactor,
+            ReadsClassicBesideNative = options.ScrapeClassicHistograms,
+        };
+        var histograms = options.ConvertClassicHistogramsToNhcb
+            ? new ClassicHistograms(samples, options.ScrapeClassicHistograms) : null;
+        var sink = histograms ?? (ISampleSink)samples;
+        var starts = options.StartTimestampZeroIngestion && answer.Format == ExpositionFormat.OpenMetrics
+            ? new StartTimes(sink) : null;
+        if (_reader.TryRead(page.Written, answer.Format, reading, starts ?? sink, out var problem))
+        {
+            starts?.End();
+            histograms?.End();
+            problem = samples.Problem;
+        }
+
+        if (problem.Length == 0) return answer;
+        return PageAnswer.Failed(
+            samples.HasTooMany ? ScrapeFailure.SampleLimit : ScrapeFailure.Page, problem);
+    }
+
+    private static void Report(
+        TargetSamples samples, in ScrapeCounts counts, TimeSpan took, ScrapeFailure failure)
+    {
+        samples.Report("up", failure == ScrapeFailure.None ? 1 : 0);
+        samples.Report("scrape_duration_seconds", took.TotalSeconds);
+        samples.Report("scrape_samples_scraped", counts.Scraped);
+        samples.Report("scrape_samples_post_metric_relabeling", counts.Kept);
+        samples.Report("scrape_series_added", counts.SeriesAdded);
+    }
+
+    private void Note(ScrapeFailure failure, in ScrapeCounts counts, Outcome outcome)
+    {
+        if (counts.Duplicates > 0) metrics.Duplicates.Add(counts.Duplicates);
+        if (counts.OutOfBounds > 0) metrics.OutOfBounds.Add(counts.OutOfBounds);
+        if (failure != ScrapeFailure.None) metrics.Failed(failure);
+        var before = _last;
+        _last = outcome;
+        if ((before.Problem, before.Warning) != (outcome.Problem, outcome.Warning)) changed();
+    }
+
+    private static string WarningOf(in ScrapeCounts counts)
+    {
+        if (counts.Duplicates + counts.OutOfBounds == 0) return "";
+        var reasons = new List<string>();
+        if (counts.Duplicates > 0) reasons.Add("the page has a series twice");
+        if (counts.OutOfBounds > 0) reasons.Add("samples are more than 10 min ahead or 30 days old");
+        return "samples are left out: " + string.Join(", ", reasons);
+    }
+
+    private async ValueTask SendAsync(TargetSamples samples, CancellationToken cancel)
+    {
+        _isSending = true;
+        try
+        {
+            foreach (var batch in samples.Take())
+            {
+                var (count, started) = (batch.Count, host.Time.GetTimestamp());
+                batch.Losses = metrics;
+                await _inlet.SendAsync(batch, cancel);
+                metrics.Latency.Observe(host.Time.GetElapsedTime(started).TotalSeconds);
+                metrics.Forwarded.Add(count);
+            }
+        }
+        finally
+        {
+            _isSending = false;
+            if (_hasSkipped) changed();
+        }
+    }
+
+    private sealed record Outcome(
+        string Problem, string Warning, DateTimeOffset? At, TimeSpan Took, int Samples);
+}

@@ -1,0 +1,106 @@
+using System.CommandLine;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RabbitMq;
+using Weir.Node.Settings;
+using Weir.Node.Spool;
+using Weir.Node.Terminal;
+using Weir.Routing.Delivery.Auditing;
+using Weir.Routing.Expressions.Time;
+
+namespace Weir.Node.Migration.Shadow;
+
+/// <summary><c>weir shadow</c> compares a configuration with the program that still runs.</summary>
+internal static class ShadowCommand
+{
+    private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(4);
+
+    public static Command Create()
+    {
+        var path = new ConfigurationArgument.PathArgument("A configuration file or a folder of *.alloy files.");
+        var stability = new ConfigurationArgument.StabilityOption();
+        var format = new ConfigurationArgument.FormatOptions();
+        var duration = new Option<string>("--for")
+        {
+            Description = "How long to read, as in 90s or 10m.", DefaultValueFactory = _ => "1m",
+        };
+        var others = new Option<string>("--selector")
+        {
+            Description = """What the other program sends, as in {host="web-1"}: finds streams that would not be """
+                + "sent at all.",
+            DefaultValueFactory = _ => "",
+        };
+        var alloy = new Option<string>("--storage.alloy-path")
+        {
+            Description = "Alloy's --storage.path: reading begins at its positions.", DefaultValueFactory = _ => "",
+        };
+        var command = new Command(
+            "shadow", "Beside a running Promtail or Alloy: read what it reads, send nothing, and tell how Loki would "
+            + "get other lines from Weir. Exit code 1: it would; 2: that could not be found out.")
+        {
+            duration, others, alloy,
+        };
+        path.AddTo(command, isRequired: true);
+        stability.AddTo(command);
+        format.AddTo(command);
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var errors = parsed.InvocationConfiguration.Error;
+            if (!GoDuration.TryParse(parsed.GetValue(duration)!, out var time, out var problem) || time < DurationMin)
+            {
+                errors.WriteLine($"weir: --for {parsed.GetValue(duration)}: {(problem.Length > 0 ? problem
+                    : $"give at least {DurationMin.TotalSeconds}s")}");
+                return ExitCodes.Misused;
+            }
+
+            var settings = new NodeSettings(
+                path.Value(parsed), null, format.Value(parsed), null, null, "", SpoolOptions.BytesDefault, null,
+                stability.Value(parsed), ClusterOverrides.None) { AlloyPath = parsed.GetValue(alloy)! };
+            var log = new ProcessLog(errors, TimeProvider.System);
+            var reports = await new ShadowRun(settings, log, time, parsed.GetValue(others)!).RunAsync(cancel);
+            return reports is null ? ExitCodes.Undecided
+                : Print(reports, Screen.Of(parsed.InvocationConfiguration.Output), errors);
+        });
+        return command;
+    }
+
+    private static int Print(IReadOnlyList<ShadowReport> reports, Screen screen, TextWriter errors)
+    {
+        foreach (var report in reports)
+        {
+            var where = report.Tenant.Length > 0 ? $"{report.Endpoint}, tenant {report.Tenant}" : report.Endpoint;
+            var (result, compared) = (report.Result, $"{report.Lines} lines in {report.Streams} streams");
+            if (result.Problem.Length > 0) errors.WriteLine(Readable.Line($"weir: {where}: {result.Problem}"));
+            else if (result.Findings.Count == 0) screen.WriteLine($"{where}: {compared}, no difference", Tone.Good);
+            else screen.WriteLine($"{where}: {compared}, {result.Findings.Count} differences", Tone.Heading);
+            foreach (var stream in result.Findings.GroupBy(finding => finding.Stream))
+            {
+                screen.WriteLine(stream.Key);
+                foreach (var one in stream)
+                {
+                    var lines = one.Lines == 1 ? "line" : "lines";
+                    screen.WriteLine($"  {one.Lines} {lines} {Explain(one)}", Tone.Warning);
+                    screen.WriteLine($"    such as: {one.Example}");
+                }
+            }
+        }
+
+        if (reports.Any(report => report.Result.Findings.Count > 0)) return ExitCodes.Failed;
+        if (reports.Sum(report => report.Lines) == 0)
+        {
+            errors.WriteLine("weir: no line came meanwhile: --for 10m waits longer");
+            return ExitCodes.Undecided;
+        }
+
+        return reports.Any(report => report.Result.Problem.Length > 0) ? ExitCodes.Undecided : ExitCodes.Done;
+    }
+
+    private static string Explain(ShadowFinding finding) => finding.Difference switch
+    {
+        ShadowDifference.Labels => $"with other labels there: {finding.Stored}",
+        ShadowDifference.Time => $"at another time there: {finding.Stored} from the one here",
+        ShadowDifference.Text => $"with another text there: {finding.Stored}",
+        ShadowDifference.Surplus => "there that Weir would not send",
+        _ => "that are not there",
+    };
+}

@@ -1,0 +1,58 @@
+using System.Globalization;
+using Weir.Node.Sources.Files.Tailing;
+using Weir.Node.Sources.Journal;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>How far a source was read, as Promtail and Alloy write it down.</summary>
+/// <param name="Source">What the node calls it.</param>
+/// <param name="Reader">What <c>AlloyStorage</c> calls it; "" for a journal.</param>
+/// <param name="Name">The path of a file; of others <c>cursor-</c> and a container's id or a journal's job.</param>
+/// <param name="Value">Bytes of a file, seconds of a container, the cursor of a journal.</param>
+internal sealed record ForeignPosition(SourceKey Source, string Reader, string Name, string Value)
+{
+    /// <summary>Of containers and journals, for they are no files.</summary>
+    public const string CursorPrefix = "cursor-";
+
+    private const string FileComponent = "loki.source.file.";
+    private const string DockerComponent = "loki.source.docker.";
+    private const string JournalComponent = "loki.source.journal.";
+    private const int ContainerIdLength = 64;
+
+    /// <summary>Of each file its newest content.</summary>
+    public static IReadOnlyList<ForeignPosition> Newest(IEnumerable<SourcePosition> positions) =>
+    [
+        .. from position in positions
+           let written = Of(position)
+           where written is not null
+           group (written, Sequence: SequenceOf(position)) by (position.Source.Component, written.Reader) into reader
+           select reader.MaxBy(one => one.Sequence).written,
+    ];
+
+    /// <returns>Null for what neither of them has.</returns>
+    public static ForeignPosition? Of(SourcePosition position)
+    {
+        var (source, offset, context) = position;
+        if (source.Component.StartsWith(FileComponent, StringComparison.Ordinal))
+        {
+            return FileKeys.TryParse(source.Key, out var path, out var slot, out _)
+                ? new(source, FileKeys.ReaderOf(path, slot), path, Text(offset)) : null;
+        }
+
+        // A container's key is its id; others, such as "watched-since", are none of theirs.
+        if (source.Component.StartsWith(DockerComponent, StringComparison.Ordinal)
+            && source.Key.Length == ContainerIdLength)
+            return new(source, source.Key, CursorPrefix + source.Key, Text(offset / UnixNanoseconds.PerSecond));
+        // Promtail calls a journal by the name of its job; the converter makes that the component's label.
+        return source.Component.StartsWith(JournalComponent, StringComparison.Ordinal)
+            && JournalPlace.TryParse(context, out var place)
+            ? new(source, "", CursorPrefix + source.Component[JournalComponent.Length..], place.Cursor) : null;
+    }
+
+    private static long SequenceOf(SourcePosition position) =>
+        FileKeys.TryParse(position.Source.Key, out _, out _, out var sequence) ? sequence : 0;
+
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+}

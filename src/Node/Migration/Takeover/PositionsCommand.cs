@@ -1,0 +1,35 @@
+using System.CommandLine;
+using Weir.Node.Spool;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary><c>weir positions</c>: prints how far a stopped node has read, as Promtail writes it down, so that Promtail
+/// can go on there.</summary>
+internal static class PositionsCommand
+{
+    public static Command Create()
+    {
+        var storage = new Option<string>("--storage.path")
+        {
+            Description = "Where the node keeps its positions.", DefaultValueFactory = _ => "data-weir/",
+        };
+        var command = new Command(
+            "positions", "Print the positions of a stopped node as a positions file of Promtail.") { storage };
+        command.SetAction(parsed =>
+        {
+            try
+            {
+                using var spool = StoppedSpool.Open(Path.Combine(parsed.GetValue(storage)!, "spool"));
+                parsed.InvocationConfiguration.Output.Write(PositionsText.OfPromtail(spool.ReadPositions()));
+                return ExitCodes.Done;
+            }
+            catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"weir: {unusable.Message}");
+                return ExitCodes.Failed;
+            }
+        });
+        return command;
+    }
+}

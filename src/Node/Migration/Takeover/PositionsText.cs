@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Weir.Node.Sources;
+using Weir.Protocol.Batches;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>Writes the positions files of Promtail and Alloy.</summary>
+internal static class PositionsText
+{
+    private const string Nothing = "positions: {}\n";
+
+    /// <summary>Of several readers of a path the one furthest behind counts, so that nothing is left out.</summary>
+    /// <param name="before">What Promtail wrote: what this node does not read stays.</param>
+    public static string OfPromtail(IEnumerable<SourcePosition> positions, LegacyPositions? before = null)
+    {
+        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var name in ForeignPosition.Newest(positions).GroupBy(one => one.Name, one => one.Value))
+            values[name.Key] = name.MinBy(Number)!;
+        foreach (var (name, value) in before?.Entries ?? []) values.TryAdd(name, value);
+        return Compose(values.Select(one => $"  {Quote(one.Key)}: {Quote(one.Value)}\n"));
+    }
+
+    /// <param name="positions">Of one component.</param>
+    /// <param name="labels">By the reader of a position. What has none is no target any more, save a journal.</param>
+    public static string OfAlloy(IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string> labels) =>
+        Compose(
+            from one in ForeignPosition.Newest(positions)
+            let isJournal = one.Reader.Length == 0
+            where isJournal || labels.ContainsKey(one.Reader)
+            let name = isJournal ? ForeignPosition.CursorPrefix + one.Source.Component : one.Name
+            orderby name, one.Reader
+            select $"  ? path: {Quote(name)}\n    labels: {Quote(isJournal ? "" : labels[one.Reader])}\n"
+                + $"  : {Quote(one.Value)}\n");
+
+    private static string Compose(IEnumerable<string> entries)
+    {
+        var text = new StringBuilder().AppendJoin("", entries);
+        return text.Length == 0 ? Nothing : $"positions:\n{text}";
+    }
+
+    /// <summary>A cursor is no number, and there is one of a name.</summary>
+    private static long Number(string value) => long.TryParse(value, CultureInfo.InvariantCulture, out var n) ? n : 0;
+
+    /// <summary>A string in JSON is one in YAML, too.</summary>
+    private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+}

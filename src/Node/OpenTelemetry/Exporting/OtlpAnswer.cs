@@ -1,0 +1,50 @@
+using System.Buffers;
+using System.IO.Compression;
+using Weir.Node.Destinations;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.OpenTelemetry.Exporting;
+
+/// <summary>Reads the message with which a receiver of OTLP answers, over HTTP or gRPC.</summary>
+internal static class OtlpAnswer
+{
+    /// <summary>For a success whose message cannot be read: it may tell of rejected records.</summary>
+    public static PushAnswer Unreadable { get; } = new(
+        PushOutcome.Answered, OtlpAnswers.PartialSuccess, default, "its answer cannot be read: some may be rejected");
+
+    /// <summary>What the message of a success says.</summary>
+    /// <returns>Null when all records were taken.</returns>
+    public static PushAnswer? FindRejected(ReadOnlySpan<byte> message)
+    {
+        // Only a partial success begins with field 1. Some receivers answer a word instead of a message.
+        if (!ExportResponse.TryRead(message, out var answer)) return message[0] == 0x0a ? Unreadable : null;
+        return answer.Rejected > 0
+            ? new(PushOutcome.Answered, OtlpAnswers.PartialSuccess, default,
+                LokiServer.Cut($"{answer.Rejected} were rejected: {answer.Message}"))
+            : null;
+    }
+
+    /// <returns>The beginning of the message; null when it is damaged or the encoding is not known.</returns>
+    public static byte[]? Decompress(byte[] packed, string encoding)
+    {
+        if (encoding is not ("gzip" or "deflate")) return null;
+        using Stream stream = encoding == "gzip"
+            ? new GZipStream(new MemoryStream(packed), CompressionMode.Decompress)
+            : new ZLibStream(new MemoryStream(packed), CompressionMode.Decompress);
+        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax); // grpc-go packs every answer
+        try
+        {
+            return message[..stream.ReadAtLeast(message, message.Length, throwOnEndOfStream: false)];
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(message);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Net;
+using Weir.Node.Destinations;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.OpenTelemetry.Exporting;
+
+/// <summary>Sends export requests of OpenTelemetry over HTTP.</summary>
+/// <exception cref="ComponentException">When it is made: a certificate cannot be read.</exception>
+internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider time) : IPlainPushClient
+{
+    private const string ContentType = "application/x-protobuf";
+
+    // Loki's status for a tenant or stream that it takes nothing of.
+    private const int Blocked = 260;
+
+    private readonly PushExchange _exchange = new(
+        new LokiServerOptions
+        {
+            Url = HttpAddress.Parse(endpoint.Url),
+            Timeout = endpoint.Timeout,
+            Headers = endpoint.Headers,
+            ContentType = ContentType,
+            ContentEncoding = OtlpBody.EncodingOf(endpoint.Compression),
+        },
+        endpoint.Http, time);
+
+    public async ValueTask<PushAnswer> PushAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null) =>
+        OtlpBody.Unpack(body, endpoint.Compression, isFramed: false) is { } packed
+            ? await _exchange.SendAsync([packed], tenant, ReadAsync, mayLeave, cancel, packed.Array)
+            : new PushAnswer(PushOutcome.Answered, (int)HttpStatusCode.BadRequest, default, "a damaged fragment");
+
+    /// <inheritdoc/>
+    public ValueTask<PushAnswer> PushPlainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> request, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null)
+    {
+        if (OtlpBody.EncodingOf(endpoint.Compression).Length == 0)
+            return _exchange.SendAsync(request, tenant, ReadAsync, mayLeave, cancel);
+        var packed = OtlpBody.Pack(request, endpoint.Compression, isFramed: false);
+        return _exchange.SendAsync([packed], tenant, ReadAsync, mayLeave, cancel, packed.Array);
+    }
+
+    public void Dispose() => _exchange.Dispose();
+
+    private static async Task<PushAnswer> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
+    {
+        var status = (int)response.StatusCode;
+        var bytes = await PushExchange.ReadBytesAsync(response, cancel);
+        var retryAfter = PushExchange.RetryAfter(response);
+        var isSuccess = response.IsSuccessStatusCode && status != Blocked;
+        if (bytes.Length > 0 && response.Content.Headers.ContentEncoding.FirstOrDefault() is { } encoding
+            && encoding != "identity")
+        {
+            var message = OtlpAnswer.Decompress(bytes, encoding);
+            if (message is null && isSuccess) return OtlpAnswer.Unreadable;
+            bytes = message ?? [];
+        }
+
+        var isMessage = response.Content.Headers.ContentType?.MediaType == ContentType;
+        if (isSuccess && isMessage)
+            return OtlpAnswer.FindRejected(bytes) ?? new(PushOutcome.Answered, status, default, "");
+        // Loki answers a Status under another type. It begins with its code or its text, as no text for people does.
+        if (!isSuccess && (isMessage || bytes is [0x08 or 0x12, ..]) && RpcStatus.TryRead(bytes, out var refusal))
+            return new(PushOutcome.Answered, status, refusal.RetryAfter ?? retryAfter, LokiServer.Cut(refusal.Message));
+        return new(PushOutcome.Answered, status, retryAfter, PushExchange.TextOf(bytes));
+    }
+}

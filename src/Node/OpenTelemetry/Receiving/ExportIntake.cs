@@ -1,0 +1,103 @@
+using System.Net;
+using Weir.Node.Sources.Push;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.OpenTelemetry.Receiving;
+
+/// <summary>Takes export requests, whatever they came over, and says when the spool has them.</summary>
+/// <remarks>A request that is put off is taken up again when the same bytes come a second time.</remarks>
+internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
+{
+    /// <summary>Longest wait for the spool: senders give up after ten seconds, without a reason to show.</summary>
+    private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<OtlpSignal, (Metric Accepted, Metric Refused)> _metrics = new()
+    {
+        [OtlpSignal.Logs] = MetricsOf(host, "log_records"),
+        [OtlpSignal.Metrics] = MetricsOf(host, "metric_points"),
+        [OtlpSignal.Traces] = MetricsOf(host, "spans"),
+    };
+
+    private readonly MetricFamily _answers = host.Events.Metrics.Counter(
+        "weir_otlp_answers_total", "Requests by what they were answered.", "component_id", "protocol", "status");
+
+    public TimeProvider Time => host.Time;
+
+    /// <summary>Counts a request, whatever was wrong with it.</summary>
+    /// <param name="status">In the words of the protocol.</param>
+    public void Answered(string protocol, string status) => _answers.With(host.Id, protocol, status).Increment();
+
+    /// <param name="body">Taken over, with the share that it holds.</param>
+    /// <param name="timeout">How long the sender waits; null: it does not say.</param>
+    /// <param name="sender">Its address.</param>
+    public async ValueTask<RpcStatus> TakeAsync(
+        OtlpSignal signal, ExportBody body, TimeSpan? timeout, IPAddress? sender, CancellationToken gone)
+    {
+        if (!ExportRequest.TryInspect(signal, body.Bytes, out var facts, out var fault))
+        {
+            body.Dispose();
+            return new RpcStatus(RpcCode.InvalidArgument, fault);
+        }
+
+        var status = facts.Items > 0
+            ? await TakeAsync(signal, body, facts, timeout, sender, gone) : new(RpcCode.Ok, "");
+        body.Dispose();
+        var (accepted, refused) = _metrics[signal];
+        (status.Code == RpcCode.Ok ? accepted : refused).Add((long)facts.Items);
+        return status;
+    }
+
+    private static (Metric, Metric) MetricsOf(IComponentHost host, string records) => (
+        host.Events.Metrics.Counter($"otelcol_receiver_accepted_{records}_total",
+            "What was taken: the spool has it.", "component_id").With(host.Id),
+        host.Events.Metrics.Counter($"otelcol_receiver_refused_{records}_total",
+            "What was put off: its sender keeps it.", "component_id").With(host.Id));
+
+    private async ValueTask<RpcStatus> TakeAsync(
+        OtlpSignal signal, ExportBody body, ExportFacts facts, TimeSpan? timeout, IPAddress? sender,
+        CancellationToken gone)
+    {
+        if (host.Events.SpoolTrouble is { } trouble)
+            return new RpcStatus(RpcCode.ResourceExhausted, $"the spool takes nothing: {trouble}", RetryAfter);
+        var digest = intake.DigestOf("", "otlp", signal.ToString(), body.Bytes);
+        var push = intake.Join(digest);
+        if (push is null)
+        {
+            var length = body.Bytes.Length;
+            var (bytes, share) = body.Detach();
+            var batch = new TelemetryBatch(signal, bytes, length, facts)
+            {
+                // A socket for both versions of IP gives IPv4 addresses in the form of IPv6.
+                Sender = sender?.IsIPv4MappedToIPv6 == true ? sender.MapToIPv4() : sender,
+            };
+            push = new ReceivedPush(digest, [batch], share, facts.Items, unwanted: 0);
+            if (!intake.TryPost(push))
+            {
+                batch.Dispose();
+                share.Dispose();
+                return new RpcStatus(RpcCode.Unavailable, "too many requests wait for the pipeline", RetryAfter);
+            }
+        }
+
+        var wait = timeout < DurableTimeout ? timeout.Value : DurableTimeout;
+        return await IsDurableAsync(push, wait, gone)
+            ? new RpcStatus(RpcCode.Ok, "")
+            : new RpcStatus(RpcCode.Unavailable, "the pipeline does not keep up: it is not durable yet", RetryAfter);
+    }
+
+    private async ValueTask<bool> IsDurableAsync(ReceivedPush push, TimeSpan wait, CancellationToken gone)
+    {
+        try
+        {
+            return await push.Outcome.WaitAsync(wait, host.Time, gone);
+        }
+        catch (Exception over) when (over is TimeoutException or OperationCanceledException)
+        {
+            return intake.Leave(push, gone.IsCancellationRequested);
+        }
+    }
+}

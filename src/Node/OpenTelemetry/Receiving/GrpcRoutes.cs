@@ -1,0 +1,136 @@
+using System.Globalization;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
+using Weir.Protocol.Otlp;
+
+namespace Weir.Node.OpenTelemetry.Receiving;
+
+/// <summary>What the gRPC listener answers: one message in, one out, the status in the trailers.</summary>
+internal sealed class GrpcRoutes(ExportIntake intake, PushBudget budget, PushAccess access, long bytesMax)
+{
+    private const string ContentType = "application/grpc";
+
+    // An answer without fields: all was taken.
+    private static readonly byte[] Accepted = new byte[GrpcFrame.HeaderBytes];
+
+    /// <param name="signals">Those that somebody wants; others are unimplemented.</param>
+    public void Map(IEndpointRouteBuilder routes, IReadOnlyCollection<OtlpSignal> signals)
+    {
+        foreach (var (signal, path) in ((OtlpSignal, string)[])
+            [(OtlpSignal.Logs, OtlpServices.Logs), (OtlpSignal.Metrics, OtlpServices.Metrics),
+            (OtlpSignal.Traces, OtlpServices.Traces)])
+        {
+            if (signals.Contains(signal)) routes.MapPost(path, context => AnswerAsync(context, signal));
+        }
+
+        routes.MapFallback("{*path}", context => EndAsync(
+            context, intake, new RpcStatus(RpcCode.Unimplemented, $"nothing here takes {context.Request.Path}")));
+    }
+
+    private async Task AnswerAsync(HttpContext context, OtlpSignal signal)
+    {
+        if (!IsCall(context.Request))
+        {
+            context.Response.StatusCode = StatusCodes.Status415UnsupportedMediaType;
+            return;
+        }
+
+        await EndAsync(context, intake, access.Lets(context.Request)
+            ? await TakeAsync(context, signal) : new RpcStatus(RpcCode.Unauthenticated, "unauthorized"));
+    }
+
+    private async Task<RpcStatus> TakeAsync(HttpContext context, OtlpSignal signal)
+    {
+        var body = new ExportBody(budget.Open());
+        var isTaken = false;
+        var timeout = TimeoutOf(context.Request.Headers["grpc-timeout"].ToString());
+        using var late = new CancellationTokenSource(timeout ?? Timeout.InfiniteTimeSpan, intake.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, late.Token);
+        try
+        {
+            await ReadAsync(context.Request, body, either.Token);
+            isTaken = true;
+            return await intake.TakeAsync(
+                signal, body, timeout, context.Connection.RemoteIpAddress, context.RequestAborted);
+        }
+        catch (PushException refused)
+        {
+            return new RpcStatus(RpcCode.InvalidArgument, refused.Message);
+        }
+        catch (BodyTooLargeException refused)
+        {
+            return new RpcStatus(RpcCode.ResourceExhausted, refused.Message);
+        }
+        catch (UnknownEncodingException unknown)
+        {
+            return new RpcStatus(RpcCode.Unimplemented, unknown.Message);
+        }
+        catch (PushesBusyException busy)
+        {
+            return new RpcStatus(RpcCode.Unavailable, busy.Message, TimeSpan.FromSeconds(1));
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            return new RpcStatus(RpcCode.DeadlineExceeded, "the request took longer than its grpc-timeout");
+        }
+        finally
+        {
+            if (!isTaken) body.Dispose();
+        }
+    }
+
+    private async Task ReadAsync(HttpRequest request, ExportBody body, CancellationToken cancel)
+    {
+        var header = new byte[GrpcFrame.HeaderBytes];
+        if (await request.Body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancel)
+            < header.Length || !GrpcFrame.TryRead(header, out var frame))
+            throw new PushException("the body is no message of gRPC");
+        if (frame.Length > bytesMax) throw new BodyTooLargeException(bytesMax);
+        var encoding = frame.IsCompressed ? request.Headers["grpc-encoding"].ToString() : "";
+        await body.ReadAsync(
+            new LimitedStream(request.Body, frame.Length), frame.Length, encoding, bytesMax, cancel);
+        if (!frame.IsCompressed && body.Bytes.Length != frame.Length)
+            throw new PushException("the message is shorter than it says");
+    }
+
+    /// <summary>Whether a client of gRPC sent it.</summary>
+    public static bool IsCall(HttpRequest request) => HttpProtocol.IsHttp2(request.Protocol)
+        && request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
+
+    /// <summary>Answers a call, and counts the answer.</summary>
+    public static async Task EndAsync(HttpContext context, ExportIntake intake, RpcStatus status)
+    {
+        intake.Answered("grpc", status.Code.ToString());
+        var response = context.Response;
+        response.ContentType = ContentType;
+        response.Headers["grpc-accept-encoding"] = $"identity,{BodyEncoding.Supported.Replace(" ", "")}";
+        if (status.Code == RpcCode.Ok) await response.Body.WriteAsync(Accepted, context.RequestAborted);
+        // Trailers need a body, or at least a head that has left.
+        else await response.StartAsync(context.RequestAborted);
+        response.AppendTrailer("grpc-status", ((int)status.Code).ToString(CultureInfo.InvariantCulture));
+        if (status.Code == RpcCode.Ok) return;
+        response.AppendTrailer("grpc-message", Uri.EscapeDataString(status.Message));
+        if (status.RetryAfter is not null)
+            response.AppendTrailer("grpc-status-details-bin", Convert.ToBase64String(status.ToArray()).TrimEnd('='));
+    }
+
+    /// <summary>Reads a number of at most eight digits and its unit.</summary>
+    /// <returns>Null where there is none.</returns>
+    internal static TimeSpan? TimeoutOf(string header)
+    {
+        if (header.Length is < 2 or > 9
+            || !long.TryParse(header.AsSpan(0, header.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture,
+                out var number)) return null;
+        var ticks = header[^1] switch
+        {
+            'H' => TimeSpan.TicksPerHour,
+            'M' => TimeSpan.TicksPerMinute,
+            'S' => TimeSpan.TicksPerSecond,
+            'm' => TimeSpan.TicksPerMillisecond,
+            'u' => TimeSpan.TicksPerMicrosecond,
+            _ => 0,
+        };
+        // Longer ones do not fit into a timer, and nobody means them.
+        return ticks == 0 ? null : TimeSpan.FromTicks(Math.Min(number * ticks, TimeSpan.TicksPerDay));
+    }
+}

@@ -1,0 +1,168 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources;
+using Weir.Node.Sources.Push;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Telemetry;
+
+namespace Weir.Node.OpenTelemetry.Receiving;
+
+/// <summary>What the admin endpoint shows of the source.</summary>
+/// <param name="Grpc">Where it listens, with its port; null: it does not.</param>
+/// <param name="Http">Likewise.</param>
+public sealed record OtlpStatus(Uri? Grpc, Uri? Http);
+
+/// <summary><c>otelcol.receiver.otlp</c>: takes logs, metrics and traces by OTLP, and answers when the spool has
+/// them.</summary>
+internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions)
+    : Component<OtlpReceiverOptions>(host)
+{
+    /// <summary>At once, on each listener. Every process of a fleet keeps one to its gateway.</summary>
+    private const int ConnectionsMax = 20_000;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    private readonly RunningArguments<OtlpReceiverOptions> _arguments = new();
+    private readonly PushBudget _budget = new(PushSource<ApiSourceOptions>.BytesMax);
+    private volatile OtlpStatus _status = new(null, null);
+
+    /// <summary>An <see cref="OtlpStatus"/>.</summary>
+    public override object? Status => _status;
+
+    public override Task RunAsync(CancellationToken cancel)
+    {
+        var intake = new PushIntake(Host, positions, () => new TelemetryTarget(() => _arguments.Current!.Output),
+            hasOwnTimes: true);
+        var exports = new ExportIntake(Host, intake);
+        return intake.RunAsync(either => _arguments.RunAsync(
+            (options, replaced) => ServeAsync(options, exports, replaced), either), cancel);
+    }
+
+    /// <summary>Arguments that are not the listeners' leave them alone.</summary>
+    protected override ValueTask ApplyAsync(OtlpReceiverOptions options, CancellationToken cancel) =>
+        _arguments.ReplaceAsync(options, goesOn: _arguments.Current is { } before
+            && OptionEquality.AreEqual(before.Http, options.Http) && OptionEquality.AreEqual(before.Grpc, options.Grpc)
+            && Enum.GetValues<OtlpSignal>().All(signal => IsWanted(before, signal) == IsWanted(options, signal)));
+
+    private static bool IsWanted(OtlpReceiverOptions options, OtlpSignal signal) => options.Output.Of(signal).Count > 0;
+
+    private async Task ServeAsync(OtlpReceiverOptions options, ExportIntake exports, CancellationToken cancel)
+    {
+        try
+        {
+            OtlpSignal[] signals = [.. Enum.GetValues<OtlpSignal>().Where(signal => IsWanted(options, signal))];
+            await using var grpc = await ListenGrpcAsync(options.Grpc, signals, exports, cancel);
+            await using var http = await ListenHttpAsync(options.Http, signals, exports, cancel);
+            _status = new OtlpStatus(grpc?.Address, http?.Address);
+            Uri?[] addresses = [_status.Grpc, _status.Http];
+            Host.Report(HealthState.Healthy, $"listens on {string.Join(" and ", addresses.OfType<Uri>())}");
+            await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancel);
+        }
+        catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
+        {
+            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; it is tried again");
+            await Task.Delay(RetryDelay, Time, cancel);
+        }
+        finally
+        {
+            _status = new OtlpStatus(null, null);
+        }
+    }
+
+    private Task<ApiServer?> ListenGrpcAsync(
+        GrpcListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
+    {
+        if (options is null) return Task.FromResult<ApiServer?>(null);
+        var routes = new GrpcRoutes(exports, _budget, AccessOf(options.Authentication), options.MessageSizeMax.Bytes);
+        var settings = new ListenerSettings
+        {
+            Tls = options.Tls?.ToOptions(), Protocols = HttpProtocols.Http2, ConnectionsMax = ConnectionsMax,
+        };
+        var asksWho = AsksWho(options.Authentication, options.Tls);
+        return ListenAsync(options.Endpoint, settings, to => routes.Map(to, signals), asksWho, cancel);
+    }
+
+    private Task<ApiServer?> ListenHttpAsync(
+        HttpListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
+    {
+        if (options is null) return Task.FromResult<ApiServer?>(null);
+        var routes = new HttpRoutes(exports, _budget, AccessOf(options.Authentication), options, Time);
+        var defaults = new ListenerSettings();
+        var settings = new ListenerSettings
+        {
+            Tls = options.Tls?.ToOptions(),
+            ConnectionsMax = ConnectionsMax,
+            Protocols = HttpProtocols.Http1AndHttp2,
+            HeadTimeout = options.HeadTimeout > TimeSpan.Zero ? options.HeadTimeout : defaults.HeadTimeout,
+            IdleTimeout = options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : defaults.IdleTimeout,
+        };
+        var asksWho = AsksWho(options.Authentication, options.Tls);
+        return ListenAsync(options.Endpoint, settings, to => routes.Map(to, signals), asksWho, cancel);
+    }
+
+    private async Task<ApiServer?> ListenAsync(
+        string text, ListenerSettings settings, Action<IEndpointRouteBuilder> map, bool asksWho,
+        CancellationToken cancel)
+    {
+        _ = ListenAddress.TryParse(text, out var address); // checked when the options were
+        var endpoint = await address!.ResolveAsync(cancel);
+        var server = new ApiServer(endpoint, settings, map);
+        try
+        {
+            await server.StartAsync(cancel);
+        }
+        catch (IOException)
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+
+        if (!asksWho && !IPAddress.IsLoopback(endpoint.Address))
+        {
+            Log.Write(LogSeverity.Warn, Id, "everybody who reaches this address may push telemetry: give the block "
+                + "auth = otelcol.auth.bearer.NAME.handler, or let it listen on 127.0.0.1",
+                new LogField("address", server.Address));
+        }
+
+        return server;
+    }
+
+    private static bool AsksWho(IAuthenticationHandler? handler, ListenerTlsOptions? tls) =>
+        handler?.Server is not null || tls?.ClientAuthoritiesFile.Length > 0;
+
+    private static PushAccess AccessOf(IAuthenticationHandler? handler)
+    {
+        if (handler is null) return new PushAccess(null);
+        var server = handler.Server
+            ?? throw new IOException("auth names a handler that only clients can use: name one of otelcol.auth.basic "
+                + "or otelcol.auth.bearer");
+        return new PushAccess(new ApiAuthOptions
+        {
+            BearerToken = server.Token,
+            Basic = server.Username.Length > 0
+                ? new HttpBasicOptions { Username = server.Username, Password = server.Password } : null,
+        });
+    }
+
+    /// <summary>The consumers of the source.</summary>
+    private sealed class TelemetryTarget(Func<TelemetryOutputOptions> output) : IPushTarget
+    {
+        private readonly TelemetryFanOut _inlet = new(output);
+
+        public bool HoldsLines => _inlet.HoldsLines;
+
+        public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel) =>
+            _inlet.SendAsync((TelemetryBatch)batch, cancel);
+
+        public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => _inlet.ReleaseAsync(ending, cancel);
+
+        public void Dispose() => _inlet.Dispose();
+    }
+}

@@ -1,0 +1,155 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Processors;
+using Weir.Routing.Pipeline.Telemetry;
+
+namespace Weir.Node.OpenTelemetry;
+
+/// <summary><c>otelcol.processor.resourcedetection</c> adds attributes of the host to resources.</summary>
+[Component("otelcol.processor.resourcedetection", Exports = typeof(TelemetryExports))]
+public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
+{
+    private const string OfVariable = "env";
+    private const string OfHost = "system";
+    private const string OfDocker = "docker";
+
+    /// <summary>In their order: the first that knows an attribute sets it.</summary>
+    [Argument("detectors")]
+    public IReadOnlyList<string> Detectors { get; init; } = [OfVariable];
+
+    /// <summary>Whether attributes that a resource has already are replaced.</summary>
+    [Argument("override")]
+    public bool Overrides { get; init; } = true;
+
+    /// <summary>Longest wait for a name server.</summary>
+    [Argument("timeout")]
+    [Range(Min = "1ms", Max = "1m")]
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    [Block("system")]
+    public SystemDetectorOptions SystemDetector { get; init; } = new();
+
+    [Block("docker")]
+    public DetectorOptions DockerDetector { get; init; } = new();
+
+    [Block("output", Required = true)]
+    public TelemetryOutputOptions Output { get; init; } = new();
+
+    [Block("debug_metrics")]
+    public DebugMetricsOptions? DebugMetrics { get; init; }
+
+    public ITelemetryStep CreateStep()
+    {
+        var found = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var detector in Detectors)
+        {
+            var attributes = detector switch
+            {
+                OfVariable => Read(Environment.GetEnvironmentVariable("OTEL_RESOURCE_ATTRIBUTES")),
+                OfHost => Describe(SystemDetector.Attributes, HostName()),
+                _ => Describe(DockerDetector.Attributes, Environment.MachineName),
+            };
+            foreach (var (name, value) in attributes) found.TryAdd(name, value);
+        }
+
+        return new ResourceAttributesStep(found, Overrides);
+    }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        foreach (var detector in Detectors)
+        {
+            if (detector is not (OfVariable or OfHost or OfDocker))
+                problems.Add("detectors", $"Weir does not ask \"{detector}\"",
+                    "use env, system or docker, and set what else is wanted in OTEL_RESOURCE_ATTRIBUTES");
+        }
+    }
+
+    /// <summary>Reads <c>a=b,c=d</c>; values may be escaped as in URLs.</summary>
+    internal static IEnumerable<(string, string)> Read(string? text)
+    {
+        foreach (var pair in (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var split = pair.IndexOf('=', StringComparison.Ordinal);
+            if (split > 0) yield return (pair[..split].Trim(), Uri.UnescapeDataString(pair[(split + 1)..].Trim()));
+        }
+    }
+
+    private static IEnumerable<(string, string)> Describe(DetectedAttributeOptions wanted, string name)
+    {
+        if (wanted.HostName.IsEnabled) yield return ("host.name", name);
+        if (wanted.OsType.IsEnabled) yield return ("os.type", "linux");
+        if (wanted.HostArch.IsEnabled)
+        {
+            yield return ("host.arch", RuntimeInformation.OSArchitecture switch
+            {
+                Architecture.X64 => "amd64",
+                var other => other.ToString().ToLowerInvariant(),
+            });
+        }
+
+        if (wanted.HostId.IsEnabled && File.Exists("/etc/machine-id"))
+            yield return ("host.id", File.ReadAllText("/etc/machine-id").Trim());
+        if (wanted.OsDescription.IsEnabled) yield return ("os.description", RuntimeInformation.OSDescription);
+    }
+
+    /// <summary>By the first source that knows it: name servers give the full name.</summary>
+    private string HostName()
+    {
+        var name = Environment.MachineName;
+        if (SystemDetector.HostNameSources is not [not "os", ..]) return name;
+        try
+        {
+            var asked = Dns.GetHostEntryAsync(name);
+            return asked.Wait(Timeout) ? asked.Result.HostName : name;
+        }
+        catch (AggregateException fault) when (fault.InnerException is SocketException)
+        {
+            return name;
+        }
+    }
+}
+
+/// <summary>Block <c>docker</c>.</summary>
+public record DetectorOptions
+{
+    [Block("resource_attributes")]
+    public DetectedAttributeOptions Attributes { get; init; } = new();
+}
+
+/// <summary>Block <c>system</c>.</summary>
+public sealed record SystemDetectorOptions : DetectorOptions
+{
+    /// <summary><c>dns</c>, <c>lookup</c> and <c>cname</c> ask name servers; <c>os</c> does not.</summary>
+    [Argument("hostname_sources")]
+    public IReadOnlyList<string> HostNameSources { get; init; } = ["dns", "os"];
+}
+
+/// <summary>Block <c>resource_attributes</c>: what is told of a host.</summary>
+public sealed record DetectedAttributeOptions
+{
+    [Block("host.name")]
+    public DetectedAttributeSwitch HostName { get; init; } = new() { IsEnabled = true };
+
+    [Block("os.type")]
+    public DetectedAttributeSwitch OsType { get; init; } = new() { IsEnabled = true };
+
+    [Block("host.arch")]
+    public DetectedAttributeSwitch HostArch { get; init; } = new();
+
+    [Block("host.id")]
+    public DetectedAttributeSwitch HostId { get; init; } = new();
+
+    [Block("os.description")]
+    public DetectedAttributeSwitch OsDescription { get; init; } = new();
+}
+
+/// <summary>Whether an attribute is told.</summary>
+public sealed record DetectedAttributeSwitch
+{
+    [Argument("enabled")]
+    public bool IsEnabled { get; init; }
+}

@@ -1,0 +1,245 @@
+using System.Net;
+using Weir.Node.OpenTelemetry.Exporting;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Sampling;
+using Weir.Routing.Pipeline.Telemetry;
+
+namespace Weir.Node.OpenTelemetry.Sampling;
+
+/// <summary><c>otelcol.processor.tail_sampling</c>: spans wait in the spool until their trace is decided. Memory has
+/// only what the policies ask of each trace.</summary>
+/// <remarks>It is a destination, to which spans are sent, and a source, which sends on those that are kept. So a sender
+/// gets its answer at once, and nothing is lost by a kill. The receiver stays the same over reloads.</remarks>
+/// <seealso href="docs/decisions/0059-tail-sampling.md"/>
+internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryReceiver
+{
+    /// <summary>Part of the spool that undecided spans may take. What is kept of them needs room too.</summary>
+    private const int SpoolShare = 2;
+
+    /// <summary>What is decided at once. Each time waits for a commit of the spool.</summary>
+    private const int PushBytes = 8 * 1024 * 1024;
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HealthEvery = TimeSpan.FromSeconds(5);
+
+    private readonly NodeDelivery _delivery;
+    private readonly TraceTable _traces;
+    private readonly PushIntake _intake;
+    private readonly string _store; // the destination in which spans wait
+    private volatile TailSamplingOptions _options = new();
+    private volatile SamplingPlan? _plan;
+    private volatile bool _isFull;
+
+    public TailSampler(IComponentHost host, NodeDelivery delivery)
+        : base(host)
+    {
+        _delivery = delivery;
+        _traces = new TraceTable(host.Time);
+        _intake = new PushIntake(host, delivery.Positions, () => new KeptSpans(this));
+        _store = OtlpSignals.DestinationOf(host.Id, OtlpSignal.Traces);
+    }
+
+    /// <summary>The lane in which spans wait.</summary>
+    public override object? Status => Lanes.ToList();
+
+    private IEnumerable<LaneStatus> Lanes => _delivery.Lanes.Where(lane => lane.Lane.Destination == _store);
+
+    public IInlet<TelemetryBatch> Open() => new Inlet(this);
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => _intake.RunAsync(WatchSpoolAsync, cancel);
+
+    /// <inheritdoc/>
+    public override async ValueTask DisposeAsync()
+    {
+        await _delivery.RemoveAsync(_store, CancellationToken.None);
+        await base.DisposeAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask ApplyAsync(TailSamplingOptions options, CancellationToken cancel)
+    {
+        var isFirst = _plan is null;
+        _options = options;
+        _plan = new SamplingPlan(options, Time);
+        if (isFirst)
+        {
+            await RecallAsync(_plan, cancel);
+            await _delivery.ApplyAsync(_store, new DestinationSettings
+            {
+                IsLocal = true,
+                // Undecided spans go on waiting after the next start.
+                DrainTimeout = TimeSpan.FromSeconds(2),
+                Endpoints =
+                [
+                    new EndpointSettings
+                    {
+                        Name = LaneKey.Decision, Host = "decision", Client = new Decision(this),
+                        BatchBytes = PushBytes, BatchWait = TimeSpan.FromMilliseconds(200),
+                        BackoffMax = TimeSpan.FromSeconds(5),
+                    },
+                ],
+            });
+        }
+
+        Host.Export(new TelemetryExports { Input = this });
+    }
+
+    /// <summary>Takes note of the spans that wait since before this start.</summary>
+    private async ValueTask RecallAsync(SamplingPlan plan, CancellationToken cancel)
+    {
+        try
+        {
+            await _delivery.Backlogs.ReadAsync(_store, body =>
+            {
+                using var batch = BatchOf([body]);
+                if (batch is not null) _traces.See(batch.Open(), plan);
+            }, cancel);
+        }
+        catch (IOException)
+        {
+            // The lane reads them again, and shows the trouble. Their traces are decided by what it finds.
+        }
+    }
+
+    /// <returns>Null: the block is damaged.</returns>
+    private static TelemetryBatch? BatchOf(IReadOnlyList<ReadOnlyMemory<byte>> pieces)
+    {
+        if (OtlpBody.Unpack(pieces, OtlpCompression.None, isFramed: false) is not { } request) return null;
+        var isWhole = ExportRequest.TryInspect(OtlpSignal.Traces, request, out var facts, out _);
+        var batch = new TelemetryBatch(OtlpSignal.Traces, request.Array!, request.Count, facts);
+        if (isWhole) return batch;
+        batch.Dispose();
+        return null;
+    }
+
+    private async Task WatchSpoolAsync(CancellationToken cancel)
+    {
+        for (bool? said = null; ; await Task.Delay(CommonPeriod.Rest(HealthEvery, Time), Time, cancel))
+        {
+            var most = _delivery.SpoolUsage.BytesMax / SpoolShare;
+            _isFull = most > 0 && Lanes.Sum(lane => lane.BacklogBytes) > most;
+            if (said == _isFull) continue;
+            said = _isFull;
+            if (_isFull)
+            {
+                Host.Report(HealthState.Unhealthy, "spans of undecided traces fill half of the spool, and senders "
+                    + "wait: give the spool more room, or set a shorter decision_wait");
+            }
+            else Host.Report(HealthState.Healthy, "sampling");
+        }
+    }
+
+    /// <summary>Takes note of spans and stores them. Logs and metrics go on.</summary>
+    private sealed class Inlet(TailSampler owner) : ITelemetryInlet
+    {
+        private readonly IInlet<TelemetryBatch> _store = owner._delivery.TelemetryReceiverOf(owner._store).Open();
+        private readonly TelemetryFanOut _others = new(() => owner._options.Output);
+
+        public async ValueTask SendAsync(TelemetryBatch batch, CancellationToken cancel)
+        {
+            if (batch.Signal != OtlpSignal.Traces)
+            {
+                await _others.SendAsync(batch, cancel);
+                return;
+            }
+
+            while (owner._isFull) await Task.Delay(LookEvery, owner.Time, cancel);
+            owner._traces.See(batch.Open(), owner._plan!);
+            await _store.SendAsync(batch, cancel);
+        }
+
+        public void Dispose()
+        {
+            _store.Dispose();
+            _others.Dispose();
+        }
+    }
+
+    /// <summary>Where the lane pushes to: it answers when all traces of a push are decided, and what is kept is
+    /// stored again.</summary>
+    private sealed class Decision(TailSampler owner) : IPushClient
+    {
+        public async ValueTask<PushAnswer> PushAsync(
+            IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+            Func<bool>? mayLeave = null)
+        {
+            if (BatchOf(body) is not { } batch)
+                return Answer(HttpStatusCode.BadRequest, "a damaged fragment");
+            var digest = owner._intake.DigestOf("", owner.Id, "", batch.Request);
+            var push = owner._intake.Join(digest);
+            if (push is null)
+            {
+                push = new ReceivedPush(digest, [batch], PushShare.None, batch.Count, unwanted: 0);
+                if (!await IsPostedAsync(push, batch, cancel))
+                    return new PushAnswer(PushOutcome.NotSent, 0, default, "too many decisions wait for the pipeline");
+            }
+            else batch.Dispose();
+
+            try
+            {
+                return await push.Outcome.WaitAsync(cancel) ? Answer(HttpStatusCode.OK, "")
+                    : new PushAnswer(PushOutcome.NotSent, 0, default, "the spans that are kept could not be stored");
+            }
+            catch (OperationCanceledException)
+            {
+                owner._intake.Leave(push, isGone: true);
+                throw;
+            }
+        }
+
+        public void Dispose()
+        {
+            // Nothing is held.
+        }
+
+        private static PushAnswer Answer(HttpStatusCode status, string detail) =>
+            new(PushOutcome.Answered, (int)status, default, detail);
+
+        /// <returns>False: the batch is disposed.</returns>
+        private async ValueTask<bool> IsPostedAsync(ReceivedPush push, TelemetryBatch batch, CancellationToken cancel)
+        {
+            var isPosted = false;
+            try
+            {
+                while (owner._traces.UntilDecided(batch.Open()) is var rest && rest > TimeSpan.Zero)
+                    await Task.Delay(rest < LookEvery ? rest : LookEvery, owner.Time, cancel);
+                return isPosted = owner._intake.TryPost(push);
+            }
+            finally
+            {
+                if (!isPosted) batch.Dispose();
+            }
+        }
+    }
+
+    /// <summary>The way of the spans that are kept.</summary>
+    private sealed class KeptSpans(TailSampler owner) : IPushTarget
+    {
+        private readonly TelemetryFanOut _next = new(() => owner._options.Output);
+
+        public bool HoldsLines => _next.HoldsLines;
+
+        public async ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
+        {
+            var spans = (TelemetryBatch)batch;
+            var removed = owner._traces.RemoveDropped(spans.Open(), owner._plan!);
+            owner.Events.Ledger.Dropped(spans, owner.Id, "", "processor", removed, 0);
+            if (spans.Count > 0) await _next.SendAsync(spans, cancel);
+            else spans.Dispose();
+        }
+
+        public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => _next.ReleaseAsync(ending, cancel);
+
+        public void Dispose() => _next.Dispose();
+    }
+}

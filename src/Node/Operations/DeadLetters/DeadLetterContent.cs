@@ -1,0 +1,151 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Otlp;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.DeadLetters;
+
+/// <param name="Timestamp">Nanoseconds since the Unix epoch, as text: JSON readers round such numbers.</param>
+internal sealed record DeadLetterEntry(string Timestamp, string Stream, string Line)
+{
+    /// <summary>Structured metadata, written as labels are; null: there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Metadata { get; init; }
+
+    /// <summary>Bytes at the end of the line that are left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int CutBytes { get; init; }
+}
+
+/// <summary>A dead letter with a page of its entries.</summary>
+/// <param name="Omitted">Entries behind this page.</param>
+/// <param name="Fault">Why no more of it can be read; "" where all can.</param>
+internal sealed record DeadLetterContent(
+    DeadLetterAnswer Letter, IReadOnlyList<DeadLetterEntry> Entries, int Omitted, string Fault)
+{
+    /// <summary>Bytes of the entries of one answer, and of one line.</summary>
+    private const int PageBytesMax = 1024 * 1024;
+
+    /// <summary>A refused request of more is damaged: fragments are cut at 1 MiB, or hold one line.</summary>
+    private const int RequestBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>Entries before this page. A node of an older version always answers with the first page.</summary>
+    public int From { get; init; }
+
+    /// <param name="from">Entries to pass over.</param>
+    public static DeadLetterContent Of(string node, StoredDeadLetter stored, int from = 0)
+    {
+        var page = new Page(Math.Max(from, 0));
+        var fault = Read(stored.Letter, page);
+        return new DeadLetterContent(DeadLetterAnswer.Of(node, stored), page.Entries, page.Omitted, fault)
+        {
+            From = Math.Max(from, 0),
+        };
+    }
+
+    /// <returns>The fault.</returns>
+    private static string Read(DeadLetter letter, Page page)
+    {
+        var block = letter.Body.Span;
+        if (!SnappyDecoder.TryGetUncompressedLength(block, out var length) || length > RequestBytesMax)
+            return "not a fragment's body";
+        var request = new byte[length];
+        if (!SnappyDecoder.TryDecompress(block, request, out _)) return "its compression is damaged";
+        return FragmentKinds.Of(letter.Lane.Destination) switch
+        {
+            FragmentKind.LokiPush => ReadLines(request, page),
+            FragmentKind.RemoteWrite => ReadSamples(request, page),
+            var kind => ReadRecords(OtlpSignals.Of(kind), request, page),
+        };
+    }
+
+    private static string ReadLines(ReadOnlySpan<byte> request, Page page)
+    {
+        var reader = new PushRequestReader(request);
+        for (var token = reader.Read(); token != PushToken.End; token = reader.Read())
+        {
+            if (token == PushToken.Fault) return "its entries are damaged";
+            if (token != PushToken.Entry) continue;
+            var metadata = MetadataOf(reader.Metadata);
+            if (!page.Takes(reader.Labels.Length + reader.Line.Length + (metadata?.Length ?? 0))) continue;
+            var line = reader.Line[..Math.Min(reader.Line.Length, PageBytesMax)];
+            page.Entries.Add(new DeadLetterEntry(
+                reader.Timestamp.ToString(CultureInfo.InvariantCulture), Encoding.UTF8.GetString(reader.Labels),
+                Encoding.UTF8.GetString(line))
+            {
+                Metadata = metadata, CutBytes = reader.Line.Length - line.Length,
+            });
+        }
+
+        return "";
+    }
+
+    /// <returns>Null: there is none.</returns>
+    public static string? MetadataOf(MetadataReader reader)
+    {
+        var pairs = new List<Label>();
+        while (reader.Read())
+            pairs.Add(new Label(Encoding.UTF8.GetString(reader.Name), Encoding.UTF8.GetString(reader.Value)));
+        if (pairs.Count == 0) return null;
+        var text = new ArrayBufferWriter<byte>();
+        LabelText.Write([.. pairs], text);
+        return Encoding.UTF8.GetString(text.WrittenSpan);
+    }
+
+    /// <summary>The line of a record is its JSON, which has its time.</summary>
+    private static string ReadRecords(OtlpSignal signal, ReadOnlySpan<byte> request, Page page)
+    {
+        var reader = new ExportRecordReader(request);
+        while (reader.TryRead())
+        {
+            if (page.Takes(reader.Record.Length))
+                page.Entries.Add(new DeadLetterEntry("", "", OtlpJsonWriter.RecordText(signal, reader.Record)));
+        }
+
+        return reader.IsMalformed ? "its records are damaged" : "";
+    }
+
+    /// <summary>The line of a sample is its value.</summary>
+    private static string ReadSamples(ReadOnlySpan<byte> request, Page page)
+    {
+        var series = "";
+        var reader = new WriteRequestReader(request);
+        for (var token = reader.Read(); token != WriteToken.End; token = reader.Read())
+        {
+            if (token == WriteToken.Fault) return "its samples are damaged";
+            if (token == WriteToken.Series) series = SeriesText.Of(reader.Labels);
+            if (token is not (WriteToken.Sample or WriteToken.Histogram) || !page.Takes(series.Length)) continue;
+            var time = $"{reader.Timestamp.ToString(CultureInfo.InvariantCulture)}000000";
+            page.Entries.Add(new DeadLetterEntry(time, series, SeriesText.ValueOf(token, reader.Value)));
+        }
+
+        return "";
+    }
+
+    /// <param name="before">Entries that earlier pages had.</param>
+    private sealed class Page(int before)
+    {
+        private long _bytes;
+
+        public List<DeadLetterEntry> Entries { get; } = [];
+
+        public int Omitted { get; private set; }
+
+        /// <summary>Whether the next entry belongs to this page. The first one does, however large it is.</summary>
+        public bool Takes(int bytes)
+        {
+            if (before-- > 0) return false;
+            _bytes += bytes;
+            if (_bytes <= PageBytesMax || Entries.Count == 0) return true;
+            Omitted++;
+            return false;
+        }
+    }
+}

@@ -1,0 +1,184 @@
+using System.Globalization;
+using System.Text.Json;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.DeadLetters;
+
+/// <summary>A dead letter as the API answers it.</summary>
+/// <param name="Id">Names it for a resend on its node; the last one of a page is the next page's <c>after</c>.</param>
+/// <param name="Node">The node that keeps it.</param>
+internal sealed record DeadLetterAnswer(
+    long Id, string Node, string Destination, string Endpoint, string Tenant, string Reason, int StatusCode,
+    string Detail, DateTimeOffset At, int Entries, int LineBytes, DateTimeOffset Oldest, DateTimeOffset Newest)
+{
+    public static DeadLetterAnswer Of(string node, StoredDeadLetter stored)
+    {
+        var letter = stored.Letter;
+        return new DeadLetterAnswer(
+            stored.Id, node, letter.Lane.Destination, letter.Lane.Endpoint, letter.Lane.Tenant, letter.Reason,
+            letter.StatusCode, letter.Detail, letter.At, letter.Facts.Entries, letter.Facts.LineBytes,
+            UnixNanoseconds.ToTime(letter.Facts.TimestampMin), UnixNanoseconds.ToTime(letter.Facts.TimestampMax));
+    }
+}
+
+/// <summary>What to send again or to discard.</summary>
+/// <param name="Node">The node that keeps them; null: the one that is asked.</param>
+internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = null);
+
+/// <summary><c>/api/v1/deadletters</c>: what endpoints refused for good, on all nodes, and a second try for
+/// it.</summary>
+/// <param name="letters">Those that the broker keeps; null where there is none.</param>
+internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters? letters) : IAdminRoutes
+{
+    /// <summary>Stands for a node where the broker keeps the letter.</summary>
+    public const string Broker = "@broker";
+
+    /// <summary>Dead letters in one answer.</summary>
+    public const int LettersMax = 1000;
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/v1/deadletters", ListAsync);
+        routes.MapGet("/api/v1/deadletters/{id:long}", ShowAsync);
+        routes.MapPost("/api/v1/deadletters/resend", ResendAsync);
+        routes.MapPost("/api/v1/deadletters/discard", DiscardAsync);
+    }
+
+    private async Task ListAsync(HttpContext context)
+    {
+        _ = long.TryParse(context.Request.Query["after"], CultureInfo.InvariantCulture, out var after);
+        if (!int.TryParse(context.Request.Query["limit"], CultureInfo.InvariantCulture, out var limit))
+            limit = LettersMax;
+        limit = Math.Clamp(limit, 1, LettersMax);
+        var wanted = context.Request.Query["node"].ToString();
+        var ofBroker = wanted is "" or Broker ? letters : null;
+        List<string> nodes = [];
+        if (wanted.Length == 0)
+            nodes.AddRange(cluster.Members.All.Where(member => member.IsLive).Select(member => member.Id));
+        else if (NodeAnswers.TryFind(cluster, wanted, out var id, out var problem)) nodes.Add(id);
+        else if (ofBroker is null)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, problem);
+            return;
+        }
+
+        var answers = await Task.WhenAll(nodes.Select(node => cluster.Requests.AskAsync(node, new Request
+        {
+            ListDeadLetters = new ListDeadLetters { After = after, Limit = limit },
+        }, context.RequestAborted).AsTask()));
+        var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
+        var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
+            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).ToList();
+        try
+        {
+            if (ofBroker is not null)
+            {
+                var page = await ofBroker.ListAsync(after, limit, context.RequestAborted);
+                found.AddRange(page.Letters.Select(letter => DeadLetterAnswer.Of(Broker, letter)));
+                if (page.HasUnread)
+                {
+                    missing.Add(
+                        $"{Broker}: there are more dead letters than can be read at once: ask again for others");
+                }
+            }
+        }
+        catch (IOException failure)
+        {
+            missing.Add($"{Broker}: {failure.Message}");
+        }
+
+        if (missing.Count > 0)
+            context.Response.Headers[NodeAnswers.MissingHeader] = HeaderText(string.Join("; ", missing));
+        await AdminServer.JsonAsync(context, Page(found, limit));
+    }
+
+    /// <summary>What a header may hold: an error may be in the language of its host.</summary>
+    private static string HeaderText(string text) =>
+        string.Concat(text.Select(letter => letter is >= ' ' and <= '~' ? letter : '?'));
+
+    /// <summary>In the order of ids, whatever the node, so that the last one begins the next page; a page is not cut
+    /// between letters of one id.</summary>
+    private static List<DeadLetterAnswer> Page(List<DeadLetterAnswer> found, int limit)
+    {
+        var letters = found.OrderBy(letter => letter.Id).ThenBy(letter => letter.Node, StringComparer.Ordinal).ToList();
+        if (letters.Count <= limit) return letters;
+        var last = letters[limit - 1].Id;
+        return [.. letters.TakeWhile(letter => letter.Id <= last)];
+    }
+
+    private async Task ShowAsync(HttpContext context)
+    {
+        var id = long.Parse((string)context.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
+        var node = context.Request.Query["node"].ToString();
+        _ = int.TryParse(context.Request.Query["from"], CultureInfo.InvariantCulture, out var from);
+        if (node != Broker || letters is null)
+        {
+            await NodeAnswers.AskAsync(context, cluster, node.Length > 0 ? node : cluster.Self.Id,
+                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } });
+            return;
+        }
+
+        await AskBrokerAsync(context, async () => await letters.FindAsync(id, context.RequestAborted) is { } found
+            ? DeadLetterContent.Of(Broker, found, from) : null);
+    }
+
+    /// <param name="ask">Null: there is no such letter.</param>
+    private static async Task AskBrokerAsync(HttpContext context, Func<Task<object?>> ask)
+    {
+        try
+        {
+            if (await ask() is { } answer) await AdminServer.JsonAsync(context, answer);
+            else
+            {
+                await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
+                    "the broker keeps no such dead letter: /api/v1/deadletters lists all");
+            }
+        }
+        catch (IOException failure)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway, failure.Message);
+        }
+    }
+
+    private Task ResendAsync(HttpContext context) => SteerAsync(
+        context, ids => new Request { ResendDeadLetters = new ResendDeadLetters { Ids = { ids } } },
+        async (broker, ids) => new ResendAnswer(await broker.ResendAsync([.. ids], context.RequestAborted)));
+
+    private Task DiscardAsync(HttpContext context) => SteerAsync(
+        context, ids => new Request { DiscardDeadLetters = new DiscardDeadLetters { Ids = { ids } } },
+        async (broker, ids) => new DiscardAnswer(await broker.DiscardAsync([.. ids], context.RequestAborted)));
+
+    /// <param name="request">What a node is asked that keeps them.</param>
+    /// <param name="ask">What is done where the broker keeps them.</param>
+    private async Task SteerAsync(
+        HttpContext context, Func<IReadOnlyList<long>, Request> request,
+        Func<ClusterDeadLetters, IReadOnlyList<long>, Task<object?>> ask)
+    {
+        try
+        {
+            var wanted = await context.Request.ReadFromJsonAsync(JsonText.TypeOf<ChosenLetters>());
+            var ids = wanted?.Ids ?? [];
+            if (wanted?.Node == Broker && letters is not null)
+            {
+                await AskBrokerAsync(context, () => ask(letters, ids));
+                return;
+            }
+
+            await NodeAnswers.AskAsync(context, cluster, wanted?.Node ?? cluster.Self.Id, request(ids));
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                "the body must be JSON, {\"ids\": [1, 2], \"node\": \"…\"}, with the ids that /api/v1/deadletters "
+                + "lists for that node");
+        }
+    }
+}

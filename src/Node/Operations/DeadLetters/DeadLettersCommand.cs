@@ -1,0 +1,179 @@
+using System.CommandLine;
+using System.Globalization;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Protocol.Fragments;
+
+namespace Weir.Node.Operations.DeadLetters;
+
+/// <summary><c>weir deadletters</c> lists what endpoints refused for good, on all nodes and in the broker; <c>show</c>
+/// prints one, <c>resend</c> tries it again, <c>discard</c> removes it.</summary>
+/// <remarks>All ask a running node: the spool has one writer.</remarks>
+internal static class DeadLettersCommand
+{
+    /// <summary>Ids in one request.</summary>
+    private const int SteeredMax = 500;
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var node = new Option<string?>("--node")
+        {
+            Description = "Those of one node, by name or id, or of the broker (@broker); without it those of all.",
+            Recursive = true,
+        };
+        var json = new Option<bool>("--json") { Description = "Print JSON, one array." };
+        var command = new Command("deadletters", "List what endpoints refused for good.") { node, json };
+        options.AddTo(command, canBeWatched: true);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, (client, token) =>
+            ListAsync(client, parsed.GetValue(node), parsed.GetValue(json), token), cancel));
+
+        command.Add(Steer(
+            "resend", "Send dead letters again.", node, options, async (client, chosen, cancel) =>
+                (await client.PostAsync<ResendAnswer>("/api/v1/deadletters/resend", chosen, cancel)).Resent,
+            count => new ResendAnswer(count)));
+        command.Add(Steer(
+            "discard", "Remove dead letters for good: what they hold is lost.", node, options,
+            async (client, chosen, cancel) =>
+                (await client.PostAsync<DiscardAnswer>("/api/v1/deadletters/discard", chosen, cancel)).Discarded,
+            count => new DiscardAnswer(count)));
+
+        var id = new Argument<long>("ID") { Description = "As listed." };
+        var show = new Command("show", "Print one dead letter with its lines.") { id };
+        show.SetAction((parsed, cancel) => options.AskAsync(parsed, (client, token) =>
+            ShowAsync(client, parsed.GetValue(node), parsed.GetValue(id), token), cancel));
+        command.Add(show);
+        return command;
+    }
+
+    private static async Task<int> ListAsync(AdminClient client, string? node, bool json, CancellationToken cancel)
+    {
+        var letters = await AllAsync(client, node, cancel);
+        if (json)
+        {
+            client.Output.WriteLine(JsonText.Write(letters));
+            return 0;
+        }
+
+        var names = await client.GetNamesAsync(cancel);
+        var table = new TextTable(
+            new Column("id") { IsWhole = true }, new Column("node") { IsWhole = true },
+            new Column("at") { IsWhole = true, LeftOut = 1 }, "entries", new Column("endpoint") { LeftOut = 3 },
+            "tenant", new Column("status") { LeftOut = 2 }, "reason");
+        foreach (var letter in letters.OrderBy(letter => letter.At))
+        {
+            table.Add(
+                Readable.Count(letter.Id), names.Of(letter.Node),
+                letter.At.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+                ContentOf(letter), letter.Endpoint, letter.Tenant, Readable.Count(letter.StatusCode),
+                $"{letter.Reason}: {letter.Detail}");
+        }
+
+        table.Print(client.Screen);
+        return ExitCodes.Done;
+    }
+
+    private static string ContentOf(DeadLetterAnswer letter) =>
+        FragmentKinds.Of(letter.Destination) == FragmentKind.LokiPush
+            ? Readable.Count(letter.Entries)
+            : $"{Readable.Count(letter.Entries)} {FragmentKinds.ContentOf(letter.Destination)}";
+
+    private static async Task<int> ShowAsync(AdminClient client, string? node, long id, CancellationToken cancel)
+    {
+        var kept = (await AllAsync(client, node, cancel)).FindAll(letter => letter.Id == id);
+        if (kept.Count == 0) throw new AdminRefusalException($"no dead letter {id} is kept");
+        await ThrowIfAmbiguousAsync(client, kept, cancel);
+        var path = $"/api/v1/deadletters/{Readable.Count(id)}?node={Uri.EscapeDataString(kept[0].Node)}";
+        var content = await client.GetAsync<DeadLetterContent>(path, cancel);
+        while (content.Omitted > 0)
+        {
+            var from = content.Entries.Count;
+            var page = await client.GetAsync<DeadLetterContent>($"{path}&from={Readable.Count(from)}", cancel);
+            if (page.From != from) break;
+            content = page with { Entries = [.. content.Entries, .. page.Entries], From = 0 };
+        }
+
+        client.Output.WriteLine(JsonText.Write(content));
+        if (content.Omitted > 0)
+            client.Errors.WriteLine($"weir: {content.Omitted} entries are left out: the node is of an older version");
+        return ExitCodes.Done;
+    }
+
+    /// <param name="act">Does it to letters of one node; gives how many there were.</param>
+    private static Command Steer(
+        string name, string help, Option<string?> node, AdminClient.Options options,
+        Func<AdminClient, ChosenLetters, CancellationToken, Task<int>> act, Func<int, object> answerOf)
+    {
+        var ids = new Argument<long[]>("ID")
+        {
+            Description = "Ids as listed; none with --all.",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var all = new Option<bool>("--all") { Description = "Every dead letter." };
+        var command = new Command(name, help) { ids, all };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetValue(all) == parsed.GetValue(ids) is { Length: > 0 })
+                parsed.AddError("which dead letters? Give their ids, or --all");
+        });
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var (chosen, isAll) = (parsed.GetValue(ids)!, parsed.GetValue(all));
+            var letters = await AllAsync(client, parsed.GetValue(node), token);
+            if (!isAll) letters = letters.FindAll(letter => chosen.Contains(letter.Id));
+            if (!isAll) await ThrowIfAmbiguousAsync(client, letters, token);
+            var count = await SteerAsync(letters, wanted => act(client, wanted, token));
+            client.Output.WriteLine(JsonText.Write(answerOf(count)));
+            return count > 0 || isAll
+                ? ExitCodes.Done : throw new AdminRefusalException("none of these dead letters is kept");
+        }, cancel));
+        return command;
+    }
+
+    private static async Task<int> SteerAsync(
+        List<DeadLetterAnswer> letters, Func<ChosenLetters, Task<int>> act)
+    {
+        var count = 0;
+        try
+        {
+            foreach (var ofNode in letters.GroupBy(letter => letter.Node, StringComparer.Ordinal))
+            foreach (var part in ofNode.Chunk(SteeredMax))
+                count += await act(new ChosenLetters([.. part.Select(letter => letter.Id)], ofNode.Key));
+        }
+        catch (AdminRefusalException refused) when (count > 0)
+        {
+            throw new AdminRefusalException(
+                $"it is done for {count} of {letters.Count} dead letters, then {refused.Message}");
+        }
+
+        return count;
+    }
+
+    private static async Task ThrowIfAmbiguousAsync(
+        AdminClient client, List<DeadLetterAnswer> letters, CancellationToken cancel)
+    {
+        var several = letters.GroupBy(letter => letter.Id).FirstOrDefault(group => group.Count() > 1);
+        if (several is null) return;
+        var names = await client.GetNamesAsync(cancel);
+        throw new AdminRefusalException($"several nodes have a dead letter {several.Key}: name one of them, "
+            + string.Join(" or ", several.Select(letter => $"--node {names.Of(letter.Node)}")));
+    }
+
+    private static async Task<List<DeadLetterAnswer>> AllAsync(
+        AdminClient client, string? node, CancellationToken cancel)
+    {
+        var letters = new List<DeadLetterAnswer>();
+        var of = node is null ? "" : $"&node={Uri.EscapeDataString(node)}";
+        for (var isLast = false; !isLast;)
+        {
+            var after = (letters.Count == 0 ? 0 : letters[^1].Id).ToString(CultureInfo.InvariantCulture);
+            var page = await client.GetPageAsync<DeadLetterAnswer>(
+                $"/api/v1/deadletters?limit={DeadLetterRoutes.LettersMax}&after={after}{of}", cancel);
+            letters.AddRange(page);
+            isLast = page.Count < DeadLetterRoutes.LettersMax;
+        }
+
+        return letters;
+    }
+}

@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.Globalization;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary><c>weir audit</c> asks endpoints whether they have what they were sent.</summary>
+internal static class AuditCommand
+{
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var selector = new Argument<string>("SELECTOR")
+        {
+            Description = """Of the streams, as in LogQL: {app="shop"}; {} for all.""",
+        };
+        var since = SinceOption.Create();
+        var lines = new Option<bool>("--lines")
+        {
+            Description = "Read the lines of every hour, also where their number is right: finds a line that was lost "
+                + "where another one was doubled.",
+        };
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var command = new Command(
+            "audit", "Ask Loki whether it has every line once. Exit code 1: it has not; 2: not all could be compared.")
+        {
+            selector, since, lines, json,
+        };
+        options.AddTo(command);
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var code = ExitCodes.Undecided;
+            var asked = await options.AskAsync(parsed, async (client, token) =>
+            {
+                var answer = await client.GetSlowAsync<AuditAnswer>(
+                    $"/api/v1/audit?selector={Uri.EscapeDataString(parsed.GetValue(selector)!)}"
+                    + $"&since={Uri.EscapeDataString(parsed.GetValue(since)!)}"
+                    + (parsed.GetValue(lines) ? "&lines=true" : ""), token);
+                if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
+                else Print(answer, client.Screen);
+                foreach (var problem in answer.Problems) client.Errors.WriteLine(Readable.Line($"weir: {problem}"));
+                code = answer.Findings.Count > 0 ? ExitCodes.Failed
+                    : answer.Problems.Count > 0 ? ExitCodes.Undecided : ExitCodes.Done;
+                return ExitCodes.Done;
+            }, cancel);
+            return asked == ExitCodes.Done ? code : ExitCodes.Undecided;
+        });
+        return command;
+    }
+
+    private static void Print(AuditAnswer answer, Screen screen)
+    {
+        if (answer.Findings.Count > 0)
+        {
+            var table = new TextTable(
+                new Column("hour") { IsWhole = true }, new Column("stream") { Wanted = 40 },
+                new Column("tenant") { LeftOut = 2 }, new Column("endpoint") { LeftOut = 1 }, "sent",
+                new Column("lacking") { IsWhole = true }, new Column("doubled") { IsWhole = true });
+            foreach (var one in answer.Findings)
+            {
+                table.Add(
+                    one.Hour.ToString("yyyy-MM-dd'T'HH:mm'Z'", CultureInfo.InvariantCulture), one.Labels, one.Tenant,
+                    one.Endpoint, Readable.Count(one.Sent), new Cell(Some(one.Lacking), Tone.Bad),
+                    new Cell(Some(one.Doubled), Tone.Warning));
+            }
+
+            table.Print(screen);
+        }
+
+        if (answer.Lines == 0) return;
+        var (lacking, doubled) = (answer.Findings.Sum(one => one.Lacking), answer.Findings.Sum(one => one.Doubled));
+        var compared = $"of {Readable.Count(answer.Lines)} lines in {answer.Streams} streams";
+        screen.WriteLine(lacking + doubled == 0 ? $"{compared} every one is there once"
+            : $"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
+        if (lacking > 0)
+        {
+            screen.WriteLine("Lines that wait or were refused are lacking too: see weir ledger and weir deadletters. "
+                + "What Weir has delivered, the endpoint has lost.");
+        }
+    }
+
+    /// <returns>"-" for none, so that a column without any is left out on a terminal.</returns>
+    private static string Some(long count) => count == 0 ? "-" : Readable.Count(count);
+}

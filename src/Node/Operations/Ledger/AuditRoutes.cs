@@ -1,0 +1,157 @@
+using System.Text.Json;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Auditing;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>How what endpoints have differs from what they were sent.</summary>
+/// <param name="Streams">Those that were compared.</param>
+/// <param name="Lines">Those that were compared, once for each endpoint.</param>
+/// <param name="Problems">What could not be compared, and why.</param>
+internal sealed record AuditAnswer(
+    DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
+    IReadOnlyList<string> Problems);
+
+/// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
+internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
+{
+    /// <summary>Lines that are on their way are lacking at first: of the last two hours endpoints are asked
+    /// again.</summary>
+    private const int LooksMax = 4;
+
+    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/audit", AnswerAsync);
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        var (selector, sinceText) = (
+            context.Request.Query["selector"].ToString(), context.Request.Query["since"].ToString());
+        var now = time.GetUtcNow();
+        try
+        {
+            LogQlParser.ParseSelectorAlone(selector);
+        }
+        catch (LogQlException malformed)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, $"selector: {malformed.Message}");
+            return;
+        }
+
+        if (!SinceParameter.TryRead(sinceText, now, out var since))
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, SinceParameter.ProblemOf(sinceText));
+            return;
+        }
+
+        var readsAll = context.Request.Query["lines"] == "true";
+        context.Response.ContentType = "application/json";
+        await context.Response.StartAsync(context.RequestAborted); // who asks sees that it takes a while
+        var answer = await AuditAsync(selector, since, now, readsAll, context.RequestAborted);
+        await JsonSerializer.SerializeAsync(
+            context.Response.Body, answer, JsonText.TypeOf<AuditAnswer>(), context.RequestAborted);
+    }
+
+    private async Task<AuditAnswer> AuditAsync(
+        string selector, DateTimeOffset since, DateTimeOffset now, bool readsAll, CancellationToken cancel)
+    {
+        var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
+        var to = StreamCount.HourOf(UnixNanoseconds.Of(now));
+        var problems = new List<string>();
+        var streams = await CountAsync(selector, from, problems, cancel);
+        var (findings, lines) = (new List<AuditFinding>(), 0L);
+        foreach (var lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant)))
+        {
+            foreach (var endpoint in EndpointsOf(lane.Key.Destination, problems))
+            {
+                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant);
+                var result = await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel);
+                findings.AddRange(result.Findings);
+                lines += result.Lines;
+                if (result.Problem.Length > 0) problems.Add($"endpoint {endpoint.Host}: {result.Problem}");
+            }
+        }
+
+        if (streams.Count == 0 && problems.Count == 0)
+            problems.Add($"no line was sent since {since:u} that {selector} selects");
+        return new AuditAnswer(since, now, streams.Count, lines,
+            [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
+            [.. problems.Distinct()]);
+    }
+
+    private async ValueTask<AuditResult> CompareAsync(
+        EndpointAudit audit, IReadOnlyList<CountedStream> streams, (int From, int To) hours, bool readsAll,
+        CancellationToken cancel)
+    {
+        var result = await audit.CompareAsync(streams, hours.From, hours.To, readsAll, cancel);
+        var running = UnixNanoseconds.ToTime((hours.To - 1) * StreamCount.HourNanoseconds);
+        for (var look = 1; look < LooksMax && result.Findings.Any(IsUnderWay); look++)
+        {
+            await Task.Delay(LookAgainAfter, time, cancel);
+            var late = result.Findings.Where(IsUnderWay).Select(finding => finding.Labels).ToHashSet();
+            var again = await audit.CompareAsync(
+                [.. streams.Where(stream => late.Contains(stream.Labels))], hours.To - 1, hours.To, readsAll, cancel);
+            result = result with { Findings = [.. result.Findings.Where(one => !IsUnderWay(one)), .. again.Findings] };
+        }
+
+        return result;
+
+        bool IsUnderWay(AuditFinding finding) => finding.Lacking > 0 && finding.Hour >= running;
+    }
+
+    /// <summary>What all nodes have stored of the streams.</summary>
+    private async Task<IReadOnlyList<CountedStream>> CountAsync(
+        string selector, int since, List<string> problems, CancellationToken cancel)
+    {
+        var (counts, errors) = await NodeAnswers.CountStreamsAsync(cluster, selector, since, cancel);
+        problems.AddRange(errors);
+        if (counts.Sum(count => count.Others) is > 0 and var others)
+            problems.Add($"{others} lines are of streams that were too many to count each: they are not compared");
+        return
+        [
+            .. counts.SelectMany(count => count.Streams).GroupBy(one => (one.Destination, one.Tenant, one.Labels))
+                .Select(same => new CountedStream(same.Key.Destination, same.Key.Tenant, same.Key.Labels,
+                [
+                    .. same.SelectMany(one => one.Hours).GroupBy(hour => hour.Hour).Select(hour => new CountedHour(
+                        hour.Key, hour.Sum(one => one.Entries),
+                        hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))),
+                ])),
+        ];
+    }
+
+    private IEnumerable<EndpointSettings> EndpointsOf(string destination, List<string> problems)
+    {
+        if (FragmentKinds.Of(destination) != FragmentKind.LokiPush) return [];
+        var endpoints = delivery.Destinations.FirstOrDefault(one => one.Id == destination).Settings?.Endpoints ?? [];
+        if (endpoints.Count == 0) problems.Add(WhereToAsk(destination));
+        foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
+        {
+            problems.Add($"endpoint {endpoint.Host} is not asked: reconcile is off, or its url is not that of Loki's "
+                + "push API; give it a block reconcile with the url of query_range");
+        }
+
+        return endpoints.Where(one => one.Lookup is not null);
+    }
+
+    /// <summary>Credentials are left to writers.</summary>
+    private string WhereToAsk(string destination)
+    {
+        var writer = cluster.Members.All.FirstOrDefault(member => member.IsLive
+            && member.State.Destinations.Any(one => one.Id == destination && one.Endpoints.Count > 0));
+        return writer is null
+            ? $"no node has an endpoint for {destination} now"
+            : $"this node has no endpoint for {destination}: ask node {writer.State.Name}, "
+                + $"--addr {writer.State.Address}";
+    }
+}

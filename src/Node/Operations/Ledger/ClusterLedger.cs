@@ -1,0 +1,123 @@
+using Google.Protobuf;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>What a node answers of its ledger.</summary>
+/// <param name="Since">The beginning of the first hour that both parts have whole.</param>
+/// <param name="Agent">What it has read.</param>
+/// <param name="Writer">What it did with what others had handed to the broker.</param>
+/// <param name="Doubtful">The same, where another node may have noted it too.</param>
+/// <param name="EmptyShards">By destination: how many of its own shards hold nothing. Null: nobody asked.</param>
+/// <param name="Began">When it began to count; the default from a node of an older version.</param>
+internal sealed record LedgerPart(
+    DateTimeOffset Since, IReadOnlyList<LedgerBalance> Agent, IReadOnlyList<LedgerBalance> Writer,
+    IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,
+    DateTimeOffset Began);
+
+/// <summary>What all nodes account for.</summary>
+/// <param name="Since">The beginning of the first hour.</param>
+/// <param name="Missing">Whose lines are not in it, and why.</param>
+/// <param name="Began">When the first node began to count.</param>
+internal sealed record WholeLedger(
+    DateTimeOffset Since, IReadOnlyList<LedgerBalance> Rows, IReadOnlyList<string> Missing, DateTimeOffset Began);
+
+/// <summary>Adds up the ledgers of all nodes.</summary>
+/// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
+internal sealed class ClusterLedger(Participation cluster)
+{
+    /// <param name="since">The beginning of an hour.</param>
+    public async Task<WholeLedger> ReadAsync(DateTimeOffset since, LedgerGrouping by, CancellationToken cancel)
+    {
+        var first = await AskAsync(since, by, looksAtBroker: false, cancel);
+        if (first.Since > since) first = await AskAsync(first.Since, by, looksAtBroker: false, cancel);
+        var second = JoinedLedger.IsSettled(first.Ledgers)
+            ? first : await AskAsync(first.Since, by, looksAtBroker: true, cancel);
+        var rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
+        if (rows.Any(row => row.Lost > 0 || row.Doubled > 0))
+        {
+            // A writer may have noted something between its two answers. What is really lost is lost again.
+            (first, second) = (second, await AskAsync(first.Since, by, looksAtBroker: true, cancel));
+            rows = JoinedLedger.Join(first.Ledgers, second.Ledgers, second.IsEmpty);
+        }
+
+        var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
+        return new WholeLedger(
+            first.Since, LedgerView.Group(rows.Select(row => row with { Destination = null })),
+            [
+                .. second.Errors,
+                .. silent.Select(node => $"node {cluster.Members.Names.Of(node)} is not there: "
+                    + "what it read is not counted, what writers delivered of it is"),
+                .. cluster.Members.AreLinked ? GoneHosts()
+                    : JoinedLedger.IsSettled(second.Ledgers) ? [] : second.Ledgers.SilentWriters.Select(
+                        writer => $"writer {cluster.Members.Names.Of(writer)} is not there: "
+                            + "what it delivered counts as with the broker"),
+            ],
+            first.Began);
+    }
+
+    /// <summary>Without a broker, a node has all of its own account.</summary>
+    private IEnumerable<string> GoneHosts()
+    {
+        var names = cluster.Members.Names;
+        return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
+            .Select(member => $"node {names.Of(member.Id)} is not there: its lines are not counted");
+    }
+
+    private async Task<Reading> AskAsync(
+        DateTimeOffset since, LedgerGrouping by, bool looksAtBroker, CancellationToken cancel)
+    {
+        var answers = await NodeAnswers.AskAllAsync(cluster, () => new Request
+        {
+            ReadLedger = new ReadLedger
+            {
+                SinceMs = since.ToUnixTimeMilliseconds(), By = by.ToString(), LooksAtBroker = looksAtBroker,
+            },
+        }, cancel);
+        var parts = answers.Where(answer => !answer.Answer.IsError)
+            .Select(answer => NodeAnswers.Read<LedgerPart>(answer.Answer)).ToList();
+        var doubtful = await ResolveAsync(parts, cancel);
+        var members = cluster.Members.All;
+        var shards = members.Select(member => member.State.ShardCount).DefaultIfEmpty().Max();
+        var nodes = answers.Where(answer => !answer.Answer.IsError).Select(answer => answer.Node).ToHashSet();
+        return new Reading(
+            parts.Select(part => part.Since).Append(since).Max(),
+            new NodeLedgers(
+                LedgerView.Group(parts.SelectMany(part => part.Agent)),
+                LedgerView.Group(parts.SelectMany(part => part.Writer).Concat(LedgerView.Of(doubtful, by))),
+                nodes)
+            {
+                SilentWriters =
+                    [.. members.Where(one => one.IsWriter && !nodes.Contains(one.Id)).Select(one => one.Id)],
+            },
+            destination => shards > 0
+                && parts.Sum(part => part.EmptyShards?.GetValueOrDefault(destination) ?? 0) >= shards,
+            [.. answers.Where(answer => answer.Answer.IsError).Select(answer => answer.Answer.Error)],
+            parts.Select(part => part.Began).DefaultIfEmpty().Min());
+    }
+
+    /// <inheritdoc cref="JoinedLedger.CountOnce"/>
+    private async Task<IReadOnlyList<HandoverRow>> ResolveAsync(
+        IReadOnlyList<LedgerPart> parts, CancellationToken cancel)
+    {
+        var doubtful = parts.SelectMany(part => part.Doubtful).Select(row => row.Key).Distinct().ToList();
+        if (doubtful.Count == 0) return [];
+        var keys = ByteString.CopyFrom(JsonText.ToBytes<IReadOnlyList<HandoverKey>>(doubtful));
+        var answers = await NodeAnswers.AskAllAsync(
+            cluster, () => new Request { FindHandovers = new FindHandovers { Keys = keys } }, cancel);
+        return JoinedLedger.CountOnce(
+            parts.Select(part => part.Doubtful),
+            answers.Where(answer => !answer.Answer.IsError)
+                .SelectMany(answer => NodeAnswers.Read<IReadOnlyList<HandoverKey>>(answer.Answer)));
+    }
+
+    private sealed record Reading(
+        DateTimeOffset Since, NodeLedgers Ledgers, Func<string, bool> IsEmpty, IReadOnlyList<string> Errors,
+        DateTimeOffset Began);
+}

@@ -1,0 +1,103 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Ledger;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary><c>weir ledger</c> says what became of every line.</summary>
+internal static class LedgerCommand
+{
+    private const string Remedy =
+        "The difference is a defect: weir ledger --by hour tells when, weir audit compares with the endpoint; "
+        + "docs/runbook.md says what to do.";
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var since = SinceOption.Create();
+        var by = new Option<string>("--by")
+        {
+            Description = "What to add up by: source, destination, tenant, node or hour.",
+            DefaultValueFactory = _ => "source",
+        };
+        by.AcceptOnlyFromAmong([.. Enum.GetNames<LedgerGrouping>().Select(name => name.ToLowerInvariant())]);
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var command = new Command(
+            "ledger", "Say what became of every line. Exit code 1: some were missed, lost or doubled.")
+        {
+            since, by, json,
+        };
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var path = $"/api/v1/ledger?by={parsed.GetValue(by)}&since={Uri.EscapeDataString(parsed.GetValue(since)!)}";
+            var answer = await client.GetAsync<LedgerAnswer>(path, token);
+            if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
+            else Print(answer, await client.GetNamesAsync(token), client.Screen);
+            foreach (var missing in answer.Missing)
+                client.Errors.WriteLine(Readable.Line($"weir: the ledger is incomplete: {missing}"));
+            return DifferenceOf(answer) == 0 && !MissedIn(answer).Any() ? ExitCodes.Done : ExitCodes.Failed;
+        }, cancel));
+        return command;
+    }
+
+    private static void Print(LedgerAnswer answer, NodeNames names, Screen screen)
+    {
+        var table = new TextTable(
+            new Column(answer.By.ToString().ToLowerInvariant()) { Wanted = 40 }, "read",
+            new Column("bytes") { LeftOut = 3 }, new Column("copies") { LeftOut = 2 }, "dropped", "missed", "waiting",
+            new Column("with broker") { LeftOut = 1 }, "delivered", "dead letters", "discarded",
+            new Column("difference") { IsWhole = true });
+        // A row for each node: what one component reads is one line here.
+        foreach (var same in answer.Rows.GroupBy(row => (row.Key, row.Kind)))
+        {
+            var key = answer.By == LedgerGrouping.Node ? names.Of(same.Key.Key!) : same.Key.Key!;
+            Add(table, key.Length > 0 ? key : "(none)", LedgerView.Sum(same));
+        }
+
+        if (answer.Rows.Count != 1) Add(table, "total", answer.Total);
+        if (answer.Rows.Count != 1 && answer.Samples is { } samples) Add(table, "total", samples);
+        table.Print(screen);
+        foreach (var (reason, lines) in answer.Total.Dropped)
+            screen.WriteLine($"dropped by rules, {reason}: {Readable.Count(lines)}");
+        foreach (var (reason, lines) in MissedIn(answer))
+        {
+            screen.WriteLine(
+                $"missed, {reason}: {Readable.Count(lines)}; their source could not wait and cannot read them again",
+                Tone.Bad);
+        }
+
+        if (DifferenceOf(answer) > 0) screen.WriteLine(Remedy);
+    }
+
+    private static void Add(TextTable table, string key, LedgerBalance balance) => table.Add(
+        balance.Kind == LedgerKind.Samples ? $"{key} (samples)" : key,
+        Readable.Count(balance.Read.Lines), Readable.Bytes(balance.Read.Bytes),
+        Some(balance.Copies.Lines), Some(balance.Dropped.Sum(one => one.Lines)),
+        new Cell(Some(balance.Missed.Sum(one => one.Lines)), balance.Missed.Count > 0 ? Tone.Bad : Tone.Plain),
+        Some(balance.Waiting.Lines), Some(balance.HandedOver.Lines), Readable.Count(balance.Delivered.Lines),
+        new Cell(Some(balance.DeadLetters.Lines), balance.DeadLetters.Lines > 0 ? Tone.Warning : Tone.Plain),
+        Some(balance.Discarded.Lines),
+        new Cell(TextOf(balance), balance.Difference == 0 ? Tone.Good : Tone.Bad));
+
+    private static long DifferenceOf(LedgerAnswer answer) =>
+        answer.Total.Difference + (answer.Samples?.Difference ?? 0);
+
+    /// <summary>Both totals: a reason tells whether lines or samples are meant.</summary>
+    private static IEnumerable<DroppedLines> MissedIn(LedgerAnswer answer) =>
+        answer.Total.Missed.Concat(answer.Samples?.Missed ?? []);
+
+    private static string TextOf(LedgerBalance balance) => balance switch
+    {
+        { Difference: 0 } => "0",
+        { Doubled: 0 } => $"{Readable.Count(balance.Lost)} lost",
+        { Lost: 0 } => $"{Readable.Count(balance.Doubled)} doubled",
+        _ => $"{Readable.Count(balance.Lost)} lost, {Readable.Count(balance.Doubled)} doubled",
+    };
+
+    /// <returns>"-" for none, so that a column without any is left out on a terminal.</returns>
+    private static string Some(long count) => count == 0 ? "-" : Readable.Count(count);
+}

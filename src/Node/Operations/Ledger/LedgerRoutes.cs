@@ -1,0 +1,64 @@
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Cluster;
+using Weir.Routing.Delivery.Ledger;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>What became of the lines of all nodes.</summary>
+/// <param name="Since">The beginning of the first hour.</param>
+/// <param name="Total">Of lines.</param>
+/// <param name="Samples">The total of samples; null where there are none.</param>
+/// <param name="Missing">Nodes whose lines are not in it, and why.</param>
+internal sealed record LedgerAnswer(
+    DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
+    LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing);
+
+/// <summary><c>/api/v1/ledger</c>: every line read is delivered, waiting, dropped by a rule, a dead letter or
+/// discarded.</summary>
+internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/ledger", AnswerAsync);
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        var now = time.GetUtcNow();
+        var (sinceText, byText) = (context.Request.Query["since"].ToString(), context.Request.Query["by"].ToString());
+        var by = LedgerGrouping.Source;
+        if (byText.Length > 0 && !Enum.TryParse(byText, ignoreCase: true, out by))
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                $"by={byText} is none of source, destination, tenant, node and hour");
+            return;
+        }
+
+        if (!SinceParameter.TryRead(sinceText, now, out var since))
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, SinceParameter.ProblemOf(sinceText));
+            return;
+        }
+
+        await AdminServer.JsonAsync(context, await ReadAsync(since, now, by, context.RequestAborted));
+    }
+
+    /// <summary>Asks all nodes.</summary>
+    /// <param name="since">From the beginning of the hour that it is in.</param>
+    private async Task<LedgerAnswer> ReadAsync(
+        DateTimeOffset since, DateTimeOffset now, LedgerGrouping by, CancellationToken cancel)
+    {
+        var ledger = await new ClusterLedger(cluster).ReadAsync(since, by, cancel);
+        return new LedgerAnswer(
+            ledger.Since, now, by, [.. ledger.Rows.Select(row => row.As(by))], TotalOf(LedgerKind.Lines)!,
+            TotalOf(LedgerKind.Samples), ledger.Missing);
+
+        LedgerBalance? TotalOf(LedgerKind kind)
+        {
+            var rows = ledger.Rows.Where(row => row.Kind == kind).ToList();
+            if (rows.Count == 0 && kind != LedgerKind.Lines) return null;
+            return LedgerView.Sum(rows).As(LedgerGrouping.Source) with
+            {
+                Kind = kind, Key = null, Hour = null, Node = null,
+            };
+        }
+    }
+}

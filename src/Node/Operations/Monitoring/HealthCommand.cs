@@ -1,0 +1,50 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Operations.Monitoring;
+
+/// <summary><c>weir health</c>: exits 0 when the node answers that it is ready; what a container's health check
+/// runs.</summary>
+internal static class HealthCommand
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public static Command Create()
+    {
+        var address = AdminAddress.Option();
+        var command = new Command("health", "Ask a running node whether it is ready.") { address };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var given = parsed.GetValue(address)!;
+            try
+            {
+                var url = AdminAddress.Url(given, "/-/ready");
+                using var client = new HttpClient { Timeout = Patience };
+                using var answer = await client.GetAsync(url, cancel);
+                parsed.InvocationConfiguration.Output.WriteLine(
+                    (await answer.Content.ReadAsStringAsync(cancel)).TrimEnd());
+                return answer.IsSuccessStatusCode ? ExitCodes.Done : ExitCodes.Failed;
+            }
+            catch (UriFormatException)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine(AdminAddress.ProblemOf(given));
+                return ExitCodes.Misused;
+            }
+            catch (HttpRequestException unreachable)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine(
+                    $"weir: no node answers at {given}: {FailureText.Of(unreachable)}");
+                return ExitCodes.Failed;
+            }
+            catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine(
+                    $"weir: no answer from {given} in {Patience.TotalSeconds} s");
+                return ExitCodes.Failed;
+            }
+        });
+        return command;
+    }
+}

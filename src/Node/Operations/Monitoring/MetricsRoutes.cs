@@ -1,0 +1,15 @@
+using System.Text;
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Node.Operations.Monitoring;
+
+/// <summary><c>/metrics</c> in the Prometheus text format.</summary>
+internal sealed class MetricsRoutes(MetricRegistry metrics) : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(ProbePaths.Metrics, context =>
+    {
+        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        return context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(metrics.Render())).AsTask();
+    });
+}

@@ -1,0 +1,160 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Operations;
+
+/// <summary>Does on this node what operators ask of any node.</summary>
+/// <param name="running">Components, and what is shown beside them.</param>
+/// <param name="countsSince">When its ledger began.</param>
+/// <param name="shards">Null: this node owns none.</param>
+/// <param name="handovers">What this node did with fragments of others; null: it has nothing to do with a
+/// broker.</param>
+/// <param name="drain">Begins the end of the process, as SIGTERM does.</param>
+internal sealed class NodeService(
+    NodeSelf self, DateTimeOffset countsSince, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
+    ISpool spool, IShardOwners? shards, IHandoverLedger? handovers, Action drain) : INodeService
+{
+    private static readonly TimeSpan DiscardMax = MembershipLimits.AnswerWithin - TimeSpan.FromSeconds(2);
+
+    public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
+    {
+        try
+        {
+            return request.WhatCase switch
+            {
+                Request.WhatOneofCase.Details => Details(),
+                Request.WhatOneofCase.Drain => Drain(),
+                Request.WhatOneofCase.Rebalance => Answer(new RebalanceAnswer(shards?.Rebalance() ?? 0)),
+                Request.WhatOneofCase.ListDeadLetters => await ListAsync(request.ListDeadLetters, cancel),
+                Request.WhatOneofCase.ShowDeadLetter => await ShowAsync(request.ShowDeadLetter, cancel),
+                Request.WhatOneofCase.ResendDeadLetters => Answer(new ResendAnswer(
+                    await delivery.ResendDeadLettersAsync([.. request.ResendDeadLetters.Ids], cancel))),
+                Request.WhatOneofCase.DiscardDeadLetters => Answer(new DiscardAnswer(
+                    await spool.DiscardDeadLettersAsync([.. request.DiscardDeadLetters.Ids], cancel))),
+                Request.WhatOneofCase.ReadLedger => await ReadLedgerAsync(request.ReadLedger, cancel),
+                Request.WhatOneofCase.CountStreams => await CountStreamsAsync(request.CountStreams, cancel),
+                Request.WhatOneofCase.FindHandovers => Answer(handovers?.Find(
+                    JsonText.Read<IReadOnlyList<HandoverKey>>(request.FindHandovers.Keys.Span)) ?? []),
+                Request.WhatOneofCase.DiscardLane => Answer(await DiscardAsync(request.DiscardLane.Lane, cancel)),
+                Request.WhatOneofCase.RetryLane => Answer(
+                    new LaneRetryAnswer(delivery.Pauses.Retry(request.RetryLane.Lane))),
+                Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
+                _ => new NodeAnswer($"node {self.Name} does not know this request", default),
+            };
+        }
+        catch (Exception failure) when (failure is IOException or LogQlException)
+        {
+            return new NodeAnswer($"node {self.Name}: {failure.Message}", default);
+        }
+    }
+
+    private static NodeAnswer Answer<T>(T result) =>
+        new("", JsonText.ToBytes(result));
+
+    private NodeAnswer Drain()
+    {
+        drain();
+        return Answer(new DrainAnswer(self.Id, IsDraining: true));
+    }
+
+    private async ValueTask<NodeAnswer> ListAsync(ListDeadLetters wanted, CancellationToken cancel)
+    {
+        var letters = await spool.ListDeadLettersAsync(
+            wanted.After, Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax), cancel);
+        return Answer(letters.Select(letter => DeadLetterAnswer.Of(self.Id, letter)).ToList());
+    }
+
+    private async ValueTask<NodeAnswer> ReadLedgerAsync(ReadLedger wanted, CancellationToken cancel)
+    {
+        if (!Enum.TryParse<LedgerGrouping>(wanted.By, ignoreCase: true, out var by))
+            return new NodeAnswer($"node {self.Name} does not add up the ledger by {wanted.By}", default);
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(wanted.SinceMs);
+        // In this order: what the broker does not hold any more has been noted.
+        var empty = wanted.LooksAtBroker && shards is not null ? await shards.CountEmptyAsync(cancel) : null;
+        var own = await spool.ReadLedgerAsync(since, cancel);
+        var others = handovers?.Read(since) ?? new HandoverRows(since, [], []);
+        return Answer(new LedgerPart(
+            own.Since > others.Since ? own.Since : others.Since, LedgerView.Of(own.Rows, by, self.Id),
+            LedgerView.Of(others.Rows, by), others.Doubtful, empty, countsSince));
+    }
+
+    private async ValueTask<NodeAnswer> CountStreamsAsync(CountStreams wanted, CancellationToken cancel)
+    {
+        var selector = LogQlParser.ParseSelectorAlone(wanted.Selector);
+        var counts = await spool.CountStreamsAsync(wanted.Since, cancel);
+        var (labels, sets) = (new List<Label>(), new LabelSets());
+        return Answer(counts with
+        {
+            Streams = [.. counts.Streams.Where(stream =>
+                LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
+                && selector.IsMatch(sets.Of(CollectionsMarshal.AsSpan(labels))))],
+        });
+    }
+
+    private async ValueTask<NodeAnswer> ShowAsync(ShowDeadLetter wanted, CancellationToken cancel)
+    {
+        var id = wanted.Id;
+        var found = await spool.ListDeadLettersAsync(id - 1, 1, cancel);
+        return found.Count > 0 && found[0].Id == id
+            ? Answer(DeadLetterContent.Of(self.Id, found[0], wanted.From))
+            : new NodeAnswer($"node {self.Name} keeps no dead letter {id}", default);
+    }
+
+    /// <summary>As much as can be done before the asker stops waiting.</summary>
+    private async ValueTask<LaneDiscardAnswer> DiscardAsync(string lane, CancellationToken cancel)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        late.CancelAfter(DiscardMax);
+        var parked = shards?.DiscardAsync(lane, late.Token) ?? ValueTask.FromResult(0L);
+        var discarded = await delivery.DiscardAsync(lane, late.Token) + await parked;
+        return new LaneDiscardAnswer(discarded, HasMore: late.IsCancellationRequested);
+    }
+
+    private NodeAnswer Restart(RestartFile wanted)
+    {
+        var source = running().FirstOrDefault(component => component.Id == wanted.Component)?.Component;
+        return source is IFileRestarts files && files.TryRestart(wanted.Path, wanted.AtEnd)
+            ? Answer(new FileRestartAnswer(wanted.Component, wanted.Path))
+            : new NodeAnswer($"node {self.Name}: {wanted.Component} reads no file {wanted.Path}", default);
+    }
+
+    private NodeAnswer Details()
+    {
+        var buffer = new ArrayBufferWriter<byte>(16 * 1024);
+        var options = new JsonWriterOptions { Encoder = JsonText.Encoder, Indented = true };
+        using (var json = new Utf8JsonWriter(buffer, options))
+        {
+            json.WriteStartObject();
+            json.WriteString("id", self.Id);
+            json.WriteString("name", self.Name);
+            json.WriteString("version", self.Version);
+            json.WriteString("started_at", self.StartedAt);
+            json.WriteStartArray("roles");
+            foreach (var role in self.Roles) json.WriteStringValue(role);
+            json.WriteEndArray();
+            json.WritePropertyName("spool");
+            JsonText.Write(json, delivery.SpoolUsage);
+            json.WriteStartArray("components");
+            foreach (var component in running()) ComponentRoutes.Write(json, component);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return new NodeAnswer("", buffer.WrittenMemory);
+    }
+}

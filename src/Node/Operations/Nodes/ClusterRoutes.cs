@@ -1,0 +1,136 @@
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <param name="GivenBack">Shards that go to other writers.</param>
+/// <param name="Error">"": it was asked with success.</param>
+internal sealed record WriterRebalanced(string Node, int GivenBack, string Error);
+
+internal sealed record LanePaused(string Lane, bool IsPaused);
+
+/// <param name="DiscardedEntries">On all nodes together.</param>
+/// <param name="HasMore">It takes longer than a request may: ask again for the rest.</param>
+/// <param name="Errors">Of nodes that did not do it.</param>
+internal sealed record LaneDiscarded(
+    string Lane, long DiscardedEntries, bool HasMore, IReadOnlyList<string> Errors);
+
+/// <param name="Nodes">Names of those that try at once; the others had nothing to try again.</param>
+/// <param name="Errors">Of nodes that did not do it.</param>
+internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IReadOnlyList<string> Errors);
+
+/// <summary><c>/api/v1/cluster</c> and what belongs to it: any node answers for all.</summary>
+internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
+{
+    private const string OrphanedState = "orphaned";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/v1/cluster", context => AnswerAsync(context, view => new ClusterAnswer(
+            cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)));
+        routes.MapGet("/api/v1/nodes", context => AnswerAsync(context, view => view.Members));
+        routes.MapGet("/api/v1/shards", context => AnswerAsync(context, view => view.Shards));
+        routes.MapGet("/api/v1/tenants", context => AnswerAsync(context, view => view.Tenants));
+        routes.MapGet("/api/v1/destinations", context => AnswerAsync(context, view => view.Destinations));
+        routes.MapGet("/api/v1/nodes/{id}", context => NodeAnswers.AskAsync(
+            context, cluster, Id(context), new Request { Details = new Details() }));
+        routes.MapPost("/api/v1/nodes/{id}/drain", context => NodeAnswers.AskAsync(
+            context, cluster, Id(context), new Request { Drain = new Drain() }));
+        routes.MapPost("/api/v1/shards/rebalance", RebalanceAsync);
+        routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true));
+        routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false));
+        routes.MapPost("/api/v1/lanes/{id}/retry", RetryAsync);
+        routes.MapPost("/api/v1/lanes/{id}/discard", DiscardAsync);
+    }
+
+    private static string Id(HttpContext context) => (string)context.Request.RouteValues["id"]!;
+
+    private Task AnswerAsync<T>(HttpContext context, Func<ClusterView, T> answer) =>
+        AdminServer.JsonAsync(context, answer(new ClusterView(cluster.Members.All, cluster.Pauses)));
+
+    /// <summary>Every writer gives back what another one should have.</summary>
+    private async Task RebalanceAsync(HttpContext context)
+    {
+        var answers = await Task.WhenAll(cluster.Members.Writers.Select(async writer => (
+            Writer: writer,
+            Answer: await cluster.Requests.AskAsync(
+                writer, new Request { Rebalance = new Rebalance() }, context.RequestAborted))));
+        await AdminServer.JsonAsync(context, answers.Select(one => new WriterRebalanced(
+            one.Writer, one.Answer.IsError ? 0 : NodeAnswers.Read<RebalanceAnswer>(one.Answer).GivenBack,
+            one.Answer.Error)).ToList());
+    }
+
+    private List<LaneView> LanesOf(string id) =>
+        [.. new ClusterView(cluster.Members.All, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
+
+    private static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
+        context, StatusCodes.Status404NotFound, $"no lane {lane} is known: /api/v1/cluster lists all");
+
+    private async Task RetryAsync(HttpContext context)
+    {
+        var id = Id(context);
+        var nodes = LanesOf(id).Select(lane => lane.Node).Distinct().ToList();
+        if (nodes.Count == 0)
+        {
+            await UnknownAsync(context, id);
+            return;
+        }
+
+        var answers = await Task.WhenAll(nodes.Select(async node => (
+            Node: node,
+            Answer: await cluster.Requests.AskAsync(
+                node, new Request { RetryLane = new RetryLane { Lane = id } }, context.RequestAborted))));
+        var names = cluster.Members.Names;
+        await AdminServer.JsonAsync(context, new LaneRetried(
+            id,
+            [
+                .. answers.Where(one => !one.Answer.IsError && NodeAnswers.Read<LaneRetryAnswer>(one.Answer).HasWaited)
+                    .Select(one => names.Of(one.Node)),
+            ],
+            [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]));
+    }
+
+    /// <summary>Only what no endpoint waits for, on any node: one may have its new configuration before the
+    /// others.</summary>
+    private async Task DiscardAsync(HttpContext context)
+    {
+        var id = Id(context);
+        var lanes = LanesOf(id);
+        if (lanes.Count == 0)
+        {
+            await UnknownAsync(context, id);
+            return;
+        }
+
+        if (lanes.Find(lane => lane.State != OrphanedState) is { } used)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
+                $"the endpoint {used.Endpoint} is configured on node {cluster.Members.Names.Of(used.Node)}, which "
+                + "sends what the lane holds: only orphaned lanes can be discarded");
+            return;
+        }
+
+        var answers = await Task.WhenAll(lanes.Select(lane => lane.Node).Distinct().Select(node =>
+            cluster.Requests.AskAsync(
+                node, new Request { DiscardLane = new DiscardLane { Lane = id } }, context.RequestAborted).AsTask()));
+        var done = answers.Where(answer => !answer.IsError)
+            .Select(answer => NodeAnswers.Read<LaneDiscardAnswer>(answer)).ToList();
+        await AdminServer.JsonAsync(context, new LaneDiscarded(
+            id, done.Sum(one => one.Entries), done.Exists(one => one.HasMore),
+            [.. answers.Where(answer => answer.IsError).Select(answer => answer.Error)]));
+    }
+
+    private async Task PauseAsync(HttpContext context, bool isPaused)
+    {
+        var id = Id(context);
+        if (LanesOf(id).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
+            await UnknownAsync(context, id);
+        else if (!cluster.TryPause(id, isPaused))
+            await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
+                "too many lanes are paused: resume some of them");
+        else await AdminServer.JsonAsync(context, new LanePaused(id, isPaused));
+    }
+}

@@ -1,0 +1,48 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <summary><c>weir drain NODE</c>: a node hands over its work, finishes what is in flight, and ends.</summary>
+internal static class DrainCommand
+{
+    /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
+    public static Command Create(TextReader? terminal)
+    {
+        var options = new AdminClient.Options();
+        var node = new Argument<string?>("NODE")
+        {
+            Description = "Name or id of the node; without it the one that is asked. A terminal asks back first.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Drain the node that is asked without asking back." };
+        var command = new Command("drain", "Let a node hand over its work, finish and end.") { node, yes };
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            // First: the node that is asked may be the one that ends.
+            var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
+            var names = AdminClient.NamesOf(cluster.Members);
+            var wanted = parsed.GetValue(node);
+            // A script or a preStop hook has nobody to ask, and means it.
+            if (wanted is null && terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
+                $"Drain {names.Of(cluster.Node)}, the node that is asked? It hands over its work and ends.", terminal,
+                client, token))
+            {
+                client.Errors.WriteLine("weir: nothing is drained");
+                return ExitCodes.Failed;
+            }
+
+            var drained = await client.PostAsync<DrainAnswer>(
+                $"{AdminClient.PathOf(wanted ?? cluster.Node, names)}/drain", null, token);
+            var isHost = cluster.IsFleetWithoutBroker()
+                && cluster.Members.Any(member => member.Id == drained.Node && !member.Roles.Contains(NodeSelf.Writer));
+            client.Output.WriteLine(
+                $"node {names.Of(drained.Node)} drains, and ends{(isHost ? " when nothing waits in its spool" : "")}");
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+}

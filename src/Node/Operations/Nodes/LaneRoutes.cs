@@ -1,0 +1,15 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Nodes;
+
+internal sealed record LanesAnswer(IReadOnlyList<LaneStatus> Lanes, SpoolUsage Spool);
+
+/// <summary><c>/api/v1/lanes</c>: what waits for each endpoint and tenant, and the state of delivery.</summary>
+internal sealed class LaneRoutes(NodeDelivery delivery) : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/lanes", context =>
+        AdminServer.JsonAsync(context, new LanesAnswer([.. delivery.Lanes], delivery.SpoolUsage)));
+}

@@ -1,0 +1,169 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <summary><c>weir lanes</c> lists what waits for each endpoint and tenant; <c>pause</c>, <c>resume</c> and
+/// <c>retry</c> steer one of them on all nodes, <c>discard</c> removes what no endpoint waits for.</summary>
+internal static class LanesCommand
+{
+    /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
+    public static Command Create(TextReader? terminal)
+    {
+        var options = new AdminClient.Options();
+        var json = new Option<bool>("--json") { Description = "Print JSON, an array." };
+        var command = new Command("lanes", "List what waits for each endpoint and tenant.") { json };
+        options.AddTo(command, canBeWatched: true);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token);
+            if (parsed.GetValue(json))
+                client.Output.WriteLine(JsonText.Write(cluster.Lanes));
+            else
+            {
+                Print(cluster.Lanes, cluster.Members, client.Screen);
+                PrintOmitted(cluster, client.Screen);
+            }
+
+            return ExitCodes.Done;
+        }, cancel));
+        command.Add(Steering("pause", "Send nothing of a lane, on any node, until it is resumed.", options));
+        command.Add(Steering("resume", "Resume a paused lane.", options));
+        command.Add(Retrying(options));
+        command.Add(Discarding(options, terminal));
+        return command;
+    }
+
+    public static bool IsTroubled(LaneView lane) =>
+        lane.IsPaused || lane.RefusedLately > 0 || lane.State is not ("idle" or "sending");
+
+    public static void Print(IEnumerable<LaneView> lanes, IReadOnlyList<MemberView> members, Screen screen)
+    {
+        var names = AdminClient.NamesOf(members);
+        // By the clock of the node that answers, which heard of itself last.
+        var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
+        var table = new TextTable(
+            new Column("lane") { IsWhole = true }, "node", new Column("destination") { LeftOut = 5 },
+            new Column("endpoint") { LeftOut = 3 }, "tenant", new Column("partition") { LeftOut = 7 },
+            new Column("state") { IsWhole = true }, "waiting", new Column("bytes") { LeftOut = 4 }, "lag",
+            new Column("rate") { LeftOut = 6 }, new Column("next attempt") { LeftOut = 2 },
+            new Column("refused") { LeftOut = 8 }, new Column("last error") { Wanted = 30 });
+        foreach (var lane in lanes)
+        {
+            table.Add(
+                lane.Id, names.Of(lane.Node), lane.Destination, lane.Endpoint, lane.Tenant,
+                Readable.Count(lane.Partition), StateOf(lane),
+                Readable.Count(lane.BacklogFragments), Readable.Bytes(lane.BacklogBytes),
+                Readable.Duration(lane.LagSeconds), $"{Readable.Bytes(lane.BytesPerSecond)}/s",
+                NextAttempt(lane, now), Readable.Count(lane.RefusedEntries),
+                new Cell(lane.LastError, IsTroubled(lane) ? Tone.Bad : Tone.Plain));
+        }
+
+        table.Print(screen);
+    }
+
+    /// <summary>Nodes say how their largest lanes are, and how many more they have.</summary>
+    private static void PrintOmitted(ClusterAnswer cluster, Screen screen)
+    {
+        var (names, shown) = (AdminClient.NamesOf(cluster.Members), cluster.Lanes.ToLookup(lane => lane.Node));
+        foreach (var member in cluster.Members.Where(NodesCommand.IsLive))
+        {
+            if (member.Lanes - shown[member.Id].Count() is > 0 and var more)
+                screen.WriteLine($"and {more} more of {names.Of(member.Id)}, with smaller backlogs");
+        }
+    }
+
+    public static Cell StateOf(LaneView lane) => new(
+        lane.IsPaused ? "paused" : lane.State,
+        !IsTroubled(lane) ? Tone.Plain : lane.State == "misconfigured" ? Tone.Bad : Tone.Warning);
+
+    private static string NextAttempt(LaneView lane, DateTimeOffset now) => lane.NextAttemptAt is not { } at ? "-"
+        : at > now ? $"in {Readable.Duration((at - now).TotalSeconds)}" : "now";
+
+    private static Command Discarding(AdminClient.Options options, TextReader? terminal)
+    {
+        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Discard it without asking back." };
+        var command = new Command(
+            "discard", "Remove for good what an orphaned lane holds: its endpoint is not configured any more.")
+        {
+            id, yes,
+        };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var lane = parsed.GetValue(id)!;
+            if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, terminal, client, token))
+            {
+                client.Errors.WriteLine("weir: nothing is discarded");
+                return ExitCodes.Failed;
+            }
+
+            var entries = 0L;
+            for (LaneDiscarded? done = null; done is not { HasMore: false };)
+            {
+                done = await client.PostAsync<LaneDiscarded>(
+                    $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/discard", null, token);
+                entries += done.DiscardedEntries;
+                if (done.Errors.Count > 0)
+                {
+                    throw new AdminRefusalException(
+                        $"{entries} entries of lane {lane} are discarded, but {string.Join("; ", done.Errors)}");
+                }
+            }
+
+            client.Output.WriteLine($"{entries} entries of lane {lane} are discarded");
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+
+    private static async Task<bool> IsMeantAsync(
+        string lane, TextReader? terminal, AdminClient client, CancellationToken cancel)
+    {
+        if (terminal is null)
+            throw new AdminRefusalException($"what lane {lane} holds would be lost: add --yes to discard it");
+        var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
+        var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
+        if (held.Count == 0) throw new AdminRefusalException($"no lane {lane} is known: `weir lanes` lists all");
+        return await Confirmation.AskAsync(
+            $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
+            + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? They are lost.",
+            terminal, client, cancel);
+    }
+
+    private static Command Retrying(AdminClient.Options options)
+    {
+        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var command = new Command("retry", "Try at once what waits to be tried again.") { id };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var lane = parsed.GetValue(id)!;
+            var done = await client.PostAsync<LaneRetried>(
+                $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/retry", null, token);
+            if (done.Errors.Count > 0) throw new AdminRefusalException(string.Join("; ", done.Errors));
+            client.Output.WriteLine(done.Nodes.Count > 0
+                ? $"lane {lane} tries again now, on {string.Join(", ", done.Nodes)}"
+                : $"lane {lane} has nothing to try again");
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+
+    private static Command Steering(string verb, string description, AdminClient.Options options)
+    {
+        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var command = new Command(verb, description) { id };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var lane = parsed.GetValue(id)!;
+            var done = await client.PostAsync<LanePaused>(
+                $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/{verb}", null, token);
+            client.Output.WriteLine($"lane {done.Lane} is {(done.IsPaused ? "paused on all nodes" : "resumed")}");
+            return 0;
+        }, cancel));
+        return command;
+    }
+}

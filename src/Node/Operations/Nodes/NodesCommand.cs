@@ -1,0 +1,178 @@
+using System.CommandLine;
+using System.Text.Json;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <summary><c>weir nodes</c> lists the cluster's nodes, <c>weir nodes NODE</c> shows the components of one.</summary>
+internal static class NodesCommand
+{
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var name = new Argument<string?>("NODE")
+        {
+            Description = "Name or id of a node: its components instead of the list.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var command = new Command("nodes", "List the cluster's nodes, or show one.") { name, json };
+        options.AddTo(command, canBeWatched: true);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var node = parsed.GetValue(name);
+            var path = node is null ? "/api/v1/nodes" : AdminClient.PathOf(node, await client.GetNamesAsync(token));
+            if (parsed.GetValue(json)) return await client.PrintAsync(path, token);
+            if (node is null)
+            {
+                var members = await client.GetAsync<List<MemberView>>(path, token);
+                Print(members, client.Screen);
+                PrintTroubles(members, client.Screen);
+            }
+            else Print(await client.GetAsync<JsonElement>(path, token), client.Screen);
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+
+    public static void Print(IReadOnlyList<MemberView> members, Screen screen)
+    {
+        var names = AdminClient.NamesOf(members);
+        // By the clock of the node that answers, which heard of itself last.
+        var now = members.Select(member => member.LastSeen).DefaultIfEmpty().Max();
+        var table = new TextTable(
+            new Column("node") { IsWhole = true }, "state", new Column("roles") { LeftOut = 4 },
+            new Column("version") { LeftOut = 7 }, new Column("last seen") { LeftOut = 5 },
+            new Column("uptime") { LeftOut = 6 }, new Column("shards") { LeftOut = 3 },
+            new Column("spool") { LeftOut = 2 }, new Column("of budget") { LeftOut = 1 }, "dead letters", "health");
+        foreach (var member in members.OrderBy(member => names.Of(member.Id), StringComparer.Ordinal))
+        {
+            table.Add(
+                names.Of(member.Id), StateOf(member), string.Join(',', member.Roles), member.Version,
+                LastSeen(member, now), Readable.Duration(member.UptimeSeconds), Readable.Count(member.Shards),
+                Readable.Bytes(member.Spool?.Bytes ?? 0), ShareOf(member.Spool),
+                Readable.Count(member.Spool?.DeadLetters ?? 0), HealthOf(member));
+        }
+
+        table.Print(screen);
+        if (members.Any(member => member.Condition == MemberCondition.Unknown))
+        {
+            screen.WriteLine(members.Any(member => member.Broker is not null)
+                ? "unknown: the broker is away or accepts nothing; shards and lanes are as last seen"
+                : "unknown: the node that is asked reaches no writer; lanes are as last seen");
+        }
+    }
+
+    /// <summary>What is wrong on each node, in whole lines.</summary>
+    public static void PrintTroubles(IReadOnlyList<MemberView> members, Screen screen)
+    {
+        var names = AdminClient.NamesOf(members);
+        var troubles = members.Where(IsLive).OrderBy(member => names.Of(member.Id), StringComparer.Ordinal)
+            .SelectMany(member => TroublesOf(member, names.Of(member.Id))
+            .Select(trouble => new Cell($"{names.Of(member.Id)}: {trouble.Text}", trouble.Tone))).ToList();
+        if (troubles.Count == 0) return;
+        screen.WriteLine();
+        foreach (var trouble in troubles)
+            foreach (var line in ProblemText.Wrap(Readable.Line(trouble.Text), screen.Width))
+                screen.WriteLine(line, trouble.Tone);
+    }
+
+    public static bool IsLive(MemberView member) =>
+        member.Condition is MemberCondition.Alive or MemberCondition.Late;
+
+    public static Cell StateOf(MemberView member) => member.Condition switch
+    {
+        MemberCondition.Alive when member.IsDraining => new Cell("draining", Tone.Warning),
+        MemberCondition.Alive => "alive",
+        MemberCondition.Late => new Cell("late", Tone.Warning),
+        MemberCondition.Gone => new Cell("gone", Tone.Bad),
+        MemberCondition.Unknown => new Cell("unknown", Tone.Warning),
+        _ => "left",
+    };
+
+    private static string LastSeen(MemberView member, DateTimeOffset now) => member.Condition == MemberCondition.Alive
+        ? "now" : $"{Readable.Duration((now - member.LastSeen).TotalSeconds)} ago";
+
+    public static string ShareOf(SpoolView? spool) =>
+        spool is { BytesMax: > 0 } ? Readable.Share((double)spool.Bytes / spool.BytesMax) : "-";
+
+    public static Cell HealthOf(MemberView member)
+    {
+        if (!IsLive(member)) return "unknown";
+        var troubles = TroublesOf(member, member.Name).ToList();
+        return troubles.Count == 0 ? new Cell("ok", Tone.Good)
+            : new Cell(
+                string.Join(", ", troubles.GroupBy(one => one.Tone).OrderByDescending(group => group.Key)
+                    .Select(group => $"{group.Count()} {(group.Key == Tone.Bad ? "unhealthy" : "degraded")}")),
+                troubles.Max(one => one.Tone));
+    }
+
+    private static IEnumerable<Cell> TroublesOf(MemberView member, string name)
+    {
+        if (member.Spool is { IsHealthy: false } spool)
+        {
+            // A node of an older version does not say what it is.
+            yield return new Cell($"spool: {(spool.Trouble.Length > 0 ? spool.Trouble : "accepts nothing")}", Tone.Bad);
+        }
+
+        foreach (var component in member.Unhealthy) yield return new Cell(component, Tone.Bad);
+        if (member.UnhealthyMore > 0)
+            yield return new Cell($"and {member.UnhealthyMore} more: `weir nodes {name}` lists all", Tone.Bad);
+        foreach (var component in member.Degraded) yield return new Cell(component, Tone.Warning);
+    }
+
+    private static void Print(JsonElement node, Screen screen)
+    {
+        PrintComponents(node, screen);
+        PrintFiles(node, screen);
+    }
+
+    /// <summary>How far the files of sources are read.</summary>
+    private static void PrintFiles(JsonElement node, Screen screen)
+    {
+        var table = new TextTable("source", "file", "position", "size", "lag", "problem");
+        var count = 0;
+        foreach (var component in node.GetProperty("components").EnumerateArray())
+        {
+            if (Text(component, "name") != "loki.source.file") continue;
+            foreach (var file in component.GetProperty("status").EnumerateArray())
+            {
+                count++;
+                table.Add(
+                    Text(component, "id"), Text(file, "path"), Readable.Count(file.GetProperty("position").GetInt64()),
+                    Readable.Count(file.GetProperty("size").GetInt64()),
+                    Readable.Bytes(file.GetProperty("lag").GetInt64()), new Cell(Text(file, "problem"), Tone.Bad));
+            }
+        }
+
+        if (count == 0) return;
+        screen.WriteLine();
+        table.Print(screen);
+    }
+
+    private static void PrintComponents(JsonElement node, Screen screen)
+    {
+        var table = new TextTable(new Column("component") { IsWhole = true }, "health", "message");
+        foreach (var component in node.GetProperty("components").EnumerateArray())
+        {
+            var health = component.GetProperty("health");
+            var state = Text(health, "state");
+            table.Add(
+                Text(component, "id"),
+                new Cell(state, state switch
+                {
+                    "healthy" => Tone.Good,
+                    "unhealthy" or "blocked" => Tone.Bad,
+                    "degraded" => Tone.Warning,
+                    _ => Tone.Plain,
+                }),
+                Text(health, "message"));
+        }
+
+        table.Print(screen);
+    }
+
+    private static string Text(JsonElement of, string property) => of.GetProperty(property).GetString() ?? "";
+}

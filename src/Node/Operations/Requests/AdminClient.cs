@@ -1,0 +1,294 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>The node did not do what was asked; the message is for the operator.</summary>
+internal sealed class AdminRefusalException(string message) : Exception(message)
+{
+    /// <summary>It does not know the route: it is of an older version.</summary>
+    public bool IsUnknownRoute { get; init; }
+}
+
+/// <summary>Asks a node's admin endpoint for a command.</summary>
+internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter errors)
+{
+    public Screen Screen => screen;
+
+    public TextWriter Output => screen.Output;
+
+    public TextWriter Errors => errors;
+
+    public RemedyOptions Remedies { get; init; } = new();
+
+    /// <summary>The same node, asked for another screen.</summary>
+    public AdminClient For(Screen other) => new(http, other, errors) { Remedies = Remedies };
+
+    /// <param name="json">How the answer is written; null: as most are.</param>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<T> GetAsync<T>(string path, CancellationToken cancel, JsonSerializerOptions? json = null)
+    {
+        using var answer = await CheckedAsync(await http.GetAsync(path, cancel), cancel);
+        return await ReadAsync<T>(answer, cancel, json);
+    }
+
+    /// <summary>An answer that the node works on for as long as it takes: it begins at once.</summary>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<T> GetSlowAsync<T>(string path, CancellationToken cancel)
+    {
+        using var answer = await CheckedAsync(
+            await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel), cancel);
+        return await ReadAsync<T>(answer, cancel);
+    }
+
+    public async Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel)
+    {
+        var overview = await GetAsync<ClusterOverview>(NodeAnswers.OverviewPath, cancel, JsonText.PageAnswers);
+        return overview with { Problems = [.. overview.Problems.Select(Remedies.AddTo)] };
+    }
+
+    /// <returns>Null from a node of a version that has none.</returns>
+    public async Task<ClusterOverview?> FindOverviewAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await GetOverviewAsync(cancel);
+        }
+        catch (AdminRefusalException refused) when (refused.IsUnknownRoute)
+        {
+            return null;
+        }
+    }
+
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<string> GetTextAsync(string path, CancellationToken cancel)
+    {
+        using var answer = await CheckedAsync(await http.GetAsync(path, cancel), cancel);
+        return await answer.Content.ReadAsStringAsync(cancel);
+    }
+
+    /// <summary>The answer as it came, whether the node did what was asked or not.</summary>
+    public async Task<(bool IsDone, string Text)> PostTextAsync(string path, CancellationToken cancel)
+    {
+        using var answer = await http.PostAsync(path, null, cancel);
+        // Who may not ask at all is told how.
+        if (answer.StatusCode != HttpStatusCode.BadRequest) await CheckedAsync(answer, cancel);
+        return (answer.IsSuccessStatusCode, (await answer.Content.ReadAsStringAsync(cancel)).TrimEnd());
+    }
+
+    /// <summary>A part of a list that comes in pages. Who could not be asked is named in a line of errors.</summary>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<List<T>> GetPageAsync<T>(string path, CancellationToken cancel)
+    {
+        using var answer = await CheckedAsync(await http.GetAsync(path, cancel), cancel);
+        if (answer.Headers.TryGetValues(NodeAnswers.MissingHeader, out var missing))
+            await errors.WriteLineAsync(Readable.Line($"weir: the list is incomplete: {string.Join("; ", missing)}"));
+        return await ReadAsync<List<T>>(answer, cancel);
+    }
+
+    /// <summary>What nodes are called, as the node that is asked knows them.</summary>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<NodeNames> GetNamesAsync(CancellationToken cancel) =>
+        NamesOf(await GetAsync<List<MemberView>>("/api/v1/nodes", cancel));
+
+    /// <summary>The path of a node's details. An older node knows others by their ids alone.</summary>
+    /// <param name="node">Its name or id.</param>
+    public static string PathOf(string node, NodeNames names) =>
+        $"/api/v1/nodes/{Uri.EscapeDataString(names.Find(node) is [var id] ? id : node)}";
+
+    public static NodeNames NamesOf(IEnumerable<MemberView> members) => new(members.Select(member => (
+        member.Id, member.Name, member.Condition is MemberCondition.Alive or MemberCondition.Late)));
+
+    /// <summary>Prints the answer as it came.</summary>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<int> PrintAsync(string path, CancellationToken cancel)
+    {
+        await Output.WriteLineAsync((await GetTextAsync(path, cancel)).TrimEnd());
+        return 0;
+    }
+
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<T> PostAsync<T>(string path, object? body, CancellationToken cancel)
+    {
+        using var content = body is null ? null : JsonContent.Create(body, JsonText.TypeOf<object>());
+        using var answer = await CheckedAsync(await http.PostAsync(path, content, cancel), cancel);
+        return await ReadAsync<T>(answer, cancel);
+    }
+
+    /// <summary>Opens an answer that comes bit by bit; without limit in time.</summary>
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public async Task<Stream> OpenAsync(string path, CancellationToken cancel)
+    {
+        var answer = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel);
+        await CheckedAsync(answer, cancel);
+        return await answer.Content.ReadAsStreamAsync(cancel);
+    }
+
+    private async Task<HttpResponseMessage> CheckedAsync(HttpResponseMessage answer, CancellationToken cancel)
+    {
+        if (answer.IsSuccessStatusCode) return answer;
+        using (answer)
+        {
+            var text = Readable.Line((await answer.Content.ReadAsStringAsync(cancel)).Trim());
+            if (answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed && text.Length == 0)
+            {
+                var path = answer.RequestMessage?.RequestUri?.AbsolutePath;
+                throw new AdminRefusalException(
+                    $"the server at {http.BaseAddress} does not know {path}: it is a node of an older version, or no "
+                    + "Weir node; upgrade it, or give --addr of a newer one")
+                {
+                    IsUnknownRoute = true,
+                };
+            }
+
+            throw new AdminRefusalException(answer.StatusCode == HttpStatusCode.Unauthorized
+                && !text.Contains(AdminAccess.ShutText, StringComparison.Ordinal)
+                ? $"the node at {http.BaseAddress} asks for its token: give --token-file, or set {AdminToken.Variable}"
+                    + (http.DefaultRequestHeaders.Authorization is null ? "" : "; the given one is wrong")
+                : $"the node at {http.BaseAddress} answers {(int)answer.StatusCode}: {text}");
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(
+        HttpResponseMessage answer, CancellationToken cancel, JsonSerializerOptions? json = null)
+    {
+        try
+        {
+            return (T)OlderAnswers.Complete(await answer.Content.ReadFromJsonAsync(JsonText.TypeOf<T>(json), cancel)
+                ?? throw new JsonException("null"));
+        }
+        catch (JsonException other)
+        {
+            throw new AdminRefusalException(
+                $"the server at {http.BaseAddress} is not a Weir node, or has another version: {other.Message}");
+        }
+    }
+
+    /// <summary>The options of every command that asks a node.</summary>
+    /// <param name="address">Who is asked.</param>
+    internal sealed class Options(Option<string> address)
+    {
+        /// <summary>As often as nodes say how they are.</summary>
+        private static readonly TimeSpan WatchEvery = MembershipLimits.PublishEvery;
+
+        private readonly Option<bool> _watch = new("--watch", "-w")
+        {
+            Description = $"Print it again every {WatchEvery.TotalSeconds} s, until Ctrl-C.",
+        };
+
+        private readonly Option<string?> _token = new("--token-file")
+        {
+            Description = $"Holds the node's token; without it {AdminToken.Variable} counts.",
+        };
+
+        /// <summary>Those of a command that asks a node.</summary>
+        public Options()
+            : this(AdminAddress.Option())
+        {
+        }
+
+        /// <param name="command">Gets them, with all below it.</param>
+        /// <param name="canBeWatched">Itself, not what is below it.</param>
+        public void AddTo(Command command, bool canBeWatched = false)
+        {
+            if (canBeWatched) command.Add(_watch);
+            address.Recursive = true;
+            _token.Recursive = true;
+            command.Add(address);
+            command.Add(_token);
+        }
+
+        /// <summary>Runs a command against the node; a failure is said in one line.</summary>
+        /// <param name="failure">The exit code where the node could not be asked.</param>
+        /// <returns>The exit code.</returns>
+        public async Task<int> AskAsync(
+            ParseResult parsed, Func<AdminClient, CancellationToken, Task<int>> ask, CancellationToken cancel,
+            int failure = ExitCodes.Failed)
+        {
+            var streams = parsed.InvocationConfiguration;
+            var asked = parsed.GetValue(address)!;
+            try
+            {
+                using var http = new HttpClient { BaseAddress = AdminAddress.Url(asked, "/") };
+                if (ReadToken(parsed.GetValue(_token)) is { } token)
+                    http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+                var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)
+                {
+                    Remedies = new RemedyOptions(
+                        (address.Name, parsed.GetResult(address) is { Implicit: false } ? asked : null),
+                        (_token.Name, parsed.GetValue(_token))),
+                };
+                return parsed.GetValue(_watch) ? await WatchAsync(client, ask, cancel) : await ask(client, cancel);
+            }
+            catch (AdminRefusalException refused)
+            {
+                await streams.Error.WriteLineAsync($"weir: {refused.Message}");
+            }
+            catch (UriFormatException)
+            {
+                await streams.Error.WriteLineAsync(AdminAddress.ProblemOf(asked));
+                return ExitCodes.Misused;
+            }
+            catch (HttpRequestException untrusted)
+                when (untrusted.HttpRequestError == HttpRequestError.SecureConnectionError)
+            {
+                await streams.Error.WriteLineAsync($"weir: {asked}: {FailureText.Of(untrusted)}: "
+                    + "where it has a certificate of your own, set SSL_CERT_FILE to the file of its authority");
+            }
+            catch (HttpRequestException unreachable)
+            {
+                await streams.Error.WriteLineAsync(
+                    $"weir: no node answers at {asked}: {FailureText.Of(unreachable)}: see whether weir runs; "
+                    + "if it listens elsewhere, as its log says, give --addr HOST:PORT");
+            }
+            catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+            {
+                await streams.Error.WriteLineAsync($"weir: {unreadable.Message}");
+            }
+            catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
+            {
+                await streams.Error.WriteLineAsync($"weir: the node at {asked} takes too long to answer");
+            }
+
+            return failure;
+        }
+
+        private static async Task<int> WatchAsync(
+            AdminClient client, Func<AdminClient, CancellationToken, Task<int>> ask, CancellationToken cancel)
+        {
+            while (true)
+            {
+                // As a whole: half a picture would flicker.
+                await using var frame = new StringWriter();
+                var screen = Screen.Of(client.Output);
+                await ask(client.For(screen with { Output = frame }), cancel);
+                if (screen.Width is not null) client.Output.Write(Screen.Clear);
+                client.Output.Write(frame.ToString());
+                try
+                {
+                    await Task.Delay(WatchEvery, TimeProvider.System, cancel);
+                }
+                catch (OperationCanceledException)
+                {
+                    return ExitCodes.Done;
+                }
+            }
+        }
+
+        private static string? ReadToken(string? file)
+        {
+            if (file is not null) return File.ReadAllText(file).Trim();
+            return Environment.GetEnvironmentVariable(AdminToken.Variable) is { Length: > 0 } token
+                ? token.Trim() : null;
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>All of the cluster, as this node knows it.</summary>
+/// <param name="Node">The node that answers.</param>
+/// <param name="Broker">Null: no node uses one.</param>
+internal sealed record ClusterAnswer(
+    string Node, IReadOnlyList<MemberView> Members, IReadOnlyList<ShardView> Shards, IReadOnlyList<LaneView> Lanes,
+    BrokerView? Broker, DeadLettersView DeadLetters)
+{
+    /// <summary>A node alone is agent and writer.</summary>
+    public bool IsFleetWithoutBroker() =>
+        Members is not [{ Roles.Count: 2 }] && Members.All(member => member.Broker is null);
+}

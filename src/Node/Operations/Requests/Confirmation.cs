@@ -1,0 +1,12 @@
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>Asks back before something that cannot be undone.</summary>
+internal static class Confirmation
+{
+    public static async Task<bool> AskAsync(
+        string question, TextReader terminal, AdminClient client, CancellationToken cancel)
+    {
+        client.Errors.Write($"{question} [y/N] ");
+        return (await terminal.ReadLineAsync(cancel))?.Trim() is "y" or "Y" or "yes";
+    }
+}

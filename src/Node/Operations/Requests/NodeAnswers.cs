@@ -1,0 +1,90 @@
+using System.Diagnostics.CodeAnalysis;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>Answers a request with what a node answers to one of its own.</summary>
+internal static class NodeAnswers
+{
+    /// <summary>Header that names nodes whose part is missing from an answer, and why.</summary>
+    public const string MissingHeader = "Weir-Missing";
+
+    public const string OverviewPath = "/api/v1/overview";
+
+    /// <summary>Nodes that one question is under way to: a quarter of what a node may ask at a time.</summary>
+    private const int AskedMax = 256;
+
+    /// <param name="node">Its id, or its name.</param>
+    public static async Task AskAsync(HttpContext context, Participation cluster, string node, Request request)
+    {
+        if (!TryFind(cluster, node, out var id, out var problem))
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, problem);
+            return;
+        }
+
+        var answer = await cluster.Requests.AskAsync(id, request, context.RequestAborted);
+        if (answer.IsError)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway, answer.Error);
+            return;
+        }
+
+        context.Response.ContentType = "application/json; charset=utf-8";
+        await context.Response.Body.WriteAsync(answer.Json, context.RequestAborted);
+    }
+
+    /// <summary>Asks all live nodes, many at the same time.</summary>
+    /// <param name="make">Called for each node: a request gets an id when it is sent.</param>
+    public static async Task<IReadOnlyList<(string Node, NodeAnswer Answer)>> AskAllAsync(
+        Participation cluster, Func<Request> make, CancellationToken cancel)
+    {
+        var nodes = cluster.Members.All.Where(member => member.IsLive).Select(member => member.Id).ToArray();
+        var answers = new (string Node, NodeAnswer Answer)[nodes.Length];
+        await Parallel.ForAsync(
+            0, nodes.Length, new ParallelOptions { MaxDegreeOfParallelism = AskedMax, CancellationToken = cancel },
+            async (i, _) => answers[i] = (nodes[i], await cluster.Requests.AskAsync(nodes[i], make(), cancel)));
+        return answers;
+    }
+
+    /// <summary>Counts the lines of streams on all live nodes.</summary>
+    /// <param name="since">Hours since the Unix epoch.</param>
+    /// <returns>The counts of each node, and what went wrong on the others.</returns>
+    public static async Task<(IReadOnlyList<StreamCounts> Counts, IReadOnlyList<string> Errors)> CountStreamsAsync(
+        Participation cluster, string selector, int since, CancellationToken cancel)
+    {
+        var answers = await AskAllAsync(cluster, () => new Request
+        {
+            CountStreams = new CountStreams { Selector = selector, Since = since },
+        }, cancel);
+        return (
+            [.. answers.Where(one => !one.Answer.IsError).Select(one => Read<StreamCounts>(one.Answer))],
+            [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]);
+    }
+
+    public static T Read<T>(in NodeAnswer answer) =>
+        JsonText.Read<T>(answer.Json.Span);
+
+    /// <param name="node">Its id, or its name.</param>
+    /// <param name="id">Null when false is returned.</param>
+    /// <param name="problem">Why no node, or more than one, is meant; "" when true is returned.</param>
+    public static bool TryFind(
+        Participation cluster, string node, [NotNullWhen(true)] out string? id, out string problem)
+    {
+        var names = cluster.Members.Names;
+        var found = names.Find(node);
+        id = found is [var only] ? only : null;
+        problem = found.Count switch
+        {
+            1 => "",
+            0 => $"no node {node} is alive: `weir nodes` lists all",
+            _ => $"{found.Count} nodes are named {node}: give one of {string.Join(", ", found.Select(names.Of))}",
+        };
+        return id is not null;
+    }
+}

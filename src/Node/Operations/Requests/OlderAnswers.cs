@@ -1,0 +1,29 @@
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Operations.Requests;
+
+/// <summary>A node of an older version leaves out the fields that came later. They are read as null, whatever their
+/// types say.</summary>
+internal static class OlderAnswers
+{
+    /// <returns>The answer with empty lists and texts in their place.</returns>
+    public static object Complete(object answer) => answer switch
+    {
+        ClusterAnswer cluster => cluster with
+        {
+            Members = [.. cluster.Members.Select(Complete)],
+            Broker = cluster.Broker is { } broker ? broker with { Troubles = broker.Troubles ?? [] } : null,
+            DeadLetters = cluster.DeadLetters
+                ?? new DeadLettersView(cluster.Members.Sum(member => member.Spool?.DeadLetters ?? 0), 0),
+        },
+        List<MemberView> members => members.ConvertAll(Complete),
+        _ => answer,
+    };
+
+    private static MemberView Complete(MemberView member) => member with
+    {
+        Degraded = member.Degraded ?? [],
+        Spool = member.Spool is { } spool ? spool with { Trouble = spool.Trouble ?? "" } : null,
+        Broker = member.Broker is { } broker ? broker with { Refusal = broker.Refusal ?? "" } : null,
+    };
+}

@@ -1,0 +1,61 @@
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Delivery.Ledger;
+
+namespace Weir.Node.Operations.Status;
+
+/// <summary><c>/api/v1/overview</c>: whether all of the cluster is well, and what to mend.</summary>
+internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
+{
+    /// <summary>Nodes of a fleet whose ledgers are added up for it. Of a larger one, <c>weir ledger</c> does
+    /// that.</summary>
+    private const int AskedMax = 1024;
+
+    private static readonly TimeSpan RecentMin = TimeSpan.FromHours(1);
+
+    /// <summary>All nodes are asked for their ledger, so viewers share an answer.</summary>
+    private static readonly TimeSpan LinesKeptFor = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private Task<RecentLines?> _lines = Task.FromResult<RecentLines?>(null);
+    private long _askedAt;
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
+    {
+        var lines = await ReadLinesAsync().WaitAsync(context.RequestAborted);
+        await AdminServer.JsonAsync(
+            context, ClusterOverview.Of(cluster.Self.Id, cluster.Members.All, cluster.Pauses, time.GetUtcNow(), lines),
+            JsonText.PageAnswers);
+    });
+
+    private Task<RecentLines?> ReadLinesAsync()
+    {
+        lock (_gate)
+        {
+            if (_askedAt != 0 && time.GetElapsedTime(_askedAt) < LinesKeptFor) return _lines;
+            _askedAt = time.GetTimestamp();
+            return _lines = AskAsync();
+        }
+    }
+
+    /// <returns>Null where a node did not answer: its lines would be missing.</returns>
+    private async Task<RecentLines?> AskAsync()
+    {
+        if (cluster.Members.All.Count > AskedMax) return null;
+        // Far enough back for all that waits.
+        var oldest = new ClusterView(cluster.Members.All, cluster.Pauses).Lanes
+            .Select(lane => TimeSpan.FromSeconds(lane.LagSeconds)).Append(RecentMin).Max();
+        var now = time.GetUtcNow();
+        var ledger = await new ClusterLedger(cluster).ReadAsync(
+            SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
+        if (ledger.Missing.Count > 0) return null;
+        // It counts by the hour, and a new node has not run for so long.
+        var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
+        return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))]);
+    }
+}

@@ -1,0 +1,175 @@
+using System.CommandLine;
+using System.Globalization;
+using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Operations.Status;
+
+/// <summary><c>weir status</c>: whether the cluster is well, what to mend, and how its parts are. Any node can
+/// answer.</summary>
+internal static class StatusCommand
+{
+    /// <summary>Lanes in trouble that are printed; <c>weir lanes</c> has all.</summary>
+    private const int TroubledMax = 20;
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var json = new Option<bool>("--json")
+        {
+            Description = "Print JSON, the answer of /api/v1/cluster, or of /api/v1/actors with --tree.",
+        };
+        var tree = new Option<bool>("--tree")
+        {
+            Description = "Show what runs on the node that is asked, with each restart's cause.",
+        };
+        var check = new Option<string?>("--check")
+        {
+            Description = "Print the problems alone. Exit code 1: there is one; 2: the node could not be asked. "
+                + "With the value error, warnings do not count.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        check.AcceptOnlyFromAmong("warning", "error");
+        var command = new Command("status", "Show the state of the cluster; any node can answer.")
+        {
+            json, tree, check,
+        };
+        options.AddTo(command, canBeWatched: true);
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetResult(check) is not null && (parsed.GetValue(json) || parsed.GetValue(tree)))
+                parsed.AddError("--check prints problems as text: give it without --json and --tree");
+        });
+        command.SetAction((parsed, cancel) => parsed.GetResult(check) is not null
+            ? options.AskAsync(
+                parsed, (client, token) => CheckAsync(client, parsed.GetValue(check) == "error", token), cancel,
+                failure: ExitCodes.Undecided)
+            : options.AskAsync(parsed, (client, token) => (parsed.GetValue(tree), parsed.GetValue(json)) switch
+            {
+                (true, true) => client.PrintAsync("/api/v1/actors", token),
+                (true, false) => PrintTreeAsync(client, token),
+                (false, true) => client.PrintAsync("/api/v1/cluster", token),
+                _ => PrintAsync(client, token),
+            }, cancel));
+        return command;
+    }
+
+    private static async Task<int> CheckAsync(AdminClient client, bool errorsOnly, CancellationToken cancel)
+    {
+        var overview = await client.GetOverviewAsync(cancel);
+        ProblemText.Print(overview, client.Screen);
+        return overview.Level >= (errorsOnly ? ProblemLevel.Error : ProblemLevel.Warning)
+            ? ExitCodes.Failed : ExitCodes.Done;
+    }
+
+    private static async Task<int> PrintTreeAsync(AdminClient client, CancellationToken cancel)
+    {
+        ActorTree.Print(await client.GetAsync<ActorStatus>("/api/v1/actors", cancel), client.Screen);
+        return ExitCodes.Done;
+    }
+
+    private static async Task<int> PrintAsync(AdminClient client, CancellationToken cancel)
+    {
+        var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
+        var destinations = await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel);
+        if (await client.FindOverviewAsync(cancel) is { } overview) ProblemText.Print(overview, client.Screen);
+        else
+        {
+            client.Screen.WriteLine("The node that is asked is of an older version, and names no remedies.");
+            NodesCommand.PrintTroubles(cluster.Members, client.Screen);
+        }
+
+        client.Screen.WriteLine();
+        foreach (var line in ProblemText.Wrap(Describe(cluster), client.Screen.Width)) client.Screen.WriteLine(line);
+        client.Screen.WriteLine();
+        NodesCommand.Print(cluster.Members, client.Screen);
+        PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
+        PrintTroubled(cluster, client.Screen);
+        return ExitCodes.Done;
+    }
+
+    private static string Describe(ClusterAnswer cluster)
+    {
+        if (cluster is { Broker: null, Members: [{ Roles: [NodeSelf.Agent] }] })
+        {
+            return "This is one host of a cluster. To see all, ask a writer, or put the token that "
+                + "`weir cluster token --operator` prints there into WEIR_TOKEN.";
+        }
+
+        var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
+        var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));
+        return $"{Many(live.Count, "node")}, {Many(writers, "writer")}"
+            + (cluster.IsFleetWithoutBroker() ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
+    }
+
+    private static string ShardsOf(ClusterAnswer cluster)
+    {
+        if (cluster.Shards.Count == 0) return "no shards";
+        var orphans = cluster.Shards.Count(shard => shard.Owner.Length == 0);
+        return Many(cluster.Shards.Count, "shard") + (orphans > 0 ? $" ({orphans} without an owner)" : "");
+    }
+
+    private static string BrokerOf(ClusterAnswer cluster)
+    {
+        if (cluster.Broker is not { } broker) return "none";
+        var connected = broker.Nodes.Count > 0 ? string.Join(", ", broker.Nodes) : "not connected";
+        if (broker.Alarms.Count > 0) connected += $"; ALARM: {string.Join(", ", broker.Alarms)}";
+        if (broker.Disconnected.Count > 0)
+        {
+            var names = AdminClient.NamesOf(cluster.Members);
+            connected += $"; without a connection: {string.Join(", ", broker.Disconnected.Select(names.Of))}";
+        }
+
+        // The node that is asked may be the only one that can be heard.
+        if (broker.Troubles.Count > 0)
+        {
+            var (_, since, reason) = broker.Troubles.MinBy(trouble => trouble.Since)!;
+            connected += $"; since {since:yyyy-MM-dd HH:mm:ss} UTC: {reason}";
+        }
+
+        return connected;
+    }
+
+    private static void PrintDestinations(List<DestinationView> destinations, bool hasBroker, Screen screen)
+    {
+        if (destinations.Count == 0) return;
+        screen.WriteLine();
+        var table = new TextTable("destination", "waiting", "bytes", "lag", "endpoints");
+        foreach (var destination in destinations)
+        {
+            if (!destination.IsDefined && hasBroker)
+            {
+                // A writer would tell how much lies with the broker.
+                table.Add(
+                    destination.Id, Readable.Unknown, Readable.Unknown, Readable.Unknown,
+                    new Cell("NO WRITER DEFINES IT: its fragments wait", Tone.Bad));
+                continue;
+            }
+
+            table.Add(
+                destination.Id, Readable.Count(destination.WaitingFragments), Readable.Bytes(destination.WaitingBytes),
+                Readable.Duration(destination.LagSeconds), destination.IsDefined
+                    ? string.Join(", ", destination.Endpoints) : new Cell("NO ENDPOINT", Tone.Bad));
+        }
+
+        table.Print(screen);
+    }
+
+    private static void PrintTroubled(ClusterAnswer cluster, Screen screen)
+    {
+        var troubled = cluster.Lanes.Where(LanesCommand.IsTroubled)
+            .OrderByDescending(lane => lane.LagSeconds).ToList();
+        if (troubled.Count == 0) return;
+        screen.WriteLine();
+        LanesCommand.Print(troubled.Take(TroubledMax), cluster.Members, screen);
+        if (troubled.Count > TroubledMax)
+            screen.WriteLine($"and {troubled.Count - TroubledMax} more: `weir lanes` lists all");
+    }
+
+    private static string Many(int count, string what) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count} {what}{(count == 1 ? "" : "s")}");
+}

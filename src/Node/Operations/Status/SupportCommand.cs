@@ -1,0 +1,105 @@
+using System.CommandLine;
+using System.Formats.Tar;
+using System.Globalization;
+using System.IO.Compression;
+using System.Runtime.InteropServices;
+using System.Text;
+using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Operations.Status;
+
+/// <summary><c>weir support</c>: one file with all that a bug report needs, and no secret.</summary>
+internal static class SupportCommand
+{
+    // What the node answers has its credentials masked already.
+    private static readonly (string File, string Path)[] Answers =
+    [
+        ("overview.json", NodeAnswers.OverviewPath), ("cluster.json", "/api/v1/cluster"),
+        ("destinations.json", "/api/v1/destinations"), ("configuration.json", "/api/v1/configuration"),
+        ("components.json", "/api/v1/components"), ("lanes.json", "/api/v1/lanes"),
+        ("actors.json", "/api/v1/actors"), ("cardinality.json", "/api/v1/cardinality"),
+        ("metrics.txt", ProbePaths.Metrics), ("log.txt", LogRoutes.Path),
+    ];
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var output = new Option<string?>("--output", "-o")
+        {
+            Description = "The file to write; without it weir-support-TIME.tar.gz in this folder.",
+        };
+        var command = new Command(
+            "support", "Pack configuration, state, metrics and log of a node for a bug report, without secrets.")
+        {
+            output,
+        };
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var now = TimeProvider.System.GetUtcNow();
+            var path = parsed.GetValue(output)
+                ?? $"weir-support-{now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.tar.gz";
+            // First: who cannot be asked leaves no file behind.
+            var parts = await CollectAsync(client, token);
+            await WriteAsync(path, parts, token);
+            client.Output.WriteLine(
+                $"{path} holds {string.Join(", ", parts.Select(part => part.File))}. Credentials are masked; names of "
+                + "hosts, files and labels are in it.");
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+
+    private static async Task<List<(string File, string Text)>> CollectAsync(
+        AdminClient client, CancellationToken cancel)
+    {
+        await client.GetNamesAsync(cancel); // every version answers this
+        List<(string File, string Text)> parts = [("versions.txt", Versions())];
+        foreach (var (file, path) in Answers)
+        {
+            try
+            {
+                parts.Add((file, await client.GetTextAsync(path, cancel)));
+            }
+            catch (AdminRefusalException refused)
+            {
+                // A bundle with a gap helps more than none.
+                parts.Add((file, refused.Message));
+            }
+        }
+
+        return parts;
+    }
+
+    private static async Task WriteAsync(
+        string path, IReadOnlyList<(string File, string Text)> parts, CancellationToken cancel)
+    {
+        await using var file = new FileStream(path, new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew, Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        });
+        await using var compressed = new GZipStream(file, CompressionLevel.Optimal);
+        await using var archive = new TarWriter(compressed);
+        foreach (var (name, text) in parts)
+        {
+            await archive.WriteEntryAsync(
+                new PaxTarEntry(TarEntryType.RegularFile, $"weir-support/{name}")
+                {
+                    DataStream = new MemoryStream(Encoding.UTF8.GetBytes(text)),
+                }, cancel);
+        }
+    }
+
+    private static string Versions() => $"""
+        weir     {NodeVersion.Text}
+        system   {RuntimeInformation.OSDescription}, {RuntimeInformation.OSArchitecture}
+        runtime  {RuntimeInformation.FrameworkDescription}
+        cores    {Environment.ProcessorCount}
+
+        """;
+}

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Operations.Top;
+
+/// <summary><c>weir top</c>: the cluster live in a terminal.</summary>
+internal static class TopCommand
+{
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var command = new Command("top", "Watch problems, lanes, nodes and dead letters live; ? lists the keys.");
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            if (Console.IsInputRedirected || client.Screen.Width is null)
+                throw new AdminRefusalException("`weir top` needs a terminal: `weir status` prints how things are");
+            await client.GetOverviewAsync(token); // a wrong address or token is said before the screen is taken
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(token);
+            await RunAsync(client, stop);
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
+    }
+
+    private static async Task RunAsync(AdminClient client, CancellationTokenSource stop)
+    {
+        var changed = new Signal();
+        var picture = new TopPicture(client, changed);
+        using var terminal = new FullScreen(changed, stop.Cancel);
+        var reading = picture.ReadAsync(stop.Token);
+        while (!picture.State.IsOver && !stop.IsCancellationRequested)
+        {
+            var frame = new TopFrame(picture.State, FullScreen.Size, client.Screen.HasColour);
+            FullScreen.Draw(frame.Render(picture.Data, picture.Failure));
+            await Supervision.EndedAsync(changed.WaitAsync(stop.Token).AsTask());
+            while (terminal.TryReadKey(out var key)) picture.Press(key);
+        }
+
+        await stop.CancelAsync();
+        await Supervision.EndedAsync(reading);
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Top;
+
+/// <summary>One picture of <c>weir top</c>: lines that fit the terminal.</summary>
+/// <param name="size">Of the terminal, in characters.</param>
+internal sealed class TopFrame(TopState state, (int Width, int Height) size, bool hasColour)
+{
+    /// <summary>Rows of the table that problems leave room for.</summary>
+    private const int RowsMin = 4;
+
+    private const string Waiting = "waiting for the node's answer";
+
+    private const string Keys = "? help  / filter  s sort  p pause  enter detail  tab view  q quit";
+
+    private static readonly (string Key, string Does)[] Help =
+    [
+        ("1 2 3 4, tab", "flow, lanes, nodes, dead letters"), ("j k, arrows", "select a row"),
+        ("enter, esc", "show all that is known of the row; back"),
+        ("/", "show only rows with a text; esc forgets it"), ("s", "sort by the next column"),
+        ("p", "let the picture stand still; go on"), ("q, ctrl-c", "quit"),
+    ];
+
+    /// <param name="data">Null: no answer has come yet.</param>
+    /// <param name="failure">Why there is no newer answer; "" where there is.</param>
+    /// <returns>At most as many lines as the terminal has.</returns>
+    public IReadOnlyList<string> Render(TopData? data, string failure)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var screen = new Screen(text, size.Width, hasColour);
+        WriteHead(screen, data);
+        if (failure.Length > 0) WriteWrapped(screen, failure, Tone.Bad);
+        if (state.ShowsHelp) WritePairs(screen, Help);
+        else if (data is not null)
+        {
+            var rows = TopRows.Of(state.View, data);
+            List<TopRow> shown =
+            [
+                .. rows.All.Where(row => row.Cells.Any(cell =>
+                    cell.Shown.Text.Contains(state.Filter, StringComparison.OrdinalIgnoreCase))),
+            ];
+            var problems = TopProblems.Of(state, data);
+            state.Limit(problems.Count + shown.Count, rows.Columns.Length);
+            if (!state.ShowsDetail || problems.Count + shown.Count == 0)
+                WriteRows(screen, data, problems, rows.Columns, Sorted(shown));
+            else if (state.Selected < problems.Count) WritePairs(screen, problems.DetailsOf(state.Selected));
+            else WritePairs(screen, Sorted(shown)[state.Selected - problems.Count].Details);
+        }
+
+        var lines = LinesOf(screen).Take(size.Height - 1).ToList();
+        while (lines.Count < size.Height - 1) lines.Add("");
+        lines.Add(TextTable.Shorten(state.IsTyping ? $"/{Readable.Line(state.Filter)}_" : Keys, size.Width));
+        return lines;
+    }
+
+    /// <summary>What is written so far, without empty lines at its end.</summary>
+    private static List<string> LinesOf(Screen screen) =>
+        [.. (screen.Output.ToString() ?? "").TrimEnd('\n').Split('\n')];
+
+    private void WriteHead(Screen screen, TopData? data)
+    {
+        string[] views = ["1 Flow", "2 Lanes", "3 Nodes", "4 Dead letters"];
+        var title = string.Join("  ", views.Select((name, i) => i == (int)state.View ? $"[{name}]" : $" {name} "));
+        if (state.Filter.Length > 0) title += $"  /{state.Filter}";
+        if (state.IsPaused) title += "  paused";
+        screen.WriteLine(TextTable.Shorten(Readable.Line(title), size.Width), Tone.Heading);
+        if (data is null)
+        {
+            screen.WriteLine(Waiting);
+            return;
+        }
+
+        var (overview, rates) = (data.Overview, data.Overview.Rates);
+        WriteWrapped(screen, overview.Sentence, ProblemText.ToneOf(overview.Level));
+        screen.WriteLine(TextTable.Shorten(string.Create(CultureInfo.InvariantCulture,
+            $"read {rates.ReadLines:#,0} lines/s  delivered {rates.DeliveredLines:#,0} lines/s  ")
+            + Describe(overview.Waiting), size.Width));
+        screen.WriteLine();
+    }
+
+    private static string Describe(WaitingAmount waiting) => waiting.Bytes == 0 ? "nothing waits"
+        : (waiting.Lines is { } lines ? $"{Amount.Of(lines, "line")} wait, " : "waiting ")
+            + $"{Readable.Bytes(waiting.Bytes)}, oldest {Readable.Duration(waiting.OldestSeconds)}";
+
+    private void WriteWrapped(Screen screen, string text, Tone tone)
+    {
+        foreach (var line in ProblemText.Wrap(Readable.Line(text), size.Width)) screen.WriteLine(line, tone);
+    }
+
+    private void WritePairs(Screen screen, IEnumerable<(string Name, string Value)> pairs)
+    {
+        const int nameWidth = 14;
+        foreach (var (name, value) in pairs)
+        {
+            var head = name.PadRight(nameWidth);
+            foreach (var line in ProblemText.Wrap(Readable.Line(value), size.Width - nameWidth))
+            {
+                screen.WriteLine(head + line);
+                head = new string(' ', nameWidth);
+            }
+        }
+    }
+
+    private void WriteRows(
+        Screen screen, TopData data, TopProblems problems, Column[] columns, List<TopRow> rows)
+    {
+        // Two empty lines, what counts problems, the table's head, what names columns without room, and the keys.
+        const int around = 6;
+        problems.Print(
+            screen, state.Selected,
+            size.Height - LinesOf(screen).Count - Math.Min(rows.Count, RowsMin) - around);
+        if (rows.Count == 0)
+        {
+            if (problems.Count > 0) return;
+            screen.WriteLine(state.View == TopView.DeadLetters && data.Letters is null ? Waiting
+                : state.Filter.Length > 0 ? "no row has this text" : "there are none");
+            return;
+        }
+
+        // One line is the table's head, one names columns without room, one the keys.
+        var room = Math.Max(size.Height - LinesOf(screen).Count - 4, 1);
+        var selected = state.Selected - problems.Count;
+        var first = Math.Max(selected - room + 1, 0);
+        var table = new TextTable([new Column(""), .. columns.Select(Marked)]);
+        for (var i = first; i < Math.Min(first + room, rows.Count); i++)
+            table.Add([i == selected ? "›" : "", .. rows[i].Cells.Select(cell => cell.Shown)]);
+        table.Print(screen);
+    }
+
+    private Column Marked(Column column, int place) =>
+        place == state.SortedBy ? column with { Header = $"{column.Header}↓" } : column;
+
+    private List<TopRow> Sorted(List<TopRow> rows) => [.. rows.OrderBy(row => row.Cells[state.SortedBy].Order)];
+}

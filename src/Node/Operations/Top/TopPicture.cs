@@ -1,0 +1,54 @@
+using Weir.Node.Operations.Requests;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Operations.Top;
+
+/// <summary>Asks the node as long as somebody looks, and keeps what it answered last.</summary>
+/// <param name="changed">Set when there is something new to draw.</param>
+internal sealed class TopPicture(AdminClient client, Signal changed)
+{
+    private readonly Signal _wanted = new();
+    private volatile TopData? _data;
+    private volatile string _failure = "";
+
+    public TopState State { get; } = new();
+
+    /// <summary>Null: no answer has come yet.</summary>
+    public TopData? Data => _data;
+
+    /// <summary>Why there is no newer answer; "" where there is.</summary>
+    public string Failure => _failure;
+
+    public void Press(ConsoleKeyInfo key)
+    {
+        var before = State.View;
+        State.Press(key);
+        if (State.View != before) _wanted.Set(); // dead letters are read only for who looks at them
+    }
+
+    public async Task ReadAsync(CancellationToken cancel)
+    {
+        for (var isWanted = true; ;)
+        {
+            if (isWanted || !State.IsPaused) await ReadOnceAsync(cancel);
+            isWanted = await _wanted.WaitAsync(MembershipLimits.PublishEvery, TimeProvider.System, cancel);
+        }
+    }
+
+    private async Task ReadOnceAsync(CancellationToken cancel)
+    {
+        try
+        {
+            _data = await TopData.ReadAsync(client, State.View, cancel);
+            _failure = "";
+        }
+        catch (Exception failure) when (failure is AdminRefusalException or HttpRequestException
+            || (failure is TaskCanceledException && !cancel.IsCancellationRequested))
+        {
+            _failure = $"no newer answer: {failure.Message}; it is tried again";
+        }
+
+        changed.Set();
+    }
+}

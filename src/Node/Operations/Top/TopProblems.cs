@@ -1,0 +1,67 @@
+using System.Globalization;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Overview;
+
+namespace Weir.Node.Operations.Top;
+
+/// <summary>The problems of the Flow, each with cause and remedy. Where the terminal has no room for all, the selected
+/// one is among those that are shown.</summary>
+/// <param name="now">By the clock of the node that answered.</param>
+internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now)
+{
+    private const string Mark = "› ";
+
+    public int Count => all.Count;
+
+    /// <summary>Those of the Flow that have the filter's text; other views have none.</summary>
+    public static TopProblems Of(TopState state, TopData data) => new(
+        state.View != TopView.Flow ? [] :
+        [
+            .. data.Overview.Problems.Where(problem => new[]
+            {
+                problem.Node, problem.Subject, problem.Cause, problem.Remedy,
+            }.Any(text => text.Contains(state.Filter, StringComparison.OrdinalIgnoreCase))),
+        ], data.Overview.Time);
+
+    public IEnumerable<(string Name, string Value)> DetailsOf(int place)
+    {
+        var problem = all[place];
+        yield return ("problem", problem.Subject);
+        yield return ("node", problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node);
+        yield return ("since", problem.Since is { } since ? TopRows.TimeOf(since) : "-");
+        yield return ("cause", problem.Cause);
+        yield return ("remedy", problem.Remedy);
+    }
+
+    /// <param name="selected">Place of a problem, or behind all of them.</param>
+    /// <param name="room">Lines that they may take, and one more that counts them.</param>
+    public void Print(Screen screen, int selected, int room)
+    {
+        if (all.Count == 0) return;
+        List<List<string>> texts = [.. all.Select(problem => LinesOf(problem, screen))];
+        var last = Math.Min(selected, all.Count - 1);
+        var (first, height) = (last, texts[last].Count);
+        while (first > 0 && height + texts[first - 1].Count <= room) height += texts[--first].Count;
+        while (last + 1 < all.Count && height + texts[last + 1].Count <= room) height += texts[++last].Count;
+        for (var i = first; i <= last; i++)
+        {
+            foreach (var (number, line) in texts[i].Index())
+                screen.Output.WriteLine((i == selected && number == 0 ? Mark : "  ") + line);
+        }
+
+        if (last - first + 1 < all.Count)
+        {
+            var shown = string.Create(CultureInfo.InvariantCulture, $"  {first + 1} to {last + 1} of {all.Count}");
+            screen.WriteLine(TextTable.Shorten($"{shown}: j and k show the others", screen.Width ?? int.MaxValue));
+        }
+
+        screen.WriteLine();
+    }
+
+    private List<string> LinesOf(Problem problem, Screen screen)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        ProblemText.Print(problem, now, screen with { Output = text, Width = screen.Width - Mark.Length });
+        return [.. text.ToString().TrimEnd('\n').Split('\n')];
+    }
+}

@@ -1,0 +1,60 @@
+using Akka.Event;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Platform.Actors;
+
+/// <summary>Writes Akka's log to Weir's own. It takes the place of Akka's logger for standard output, so it also gets
+/// what is said while a system starts and stops.</summary>
+internal sealed class ActorLog : MinimalLogger
+{
+    private const string Part = "akka";
+
+    // Akka makes its logger by name, without arguments, on the thread that creates the system.
+    [ThreadStatic]
+    private static IProcessLog? _next;
+
+    private readonly IProcessLog _log =
+        _next ?? throw new InvalidOperationException($"create the system with {nameof(ActorSystems)}");
+
+    /// <summary>The system that <paramref name="create"/> makes writes to <paramref name="log"/>.</summary>
+    public static T WriteTo<T>(IProcessLog log, Func<T> create)
+    {
+        _next = log;
+        try
+        {
+            return create();
+        }
+        finally
+        {
+            _next = null;
+        }
+    }
+
+    protected override void Log(object message)
+    {
+        if (message is not LogEvent said) return;
+        // Akka's info is about its own machinery. Weir says itself what an operator has to know.
+        var severity = said switch
+        {
+            Error => LogSeverity.Error,
+            Warning => LogSeverity.Warn,
+            _ => LogSeverity.Debug,
+        };
+        if (!_log.IsEnabled(severity)) return;
+        var source = new LogField("source", said.LogSource);
+        if (said.Cause is not { } cause) _log.Write(severity, Part, TextOf(said), source);
+        else _log.Write(severity, Part, TextOf(said), source, new("error", $"{cause.GetType().Name}: {cause.Message}"));
+    }
+
+    private static string TextOf(LogEvent said)
+    {
+        try
+        {
+            return said.Message?.ToString() ?? "";
+        }
+        catch (FormatException) when (said.Message is LogMessage unfit)
+        {
+            return unfit.Format; // this runs on the thread of whoever logs, who must not fault for it
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Akka.Actor;
+using Akka.Actor.Internal;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Platform.Actors;
+
+/// <summary>What all actor systems of Weir have in common: they write to Weir's log, do not wake at rest, and leave
+/// signals and the end of the process to the node.</summary>
+internal static class ActorSystems
+{
+    // Dead letters are not logged: Akka would print the message, which may hold lines or credentials.
+    private static readonly string Common = $$"""
+        akka {
+          loggers = ["{{NameOf<ActorLog>()}}"]
+          stdout-logger-class = "{{NameOf<ActorLog>()}}"
+          loglevel = INFO
+          stdout-loglevel = INFO
+          log-dead-letters = off
+          scheduler.implementation = "{{NameOf<TimerScheduler>()}}"
+          coordinated-shutdown.run-by-clr-shutdown-hook = off
+          coordinated-shutdown.exit-clr = off
+        }
+        """;
+
+    /// <param name="settings">They go before the common ones.</param>
+    /// <param name="setup">What cannot be said as text, such as certificates.</param>
+    public static ActorSystem Create(
+        string name, Config settings, IProcessLog log, TimeProvider time, ActorSystemSetup? setup = null)
+    {
+        var all = settings.WithFallback(ConfigurationFactory.ParseString(Common));
+        // Not ActorSystem.Create: with a setup it also reads app.config, and that fails in a native build.
+        var system = ActorLog.WriteTo(log, () => new ActorSystemImpl(name, all, setup ?? ActorSystemSetup.Empty));
+        if (system.Scheduler is TimerScheduler scheduler) scheduler.Time = time;
+        system.Start();
+        return system;
+    }
+
+    /// <returns>The name by which settings name a class.</returns>
+    public static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
+}

@@ -1,0 +1,47 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Platform.Actors;
+
+/// <summary>The node's own actor system, which has no network. Its agent actor supervises all loops.</summary>
+/// <seealso href="docs/decisions/0033-actor-tree.md"/>
+internal sealed class NodeActors : ISupervision, IAsyncDisposable
+{
+    // No message leaves this system, so it needs no JSON serializer. Owners stop their loops themselves, in the order
+    // that the data needs, so it needs no phases of shutdown.
+    private static readonly string Settings = $"""
+        akka.actor.serializers.json = "{ActorSystems.NameOf<RefusingSerializer>()}"
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        """;
+
+    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationToken _end;
+    private readonly TimeProvider _time;
+    private readonly IActorRef _agent;
+
+    public NodeActors(IProcessLog log, TimeProvider time)
+    {
+        (_time, _end) = (time, _ended.Token);
+        System = ActorSystems.Create("weir", ConfigurationFactory.ParseString(Settings), log, time);
+        _agent = System.ActorOf(BranchActor.CreateProps(depth: 0), "agent");
+    }
+
+    public ActorSystem System { get; }
+
+    /// <exception cref="OperationCanceledException">Also when the system has ended before the loop.</exception>
+    public Task RunAsync(SupervisedLoop supervised, CancellationToken cancel)
+    {
+        var run = new LoopRun(supervised, _time, cancel);
+        _agent.Tell(new BranchActor.Start(run, LoopActor.CreateSupervisedProps(run)), ActorRefs.NoSender);
+        return run.Completion.WaitAsync(_end);
+    }
+
+    /// <summary>Does not wait for loops: one that still runs has been given up by its owner.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await System.Terminate();
+        await _ended.CancelAsync();
+        _ended.Dispose();
+    }
+}

@@ -1,0 +1,27 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Serialization;
+
+namespace Weir.Node.Platform.Actors;
+
+/// <summary>Replaces the serializer that Akka has for all objects: JSON with type names.</summary>
+internal sealed class RefusingSerializer : Serializer
+{
+    /// <summary>Akka passes the settings of the serializer that this one replaces.</summary>
+    public RefusingSerializer(ExtendedActorSystem system, Config _)
+        : base(system)
+    {
+    }
+
+    /// <summary>That of the serializer that it replaces.</summary>
+    public override int Identifier => 1;
+
+    public override bool IncludeManifest => false;
+
+    public override byte[] ToBinary(object obj) =>
+        throw new SerializationException($"{obj.GetType().Name} has no serializer: bind it to one");
+
+    public override object FromBinary(byte[] bytes, Type type) =>
+        throw new SerializationException("a message came as JSON, which Weir does not read");
+}

@@ -1,0 +1,198 @@
+using System.Text.Json;
+using System.Xml;
+using System.Xml.Linq;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Finds keys where AWS' own programs look for them, in the same order: configuration, environment, the token
+/// of a Kubernetes pod, the file of a profile, the container's role, the machine's role.</summary>
+/// <param name="environment">Values of variables; null where one is not set.</param>
+internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> environment, TimeProvider time)
+    : IDisposable
+{
+    private const int AnswerBytesMax = 1 << 20;
+    private const string SessionName = "weir";
+
+    /// <summary>Lent keys are renewed this long before they end.</summary>
+    private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(1);
+
+    /// <summary>Where there is no machine's role, its address answers nothing at all.</summary>
+    private static readonly TimeSpan MachineTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    private readonly HttpClient _http = new(HttpClients.CreateHandler(new HttpClientOptions(), time))
+    {
+        Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax,
+    };
+
+    /// <exception cref="CredentialException">Nothing says it.</exception>
+    public string Region =>
+        FirstOf(options.Region, Variable("AWS_REGION"), Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region
+            ? region : throw new CredentialException("sigv4: no region is known: set region, or AWS_REGION");
+
+    /// <exception cref="CredentialException">There are none, or a role is refused.</exception>
+    public async Task<Expiring<AwsKeys>> FindAsync(CancellationToken cancel)
+    {
+        try
+        {
+            var found = Configured() ?? FromEnvironment() ?? await FromPodAsync(cancel)
+                ?? await FromProfileAsync(cancel) ?? await FromContainerAsync(cancel) ?? await FromMachineAsync(cancel);
+            return options.RoleArn.Length == 0 ? found
+                : await AssumeAsync("AssumeRole", options.RoleArn, found.Value, cancel);
+        }
+        catch (Exception fault) when (fault is JsonException or XmlException or KeyNotFoundException
+            or InvalidOperationException or FormatException)
+        {
+            throw new CredentialException("sigv4: an answer of AWS has no keys"); // the text may hold some
+        }
+        catch (HttpRequestException fault) when (fault is not CredentialException)
+        {
+            throw new CredentialException($"sigv4: {FailureText.Of(fault)}");
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            throw new CredentialException($"sigv4: {fault.Message}");
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private Expiring<AwsKeys>? Configured() => options.AccessKey.Length == 0 ? null
+        : Lasting(options.AccessKey, options.SecretKey.Reveal(), "");
+
+    private Expiring<AwsKeys>? FromEnvironment()
+    {
+        if (options.Profile.Length > 0) return null;
+        var (id, key) = (Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"));
+        return id.Length == 0 || key.Length == 0 ? null : Lasting(id, key, Variable("AWS_SESSION_TOKEN"));
+    }
+
+    private async Task<Expiring<AwsKeys>?> FromPodAsync(CancellationToken cancel)
+    {
+        var (file, role) = (Variable("AWS_WEB_IDENTITY_TOKEN_FILE"), Variable("AWS_ROLE_ARN"));
+        if (file.Length == 0 || role.Length == 0 || options.Profile.Length > 0) return null;
+        var token = await File.ReadAllTextAsync(file, cancel);
+        return await AssumeAsync("AssumeRoleWithWebIdentity", role, null, cancel, ("WebIdentityToken", token.Trim()));
+    }
+
+    private async Task<Expiring<AwsKeys>?> FromProfileAsync(CancellationToken cancel)
+    {
+        var name = FirstOf(options.Profile, Variable("AWS_PROFILE"), "default");
+        var file = FirstOf(
+            Variable("AWS_SHARED_CREDENTIALS_FILE"), Path.Combine(Variable("HOME"), ".aws", "credentials"));
+        var keys = File.Exists(file) ? ReadProfile(await File.ReadAllLinesAsync(file, cancel), name) : [];
+        if (keys.TryGetValue("aws_access_key_id", out var id) && keys.TryGetValue("aws_secret_access_key", out var key))
+            return Lasting(id, key, keys.GetValueOrDefault("aws_session_token", ""));
+        if (options.Profile.Length == 0) return null;
+        throw new CredentialException($"sigv4: {file} has no keys for the profile {name}");
+    }
+
+    private static Dictionary<string, string> ReadProfile(string[] lines, string name)
+    {
+        var (values, isIn) = (new Dictionary<string, string>(StringComparer.Ordinal), false);
+        foreach (var line in lines.Select(line => line.Trim()))
+        {
+            if (line.StartsWith('[')) isIn = line.Trim('[', ']', ' ') == name;
+            else if (isIn && line.Split('=', 2) is [var key, var value]) values[key.Trim()] = value.Trim();
+        }
+
+        return values;
+    }
+
+    private async Task<Expiring<AwsKeys>?> FromContainerAsync(CancellationToken cancel)
+    {
+        var path = Variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+        var address = path.Length > 0 ? $"http://169.254.170.2{path}" : Variable("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+        if (address.Length == 0) return null;
+        var file = Variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
+        var token = file.Length > 0
+            ? (await File.ReadAllTextAsync(file, cancel)).Trim() : Variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+        return ReadKeys(await AskAsync(HttpMethod.Get, address, "Authorization", token, cancel));
+    }
+
+    private async Task<Expiring<AwsKeys>> FromMachineAsync(CancellationToken cancel)
+    {
+        const string Header = "X-aws-ec2-metadata-token";
+        var server = FirstOf(Variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "http://169.254.169.254").TrimEnd('/');
+        var roles = $"{server}/latest/meta-data/iam/security-credentials/";
+        using var timeout = new CancellationTokenSource(MachineTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        try
+        {
+            var token = await AskAsync(
+                HttpMethod.Put, $"{server}/latest/api/token", $"{Header}-ttl-seconds", "60", either.Token);
+            var role = await AskAsync(HttpMethod.Get, roles, Header, token, either.Token);
+            return ReadKeys(await AskAsync(HttpMethod.Get, roles + role.Trim(), Header, token, either.Token));
+        }
+        catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            throw new CredentialException("sigv4: no keys were found: set access_key and secret_key, "
+                + "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or profile, or give the machine a role");
+        }
+    }
+
+    /// <summary>Takes on a role.</summary>
+    /// <param name="keys">Sign the request; null where a token does.</param>
+    private async Task<Expiring<AwsKeys>> AssumeAsync(
+        string action, string role, AwsKeys? keys, CancellationToken cancel, params (string, string)[] more)
+    {
+        var form = new Dictionary<string, string>
+        {
+            ["Action"] = action, ["Version"] = "2011-06-15", ["RoleArn"] = role, ["RoleSessionName"] = SessionName,
+        };
+        foreach (var (name, value) in more) form[name] = value;
+        var address = FirstOf(Variable("AWS_ENDPOINT_URL_STS"), $"https://sts.{Region}.amazonaws.com/");
+        using var content = new FormUrlEncodedContent(form);
+        using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
+        var hash = AwsSignature.HashOf(await content.ReadAsByteArrayAsync(cancel));
+        if (keys is not null) AwsSignature.Sign(request, hash, keys, Region, "sts", time.GetUtcNow());
+        using var answer = await _http.SendAsync(request, cancel);
+        var body = XDocument.Parse(await answer.Content.ReadAsStringAsync(cancel));
+        if (!answer.IsSuccessStatusCode)
+            throw new CredentialException($"sigv4: the role {role} cannot be taken on: {TextOf(body, "Message")}");
+        return Lent(TextOf(body, "AccessKeyId"), TextOf(body, "SecretAccessKey"), TextOf(body, "SessionToken"),
+            TextOf(body, "Expiration"));
+    }
+
+    private async Task<string> AskAsync(
+        HttpMethod method, string address, string header, string value, CancellationToken cancel)
+    {
+        using var request = new HttpRequestMessage(method, address);
+        if (value.Length > 0) request.Headers.TryAddWithoutValidation(header, value);
+        using var answer = await _http.SendAsync(request, cancel);
+        if (!answer.IsSuccessStatusCode)
+            throw new CredentialException($"sigv4: {address} answered {(int)answer.StatusCode}");
+        return await answer.Content.ReadAsStringAsync(cancel);
+    }
+
+    private Expiring<AwsKeys> ReadKeys(string json)
+    {
+        using var document = JsonDocument.Parse(json);
+        string Text(string name) => document.RootElement.GetProperty(name).GetString() ?? "";
+        return Lent(Text("AccessKeyId"), Text("SecretAccessKey"), Text("Token"), Text("Expiration"));
+    }
+
+    private static string TextOf(XDocument document, string name) =>
+        document.Descendants().First(element => element.Name.LocalName == name).Value;
+
+    private Expiring<AwsKeys> Lent(string id, string key, string token, string expires) => new(
+        new AwsKeys(id, new Secret(key), new Secret(token)),
+        DateTimeOffset.Parse(expires, System.Globalization.CultureInfo.InvariantCulture) - time.GetUtcNow()
+            - ExpiryMargin);
+
+    private static Expiring<AwsKeys> Lasting(string id, string key, string token) =>
+        new(new AwsKeys(id, new Secret(key), new Secret(token)), TimeSpan.MaxValue);
+
+    private string Variable(string name) => environment(name) ?? "";
+
+    private static string FirstOf(params ReadOnlySpan<string> texts)
+    {
+        foreach (var text in texts)
+            if (text.Length > 0) return text;
+        return "";
+    }
+}

@@ -1,0 +1,180 @@
+using System.Net.Security;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Holds the connections of a client, and takes new ones when they are in doubt: a file of
+/// <c>tls_config</c> has changed, or a request to their server got no answer.</summary>
+/// <remarks>HTTP/2 keeps a connection when a request on it times out, so a silent one would be used again and again.
+/// Pings find that too, but servers of gRPC send a client away that pings more often than every five minutes.</remarks>
+internal sealed class ConnectionsHandler : HttpMessageHandler
+{
+    /// <summary>Servers with a pool of their own. With one more, all pools begin anew.</summary>
+    private const int ServersApartMax = 256;
+
+    /// <summary>How long a connection serves before a new one asks DNS again.</summary>
+    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(15);
+
+    /// <summary>Whoever asks a server once a minute finds its connection open.</summary>
+    private static readonly TimeSpan ConnectionIdleMax = TimeSpan.FromMinutes(5);
+
+    // As the clients of Kubernetes have them.
+    private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly Lock _gate = new();
+    private readonly HttpClientOptions _options;
+    private readonly TlsOptions _tls;
+    private readonly bool _pings;
+    private readonly ConfiguredProxy? _proxy;
+    private readonly WatchedFiles _files;
+
+    // The runtime cannot close the connections to one server of a pool. So that server moves to a pool of its own,
+    // and the others, such as the targets of a scrape, keep their connections. Null: made at its next request.
+    private readonly Dictionary<(string Host, int Port), Pool?> _apart = [];
+    private Pool? _shared;
+    private TlsMaterial? _material;
+    private bool _isDisposed;
+
+    /// <param name="pings">Whether connections of HTTP/2 are pinged while they carry streams.</param>
+    /// <exception cref="ComponentException">A certificate cannot be read.</exception>
+    public ConnectionsHandler(HttpClientOptions options, bool pings)
+    {
+        (_options, _tls, _pings) = (options, options.Tls ?? new TlsOptions(), pings);
+        _proxy = ConfiguredProxy.From(options.Proxy);
+        _files = TlsMaterial.Watch(_tls);
+        _material = new TlsMaterial(_tls);
+    }
+
+    private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0;
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
+        if (!DialsItself) _proxy?.Authorize(request);
+        var server = (request.RequestUri!.IdnHost, request.RequestUri.Port);
+        var pool = Enter(server);
+        try
+        {
+            return await pool.Connections.SendAsync(request, cancel);
+        }
+        catch (OperationCanceledException) when (!_pings && MayBeHttp2(request))
+        {
+            SetApart(server, pool); // HTTP/1.1 closes its connection with the request
+            throw;
+        }
+        catch (HttpRequestException refused) when (refused.HttpRequestError == HttpRequestError.ProxyTunnelError)
+        {
+            SetApart(server, pool); // the runtime would ask again on that connection, without the password
+            throw;
+        }
+        finally
+        {
+            lock (_gate) pool.Leave();
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            LeaveAll();
+        }
+
+        base.Dispose(disposing);
+    }
+
+    private static bool MayBeHttp2(HttpRequestMessage request) =>
+        request.Version.Major >= 2 && (request.RequestUri!.Scheme == Uri.UriSchemeHttps
+            || request.VersionPolicy != HttpVersionPolicy.RequestVersionOrLower);
+
+    /// <exception cref="CredentialException">The files have changed, and cannot be used.</exception>
+    private Pool Enter((string Host, int Port) server)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_files.HaveChanged())
+            {
+                _material = null;
+                LeaveAll();
+            }
+
+            try
+            {
+                _material ??= new TlsMaterial(_tls);
+            }
+            catch (ComponentException unusable)
+            {
+                throw new CredentialException(unusable.Message);
+            }
+
+            var pool = _apart.ContainsKey(server)
+                ? _apart[server] ??= new Pool(CreateSockets(_material.ToClientOptions()))
+                : _shared ??= new Pool(CreateSockets(_material.ToClientOptions()));
+            pool.Enter();
+            return pool;
+        }
+    }
+
+    /// <param name="doubted">The pool that the failed request was in.</param>
+    private void SetApart((string Host, int Port) server, Pool doubted)
+    {
+        lock (_gate)
+        {
+            var isApart = _apart.TryGetValue(server, out var own);
+            if (doubted != (isApart ? own : _shared)) return; // another request has failed before
+            own?.Leave();
+            _apart[server] = null;
+            if (_apart.Count > ServersApartMax) LeaveAll();
+        }
+    }
+
+    private void LeaveAll()
+    {
+        foreach (var pool in _apart.Values) pool?.Leave();
+        _apart.Clear();
+        _shared?.Leave();
+        _shared = null;
+    }
+
+    private SocketsHttpHandler CreateSockets(SslClientAuthenticationOptions tls) => new()
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ActivityHeadersPropagator = null,
+        EnableMultipleHttp2Connections = true, // a server allows so many requests on one, and logs are followed
+        PooledConnectionLifetime = ConnectionLifetime,
+        PooledConnectionIdleTimeout = ConnectionIdleMax,
+        KeepAlivePingDelay = _pings ? PingDelay : Timeout.InfiniteTimeSpan,
+        KeepAlivePingTimeout = PingTimeout,
+        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+        SslOptions = tls,
+        ConnectCallback = DialsItself ? new Dialer(_proxy, _options, tls).ConnectAsync : ConnectAsync,
+        UseProxy = _proxy is not null && !DialsItself,
+        Proxy = DialsItself ? null : _proxy,
+    };
+
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
+        return await Dialer.DialAsync(context.DnsEndPoint, cancel);
+    }
+
+    /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>
+    private sealed class Pool(SocketsHttpHandler sockets)
+    {
+        // The handler is the first, and each request that waits for its answer is one. Under the handler's gate.
+        private int _users = 1;
+
+        public HttpMessageInvoker Connections { get; } = new(sockets);
+
+        public void Enter() => _users++;
+
+        public void Leave()
+        {
+            if (--_users == 0) Connections.Dispose();
+        }
+    }
+}

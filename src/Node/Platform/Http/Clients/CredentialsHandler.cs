@@ -1,0 +1,29 @@
+using System.Net;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Adds what the configured server, and only that one, may see: credentials and configured headers.</summary>
+internal sealed class CredentialsHandler(Credentials? credentials, HttpClientOptions options, HttpMessageHandler inner)
+    : DelegatingHandler(inner)
+{
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
+        foreach (var (name, _) in options.HttpHeaders) request.Headers.Remove(name);
+        request.Headers.Remove(AwsSignature.TokenHeader);
+        if (RedirectHandler.LeftOrigin(request)) return await base.SendAsync(request, cancel);
+        if (credentials is not null) await credentials.AddToAsync(request, cancel);
+        foreach (var (name, values) in options.HttpHeaders)
+            request.Headers.TryAddWithoutValidation(name, values.Select(value => value.Reveal()));
+
+        var response = await base.SendAsync(request, cancel);
+        if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden) credentials?.Refused();
+        return response;
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) credentials?.Dispose();
+        base.Dispose(disposing);
+    }
+}

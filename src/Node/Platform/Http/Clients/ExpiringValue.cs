@@ -1,0 +1,40 @@
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>What was fetched, and how long it may be used.</summary>
+internal sealed record Expiring<T>(T Value, TimeSpan Lasts);
+
+/// <summary>Fetches a token or a key when it is needed, keeps it while it lasts, then fetches it again.</summary>
+/// <remarks>Any thread; one fetch at a time.</remarks>
+internal sealed class ExpiringValue<T>(Func<CancellationToken, Task<Expiring<T>>> fetch, TimeProvider time)
+    : IDisposable
+{
+    private readonly SemaphoreSlim _gate = new(1);
+    private volatile Kept? _kept;
+
+    public async ValueTask<T> GetAsync(CancellationToken cancel)
+    {
+        if (_kept is { } kept && IsFresh(kept)) return kept.Fetched.Value;
+        await _gate.WaitAsync(cancel);
+        try
+        {
+            if (_kept is { } other && IsFresh(other)) return other.Fetched.Value;
+            var fetched = await fetch(cancel);
+            _kept = new Kept(fetched, time.GetTimestamp());
+            return fetched.Value;
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <summary>It is worth nothing any more, although its time has not come.</summary>
+    public void Forget() => _kept = null;
+
+    public void Dispose() => _gate.Dispose();
+
+    private bool IsFresh(Kept kept) => time.GetElapsedTime(kept.Since) < kept.Fetched.Lasts;
+
+    /// <param name="Since">When it came (<see cref="TimeProvider.GetTimestamp"/>): the wall clock may be set.</param>
+    private sealed record Kept(Expiring<T> Fetched, long Since);
+}

@@ -1,0 +1,40 @@
+using System.Net;
+using System.Reflection;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Makes HTTP clients from a configuration's options.</summary>
+public static class HttpClients
+{
+    /// <summary>What Weir calls itself: <c>weir/0.1.0</c>.</summary>
+    public static string UserAgent { get; } =
+        "weir/" + typeof(HttpClients).Assembly.GetName().Version!.ToString(3);
+
+    /// <summary>Makes a client without a timeout: each caller states its own.</summary>
+    /// <exception cref="ComponentException">A certificate cannot be read.</exception>
+    public static HttpClient Create(HttpClientOptions options, TimeProvider time) =>
+        Create(options, time, pings: false);
+
+    /// <inheritdoc cref="Create(HttpClientOptions, TimeProvider)"/>
+    /// <param name="pings">For answers that are followed for long: connections of HTTP/2 are pinged.</param>
+    internal static HttpClient Create(HttpClientOptions options, TimeProvider time, bool pings) =>
+        new(CreateHandler(options, time, pings))
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            DefaultRequestVersion = VersionOf(options),
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
+            DefaultRequestHeaders = { { "User-Agent", UserAgent } },
+        };
+
+    internal static Version VersionOf(HttpClientOptions options) =>
+        options.EnableHttp2 ? HttpVersion.Version20 : HttpVersion.Version11;
+
+    internal static HttpMessageHandler CreateHandler(HttpClientOptions options, TimeProvider time, bool pings = false)
+    {
+        var connections = new ConnectionsHandler(options, pings);
+        HttpMessageHandler handler = new CredentialsHandler(Credentials.From(options, time), options, connections);
+        return options.FollowRedirects ? new RedirectHandler(handler) : handler;
+    }
+}

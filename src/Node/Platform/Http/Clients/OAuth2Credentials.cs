@@ -1,0 +1,68 @@
+using System.Net;
+using System.Net.Http.Headers;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Tokens of OAuth 2.0's client credentials grant.</summary>
+internal sealed class OAuth2Credentials : TokenCredentials
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly OAuth2Options _options;
+    private readonly TimeProvider _time;
+    private readonly SecretFile _secret;
+    private bool _inForm;
+
+    public OAuth2Credentials(OAuth2Options options, TimeProvider time)
+        : base("oauth2", HttpClients.Create(
+            new HttpClientOptions { Tls = options.Tls, Proxy = options.Proxy }, time), time)
+    {
+        _options = options;
+        _time = time;
+        _secret = new SecretFile("client_secret_file", options.ClientSecret, options.ClientSecretFile);
+    }
+
+    protected override async Task<Expiring<AuthenticationHeaderValue>> FetchAsync(CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(RequestTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        try
+        {
+            using var answer = await AskAsync(_inForm, either.Token);
+            if (answer.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest) || _inForm)
+                return await ReadAsync(answer, either.Token);
+            // Some servers know the client's secret in the form only; what works is kept.
+            using var second = await AskAsync(inForm: true, either.Token);
+            var token = await ReadAsync(second, either.Token);
+            _inForm = true;
+            return token;
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
+        {
+            throw new CredentialException($"oauth2: no token within {RequestTimeout.TotalSeconds} s");
+        }
+        catch (HttpRequestException fault) when (fault is not CredentialException)
+        {
+            throw new CredentialException($"oauth2: {FailureText.Of(fault)}");
+        }
+    }
+
+    private async Task<HttpResponseMessage> AskAsync(bool inForm, CancellationToken cancel)
+    {
+        var secret = await _secret.ReadAsync(cancel);
+        var form = new Dictionary<string, string>(_options.EndpointParameters)
+        {
+            ["grant_type"] = "client_credentials",
+        };
+        if (_options.Scopes.Count > 0) form["scope"] = string.Join(' ', _options.Scopes);
+        if (inForm) (form["client_id"], form["client_secret"]) = (_options.ClientId, secret);
+        using var request = new HttpRequestMessage(HttpMethod.Post, HttpAddress.Parse(_options.TokenUrl))
+        {
+            Content = new FormUrlEncodedContent(form),
+        };
+        var (user, password) = (WebUtility.UrlEncode(_options.ClientId), WebUtility.UrlEncode(secret));
+        if (!inForm) request.Headers.Authorization = Basic(user, password);
+        return await Http.SendAsync(request, cancel);
+    }
+}

@@ -1,0 +1,200 @@
+using System.Net;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Who may ask the admin listener, and how much. Credentials follow a reload; TLS is fixed when the listener
+/// starts.</summary>
+/// <remarks>
+/// The <c>http</c> block's user name and password decide where they are configured; the token counts there too. Without
+/// them everything but the probes and the files of the page needs the token, as soon as there is one or the address is
+/// not loopback. Pages of others get nothing: <see cref="AllowedHosts"/> and <see cref="RequestOrigin"/> say why. They
+/// do not know the token, so what carries it passes.
+/// </remarks>
+/// <param name="isPublic">The address is not loopback.</param>
+public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool isPublic, TimeProvider time)
+{
+    /// <summary>Said where <see cref="IsShut"/>.</summary>
+    public const string ShutText = "this node listens on a public address and has no token, so it answers little but "
+        + $"probes: start it with --server.http.token-file or {AdminToken.Variable}, or let it listen on 127.0.0.1";
+
+    private const string MetricsHint =
+        "; --server.http.metrics-public opens /metrics to everybody who reaches this address";
+
+    /// <summary>Bytes of a request's body to the API; the store's push takes more.</summary>
+    private const long ApiBodyMax = 1 << 20;
+
+    private const string ApiPrefix = "/api/";
+
+    private readonly RequestRate _api = new(perSecond: 50, burst: 200, time);
+    private readonly RequestRate _refusals = new(perSecond: 5, burst: 50, time);
+    private volatile HttpBlockOptions _options = options;
+
+    /// <summary>Who listens on loopback, and has no token.</summary>
+    public AdminAccess(HttpBlockOptions options)
+        : this(options, AdminToken.None(), isPublic: false, TimeProvider.System)
+    {
+    }
+
+    private enum Caller : byte
+    {
+        Unknown, HasPassword, HasToken,
+    }
+
+    public AllowedHosts Hosts { get; init; } = new(IPAddress.Loopback);
+
+    /// <summary>Everybody who reaches the listener may read <c>/metrics</c>.</summary>
+    public bool MetricsArePublic { get; init; }
+
+    /// <summary>Likewise Promtail's <c>/targets</c>.</summary>
+    public bool TargetsArePublic { get; init; }
+
+    /// <summary>Counts what is refused.</summary>
+    public MetricRegistry Metrics { get; init; } = new();
+
+    public bool UsesTls => _options.Tls is not null;
+
+    public bool NeedsToken => isPublic || token.IsSet;
+
+    /// <summary>What the node's own requests to itself carry; null where they need nothing.</summary>
+    public string? OwnToken => NeedsToken ? token.Own : null;
+
+    /// <summary>Nobody can ask anything but the probes: an operator has to set a token.</summary>
+    public bool IsShut => isPublic && !token.IsSet && _options.Auth?.Basic is null;
+
+    public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_options.Tls!);
+
+    public void Apply(HttpBlockOptions options) => _options = options;
+
+    /// <summary>Reads the token's file again.</summary>
+    /// <param name="refused">Why it cannot be taken: the former one stays.</param>
+    public bool TryReload(out string refused)
+    {
+        refused = "";
+        try
+        {
+            token.Reload();
+            return true;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            refused = unreadable.Message;
+            return false;
+        }
+    }
+
+    /// <summary>Lets a request through, or answers 401, 403 or 429.</summary>
+    public Task CheckAsync(HttpContext context, RequestDelegate next)
+    {
+        var request = context.Request;
+        var caller = CallerOf(request);
+        if (caller == Caller.Unknown && NeedsCredentials(request.Path)) return ChallengeAsync(context);
+        if (caller == Caller.Unknown && !(isPublic && IsOpen(request.Path))
+            && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
+        {
+            // A probe comes by whatever name its supervisor or proxy has for the node.
+            if (IsProbe(request.Path)) return AnswerWithStatusAloneAsync(context, next);
+            return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
+                $"forbidden: this node is not asked as \"{request.Host.Value}\", so a web page may have sent this: "
+                + "ask it by its address, or start it with --server.http.allowed-hosts and that name");
+        }
+
+        if (caller != Caller.HasToken && RequestOrigin.IsForeign(request, ChangesState(request)))
+        {
+            return RefuseAsync(context, StatusCodes.Status403Forbidden, "origin",
+                "forbidden: a web page of another origin has sent this; "
+                + "a proxy in front has to pass on the Host that it was asked for");
+        }
+
+        if (!request.Path.StartsWithSegments(ApiPrefix.TrimEnd('/'), StringComparison.OrdinalIgnoreCase))
+            return next(context);
+        if (!_api.TryTake()) return TooManyAsync(context);
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
+            body.MaxRequestBodySize = ApiBodyMax;
+        return next(context);
+    }
+
+    /// <summary>The text may name files and endpoints, and a web page may be who asks.</summary>
+    private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next)
+    {
+        var body = context.Response.Body;
+        using var held = new MemoryStream();
+        context.Response.Body = held;
+        await next(context);
+        context.Response.Body = body;
+        var isReady = context.Response.StatusCode == StatusCodes.Status200OK
+            && !context.Request.Path.Equals(ProbePaths.Healthy, StringComparison.OrdinalIgnoreCase);
+        if (isReady) await body.WriteAsync(held.ToArray()); // a fixed text, which some probes compare
+        else
+        {
+            await AdminServer.TextAsync(
+                context, context.Response.StatusCode, "ask by the node's address for more than the status");
+        }
+    }
+
+    private Caller CallerOf(HttpRequest request) =>
+        token.IsCarriedBy(request) ? Caller.HasToken
+        : _options.Auth?.Basic is { } basic && RequestCredentials.IsPassword(request, basic) ? Caller.HasPassword
+        : Caller.Unknown;
+
+    private bool NeedsCredentials(PathString path)
+    {
+        if (IsShared(path)) return false;
+        return _options.Auth is { Basic: not null } auth
+            ? NeedsPassword(auth.Filter, path) : NeedsToken && !IsProbe(path) && !PagePaths.Contains(path);
+    }
+
+    /// <summary>Whether whoever reaches a public address may ask for it, by any name: it shows nothing that is
+    /// secret.</summary>
+    private bool IsOpen(PathString path) =>
+        IsProbe(path) || PagePaths.Contains(path) || IsShared(path);
+
+    private bool IsShared(PathString path) => (MetricsArePublic && IsMetrics(path))
+        || (TargetsArePublic && path.Equals(ProbePaths.Targets, StringComparison.OrdinalIgnoreCase));
+
+    private Task ChallengeAsync(HttpContext context)
+    {
+        var isBasic = _options.Auth?.Basic is not null;
+        context.Response.Headers.WWWAuthenticate = isBasic ? "Basic realm=\"weir\"" : "Bearer realm=\"weir\"";
+        var text = IsShut ? $"unauthorized: {ShutText}"
+            : isBasic ? "unauthorized: this path needs the user name and password of the http block, or the token"
+            : "unauthorized: send the node's token, Authorization: Bearer …";
+        return RefuseAsync(context, StatusCodes.Status401Unauthorized, "credentials",
+            IsMetrics(context.Request.Path) ? text + MetricsHint : text);
+    }
+
+    private Task RefuseAsync(HttpContext context, int status, string reason, string text)
+    {
+        Metrics.Counter("weir_admin_refused_requests_total",
+            "Requests to the admin endpoint that were refused, by reason.", "reason").With(reason).Increment();
+        return _refusals.TryTake() ? AdminServer.TextAsync(context, status, text) : TooManyAsync(context);
+    }
+
+    private static Task TooManyAsync(HttpContext context)
+    {
+        context.Response.Headers.RetryAfter = "1";
+        return AdminServer.TextAsync(context, StatusCodes.Status429TooManyRequests,
+            "too many requests: wait a second");
+    }
+
+    private static bool IsProbe(PathString path) =>
+        ProbePaths.All.Any(probe => path.Equals(probe, StringComparison.OrdinalIgnoreCase));
+
+    private static bool IsMetrics(PathString path) =>
+        path.Equals(ProbePaths.Metrics, StringComparison.OrdinalIgnoreCase);
+
+    private static bool ChangesState(HttpRequest request) =>
+        !HttpMethods.IsGet(request.Method)
+        || request.Path.StartsWithSegments(ProbePaths.Reload, StringComparison.OrdinalIgnoreCase);
+
+    private static bool NeedsPassword(HttpFilterOptions filter, PathString path)
+    {
+        if (filter.Paths.Count == 0) return true;
+        // Routes are found whatever the case of their letters: a prefix must not be got around that way.
+        var named = filter.Paths.Any(prefix =>
+            path.Value?.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) == true);
+        return named == filter.AuthenticateMatchingPaths;
+    }
+}

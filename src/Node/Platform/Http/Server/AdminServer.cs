@@ -1,0 +1,125 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Diagnostics;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Weir.Node.Platform.Logging;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>A part of the node that answers requests on the admin listener.</summary>
+public interface IAdminRoutes
+{
+    void Map(IEndpointRouteBuilder routes);
+}
+
+/// <summary>The node's HTTP listener: health, metrics, the API and, where it is on, the embedded store.</summary>
+/// <remarks>Binds to loopback unless told otherwise. TLS and basic authentication follow the <c>http</c>
+/// block.</remarks>
+public sealed class AdminServer : IAsyncDisposable
+{
+    /// <summary>Largest request body: what Loki takes in one push.</summary>
+    private const long BodyMax = 100L * 1024 * 1024;
+
+    private const int ConnectionsMax = 1024;
+
+    private readonly WebApplication _application;
+
+    /// <param name="lineMax">Bytes of a request's first line.</param>
+    public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.Limits.MaxRequestBodySize = BodyMax;
+            kestrel.Limits.MaxRequestLineSize = lineMax;
+            kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
+            kestrel.Listen(address, listen =>
+            {
+                listen.Protocols = HttpProtocols.Http1;
+                if (access.UsesTls) listen.UseHttps(access.Tls());
+            });
+        });
+        builder.WebHost.UseKestrelHttpsConfiguration();
+        builder.Services.AddRoutingCore();
+        ListenSockets.AddTo(builder.Services);
+        _application = builder.Build();
+        _application.UseWebSockets();
+        _application.Use((context, next) => Front is { } front ? front(context, next) : next(context));
+        _application.Use(access.CheckAsync);
+        _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
+        _application.Use(RefuseMalformedAsync);
+    }
+
+    /// <summary>Gets each request before the node's own credentials are asked for. Set it before the start.</summary>
+    internal Func<HttpContext, RequestDelegate, Task>? Front { get; set; }
+
+    /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
+    public Uri Address => new(_application.Urls.First());
+
+    /// <exception cref="IOException">The address is taken or not of this host.</exception>
+    public async Task StartAsync(IEnumerable<IAdminRoutes> parts, CancellationToken cancel)
+    {
+        foreach (var part in parts) part.Map(_application);
+        try
+        {
+            await _application.StartAsync(cancel);
+        }
+        catch (IOException taken) when (taken.InnerException is AddressInUseException)
+        {
+            throw new IOException(
+                $"{taken.Message.TrimEnd('.')}: stop what listens there, or give another address "
+                + "(--server.http.listen-addr)", taken);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+        await _application.StopAsync(deadline.Token);
+        await _application.DisposeAsync();
+    }
+
+    /// <summary>Otherwise an operator would see a bare 500.</summary>
+    private static Task NameFailureAsync(HttpContext context)
+    {
+        var failure = context.Features.Get<IExceptionHandlerFeature>()!.Error;
+        return failure is Microsoft.AspNetCore.Http.BadHttpRequestException refused
+            ? TextAsync(context, refused.StatusCode, refused.Message)
+            : TextAsync(context, StatusCodes.Status500InternalServerError,
+                $"this is a defect of Weir, please report it: {failure.GetType().Name}: {failure.Message}");
+    }
+
+    /// <summary>A body that is no form, or no JSON as announced, is the client's mistake.</summary>
+    private static async Task RefuseMalformedAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context);
+        }
+        catch (InvalidDataException malformed)
+        {
+            await TextAsync(context, StatusCodes.Status400BadRequest, malformed.Message);
+        }
+    }
+
+    /// <summary>Answers JSON.</summary>
+    /// <param name="options">Null: those of all answers.</param>
+    public static Task JsonAsync<T>(HttpContext context, T answer, JsonSerializerOptions? options = null) =>
+        context.Response.WriteAsJsonAsync(answer, JsonText.TypeOf<T>(options));
+
+    /// <summary>Answers JSON as other programs answer it: names as they are, in one line.</summary>
+    public static Task JsonAsync(HttpContext context, JsonObject answer) =>
+        JsonAsync(context, answer, JsonText.Foreign);
+
+    /// <summary>Answers a line of text.</summary>
+    public static Task TextAsync(HttpContext context, int status, string text)
+    {
+        context.Response.StatusCode = status;
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        return context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text + "\n")).AsTask();
+    }
+}

@@ -1,0 +1,126 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>TLS of the admin listener, from the <c>http.tls</c> block.</summary>
+internal static class AdminTls
+{
+    private static readonly string[] VersionNames = ["TLS10", "TLS11", "TLS12", "TLS13"];
+
+#pragma warning disable SYSLIB0039, CA5397, CA5398 // the operator's file asks for these versions by name
+    private static readonly SslProtocols[] Versions =
+        [SslProtocols.Tls, SslProtocols.Tls11, SslProtocols.Tls12, SslProtocols.Tls13];
+#pragma warning restore SYSLIB0039, CA5397, CA5398
+
+    /// <summary>Files that change are read again at the next handshake. While they cannot be used, as in the middle of
+    /// a renewal, what was read before stays.</summary>
+    /// <exception cref="IOException">A certificate or key cannot be read, is malformed, or they do not
+    /// match.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
+    public static HttpsConnectionAdapterOptions Load(HttpTlsOptions options)
+    {
+        _ = TryParseClientAuth(options.ClientAuthType, out var mode, out var verify);
+        _ = TryParseVersions(options.MinVersion, options.MaxVersion, out var protocols);
+        var (gate, files) = (new Lock(), new WatchedFiles(options.CertFile, options.KeyFile, options.ClientCaFile));
+        var current = Read(options);
+        return new HttpsConnectionAdapterOptions
+        {
+            // Kestrel wants to be given a certificate. The context takes its place.
+            ServerCertificate = current.Own.TargetCertificate,
+            OnAuthenticate = (_, handshake) =>
+            {
+                lock (gate) current = files.HaveChanged() ? TryRead(options) ?? current : current;
+                (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, current.Own);
+                // A resumed session has forgotten the client's intermediate authorities.
+                handshake.AllowTlsResume = !verify;
+            },
+            ClientCertificateMode = mode,
+            SslProtocols = protocols,
+            ClientCertificateValidation = (certificate, shown, _) =>
+                !verify || IsTrusted(certificate, shown, current.Authorities),
+        };
+    }
+
+    public static bool TryParseClientAuth(string name, out ClientCertificateMode mode, out bool verify)
+    {
+        (mode, verify, var known) = name switch
+        {
+            "" or "NoClientCert" => (ClientCertificateMode.NoCertificate, false, true),
+            "RequestClientCert" => (ClientCertificateMode.AllowCertificate, false, true),
+            "RequireAnyClientCert" => (ClientCertificateMode.RequireCertificate, false, true),
+            "VerifyClientCertIfGiven" => (ClientCertificateMode.AllowCertificate, true, true),
+            "RequireAndVerifyClientCert" => (ClientCertificateMode.RequireCertificate, true, true),
+            _ => (ClientCertificateMode.NoCertificate, false, false),
+        };
+        return known;
+    }
+
+    public static bool TryParseVersions(string least, string most, out SslProtocols protocols)
+    {
+        protocols = SslProtocols.None;
+        var first = IndexOf(least.Length == 0 ? "TLS12" : least);
+        var last = most.Length == 0 ? VersionNames.Length - 1 : IndexOf(most);
+        if (first < 0 || last < first) return false;
+        for (var i = first; i <= last; i++) protocols |= Versions[i];
+        return true;
+    }
+
+    /// <param name="version">Go's own name, <c>VersionTLS12</c>, is what Alloy's <c>loki.source.api</c> takes.</param>
+    private static int IndexOf(string version) =>
+        Array.FindIndex(VersionNames, name => name == version || $"Version{name}" == version);
+
+    private static Material Read(HttpTlsOptions options)
+    {
+        try
+        {
+            var pem = options.CertPem.Length > 0 ? options.CertPem : File.ReadAllText(options.CertFile);
+            var key = options.KeyPem.IsEmpty ? File.ReadAllText(options.KeyFile) : options.KeyPem.Reveal();
+            return new Material(CertificateChain.Of(pem, key), Authorities(options));
+        }
+        catch (CryptographicException unusable)
+        {
+            throw new IOException($"http.tls: certificate and key cannot be used: {unusable.Message}", unusable);
+        }
+    }
+
+    private static Material? TryRead(HttpTlsOptions options)
+    {
+        try
+        {
+            var read = Read(options);
+            // An empty file is one that is being written. Without authorities, all those of the host would count.
+            return options.ClientCaFile.Length > 0 && read.Authorities.Count == 0 ? null : read;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private static X509Certificate2Collection Authorities(HttpTlsOptions options)
+    {
+        var authorities = new X509Certificate2Collection();
+        if (options.ClientAuthorities.Length > 0) authorities.ImportFromPem(options.ClientAuthorities);
+        else if (options.ClientCaFile.Length > 0) authorities.ImportFromPemFile(options.ClientCaFile);
+        return authorities;
+    }
+
+    /// <param name="shown">Has the intermediate authorities that the client has sent.</param>
+    private static bool IsTrusted(
+        X509Certificate2 certificate, X509Chain? shown, X509Certificate2Collection authorities)
+    {
+        using var chain = new X509Chain();
+        // Without authorities of its own, those of the host count.
+        if (authorities.Count > 0) chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        if (shown is not null) chain.ChainPolicy.ExtraStore.AddRange(shown.ChainPolicy.ExtraStore);
+        return chain.Build(certificate);
+    }
+
+    private sealed record Material(SslStreamCertificateContext Own, X509Certificate2Collection Authorities);
+}

@@ -1,0 +1,15 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Lets an HTTP listener take over the socket that systemd holds for its address.</summary>
+internal static class ListenSockets
+{
+    public static void AddTo(IServiceCollection services) => services.Configure<SocketTransportOptions>(sockets =>
+        sockets.CreateBoundListenSocket = static address =>
+            (address is IPEndPoint endpoint ? HandedSockets.OfProcess.Find(endpoint, SocketType.Stream) : null)
+            ?? SocketTransportOptions.CreateDefaultBoundListenSocket(address));
+}

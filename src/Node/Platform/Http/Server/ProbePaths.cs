@@ -1,0 +1,16 @@
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Paths of the admin endpoint that have rules of their own for access.</summary>
+internal static class ProbePaths
+{
+    public const string Reload = "/-/reload";
+    public const string Metrics = "/metrics";
+    public const string Targets = "/targets";
+
+    public const string Ready = "/-/ready";
+    public const string LokiReady = "/ready";
+    public const string Healthy = "/-/healthy";
+
+    /// <summary>What supervisors and load balancers ask, without credentials.</summary>
+    public static readonly IReadOnlyList<string> All = [Ready, LokiReady, Healthy];
+}

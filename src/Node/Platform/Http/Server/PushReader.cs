@@ -1,0 +1,55 @@
+using System.IO.Compression;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Reads the body of a push, whatever it is packed in.</summary>
+internal static class PushReader
+{
+    /// <summary>Taken for a body before any of it has come: a claimed length costs the client nothing.</summary>
+    private const int BufferMin = 16 * 1024;
+
+    /// <summary>A body is there twice for a moment: when its buffer grows, and when it is decoded.</summary>
+    private const int Copies = 2;
+
+    /// <param name="bytesMax">Of the body, unpacked.</param>
+    /// <param name="share">Holds what the body takes, before it takes it.</param>
+    /// <exception cref="PushException">It is larger, or no valid gzip.</exception>
+    /// <exception cref="PushesBusyException">Other pushes hold too much.</exception>
+    public static async Task<ReadOnlyMemory<byte>> ReadAsync(
+        HttpContext context, long bytesMax, PushShare share, CancellationToken cancel)
+    {
+        var encoding = context.Request.Headers.ContentEncoding.ToString();
+        await using var source = encoding switch
+        {
+            "" or "snappy" => context.Request.Body,
+            "gzip" => new GZipStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
+            "deflate" => new ZLibStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
+            _ => throw new PushException($"Content-Encoding {encoding} is not known: use gzip, deflate or none"),
+        };
+        byte[] body = [];
+        var used = 0;
+        try
+        {
+            while (true)
+            {
+                if (used > bytesMax) throw new PushException($"the push is larger than {bytesMax} bytes");
+                if (used == body.Length) Grow(ref body, bytesMax, share);
+                var read = await source.ReadAsync(body.AsMemory(used), cancel);
+                if (read == 0) return body.AsMemory(0, used);
+                used += read;
+            }
+        }
+        catch (InvalidDataException malformed)
+        {
+            throw new PushException($"the body is no valid {encoding}: {malformed.Message}");
+        }
+    }
+
+    /// <summary>Up to one byte more than a body may have.</summary>
+    private static void Grow(ref byte[] body, long bytesMax, PushShare share)
+    {
+        var bytes = (int)Math.Min(Math.Max(body.Length * 2L, BufferMin), bytesMax + 1);
+        share.Hold((long)bytes * Copies);
+        Array.Resize(ref body, bytes);
+    }
+}

@@ -1,0 +1,32 @@
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Weir.Node.Platform.Http.Server;
+
+/// <summary>Compares what a request carries with what it should, in a time that tells nothing of it.</summary>
+internal static class RequestCredentials
+{
+    private const string BasicScheme = "Basic";
+    private const string BearerScheme = "Bearer";
+
+    /// <summary>Hashes are of one length, so that a comparison's time does not tell a secret's.</summary>
+    public static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
+
+    /// <returns>The hash of the bearer token; null where there is none.</returns>
+    public static byte[]? TokenOf(HttpRequest request) => ParameterOf(request, BearerScheme) is { } token
+        ? HashOf(token) : null;
+
+    public static bool IsPassword(HttpRequest request, HttpBasicOptions basic)
+    {
+        if (ParameterOf(request, BasicScheme) is not { } given) return false;
+        var decoded = new byte[given.Length];
+        if (!Convert.TryFromBase64String(given, decoded, out var length)) return false;
+        return CryptographicOperations.FixedTimeEquals(
+            SHA256.HashData(decoded.AsSpan(0, length)), HashOf($"{basic.Username}:{basic.Password.Reveal()}"));
+    }
+
+    private static string? ParameterOf(HttpRequest request, string scheme) =>
+        AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var given)
+        && scheme.Equals(given.Scheme, StringComparison.OrdinalIgnoreCase) ? given.Parameter : null;
+}

@@ -1,0 +1,30 @@
+using System.Buffers;
+using System.Text;
+
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Containers' ids as they stand in the paths of cgroups.</summary>
+internal static class ContainerIds
+{
+    private const int Length = 64;
+
+    private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
+
+    /// <param name="text">A path, or the text of <c>/proc/PID/cgroup</c>: <c>0::/system.slice/docker-ID.scope</c>,
+    /// <c>4:memory:/docker/ID</c>.</param>
+    /// <returns>The first id; "" when there is none.</returns>
+    public static string Find(ReadOnlySpan<byte> text)
+    {
+        while (true)
+        {
+            var start = text.IndexOfAny((byte)'/', (byte)'-');
+            if (start < 0) return "";
+            text = text[(start + 1)..];
+            var end = text.IndexOfAnyExcept(Digits);
+            if (end < 0) end = text.Length;
+            // The last part of a path, with or without an ending.
+            if (end == Length && (end == text.Length || text[end] is (byte)'.' or (byte)'\n'))
+                return Encoding.ASCII.GetString(text[..end]);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Sockets that systemd has bound for this process (socket activation). Connections and datagrams wait in them
+/// while Weir restarts, so that no sender is refused.</summary>
+/// <remarks>https://www.freedesktop.org/software/systemd/man/latest/sd_listen_fds.html</remarks>
+internal sealed class HandedSockets
+{
+    private const int FirstDescriptor = 3;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, IPEndPoint> _unused = [];
+    private readonly List<(int Descriptor, IPEndPoint Address, SocketType Type)> _sockets = [];
+
+    /// <param name="variable">Reads an environment variable.</param>
+    /// <param name="first">The first descriptor; systemd begins at 3.</param>
+    public HandedSockets(Func<string, string?> variable, int first = FirstDescriptor)
+    {
+        if (variable("LISTEN_PID") != Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
+            || !int.TryParse(variable("LISTEN_FDS"), CultureInfo.InvariantCulture, out var count)) return;
+        for (var descriptor = first; descriptor < first + count; descriptor++)
+        {
+            using var socket = Duplicate(descriptor);
+            if (socket.LocalEndPoint is not IPEndPoint address) continue; // a unix socket: nothing here listens on one
+            _sockets.Add((descriptor, address, socket.SocketType));
+            _unused.Add(descriptor, address);
+        }
+    }
+
+    /// <summary>Those of this process.</summary>
+    public static HandedSockets OfProcess { get; } = new(Environment.GetEnvironmentVariable);
+
+    /// <summary>Addresses that no listener has asked for: whoever connects to them waits in vain.</summary>
+    public IReadOnlyList<IPEndPoint> Unused
+    {
+        get
+        {
+            lock (_lock) return [.. _unused.Values];
+        }
+    }
+
+    /// <returns>Null when systemd has none of this address. Disposing it does not close systemd's.</returns>
+    public Socket? Find(IPEndPoint address, SocketType type)
+    {
+        foreach (var socket in _sockets)
+        {
+            if (socket.Type != type || !IsSame(socket.Address, address)) continue;
+            lock (_lock) _unused.Remove(socket.Descriptor);
+            Soften(socket.Descriptor, type);
+            return Duplicate(socket.Descriptor);
+        }
+
+        return null;
+    }
+
+    /// <returns>One of the same port and another address, which is why the port is taken; null where there is
+    /// none.</returns>
+    public IPEndPoint? FindOther(IPEndPoint address, SocketType type) =>
+        _sockets.Find(socket => socket.Type == type && socket.Address.Port == address.Port).Address;
+
+    /// <summary>Leaves the sockets as they were. Call it when every listener is closed.</summary>
+    public void Leave()
+    {
+        foreach (var (descriptor, _, type) in _sockets) Soften(descriptor, type);
+    }
+
+    /// <summary>The framework closes a listener so that systemd's socket resets every connection that is made from then
+    /// on when it is closed: whoever reads an answer slowly would lose its end.</summary>
+    private static void Soften(int descriptor, SocketType type)
+    {
+        if (type != SocketType.Stream) return;
+        using var socket = Duplicate(descriptor);
+        socket.LingerState = new LingerOption(enable: false, seconds: 0);
+    }
+
+    /// <summary>For systemd, a port alone is [::], which takes IPv4 too; a configuration says 0.0.0.0 for the
+    /// same.</summary>
+    private static bool IsSame(IPEndPoint handed, IPEndPoint wanted) => handed.Port == wanted.Port
+        && (handed.Address.Equals(wanted.Address) || (IsAny(handed.Address) && IsAny(wanted.Address)));
+
+    private static bool IsAny(IPAddress address) =>
+        address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <remarks>A duplicate is inherited by other processes, by which the framework knows that it must not shut the
+    /// connection down when it closes it.</remarks>
+    private static Socket Duplicate(int descriptor)
+    {
+        var copy = LibC.Duplicate(descriptor);
+        if (copy < 0)
+            throw new IOException(
+                $"LISTEN_FDS announces descriptor {descriptor}, which is not open: only systemd may set it");
+        return new Socket(new SafeSocketHandle(copy, ownsHandle: true));
+    }
+}

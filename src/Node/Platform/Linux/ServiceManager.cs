@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
+
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Tells systemd how the service is. Without systemd it does nothing.</summary>
+/// <remarks>https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html</remarks>
+internal sealed class ServiceManager(Func<string, string?> variable, TimeProvider time)
+{
+    private readonly string? _path = variable("NOTIFY_SOCKET");
+
+    public void Ready() => Send("READY=1");
+
+    public void Stopping() => Send("STOPPING=1");
+
+    /// <summary>Shows that the process still gets its work done, twice as often as the unit's <c>WatchdogSec</c> asks
+    /// for. Returns at once where it asks for nothing.</summary>
+    public async Task KeepAliveAsync(CancellationToken stop)
+    {
+        if (_path is null || !long.TryParse(variable("WATCHDOG_USEC"), CultureInfo.InvariantCulture, out var limit)
+            || limit <= 0) return;
+        using var timer = new PeriodicTimer(TimeSpan.FromMicroseconds(limit / 2), time);
+        while (await timer.WaitForNextTickAsync(stop)) Send("WATCHDOG=1");
+    }
+
+    private void Send(string state)
+    {
+        if (string.IsNullOrEmpty(_path)) return;
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        try
+        {
+            // "@" stands for the zero byte of an abstract address.
+            socket.SendTo(Encoding.UTF8.GetBytes(state), new UnixDomainSocketEndPoint(
+                _path[0] == '@' ? $"\0{_path[1..]}" : _path));
+        }
+        catch (SocketException)
+        {
+            // systemd is restarting: it asks for nothing then
+        }
+    }
+}

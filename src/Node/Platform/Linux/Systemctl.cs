@@ -1,0 +1,28 @@
+using System.Diagnostics;
+
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Runs <c>systemctl</c>.</summary>
+internal static class Systemctl
+{
+    /// <summary>Starts, stops or restarts a unit.</summary>
+    /// <returns>What went wrong; "" for nothing.</returns>
+    public static async Task<string> ControlAsync(string verb, string unit)
+    {
+        var (isDone, text) = await RunAsync(verb, unit);
+        return isDone ? "" : $"{text}\n`journalctl -u {unit}` says more";
+    }
+
+    /// <returns>Its output, or its errors where it failed.</returns>
+    public static async Task<(bool IsDone, string Text)> RunAsync(params string[] arguments)
+    {
+        var start = new ProcessStartInfo("systemctl", arguments)
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true,
+        };
+        using var process = Process.Start(start)!;
+        var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        return (process.ExitCode == 0, (process.ExitCode == 0 ? await output : await errors).Trim());
+    }
+}

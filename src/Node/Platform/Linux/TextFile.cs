@@ -1,0 +1,42 @@
+using Weir.Routing.Configuration.Diagnostics;
+
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Reads a configuration whole, in whatever encoding it was saved.</summary>
+internal static class TextFile
+{
+    /// <summary>The longest text that is parsed, in UTF-16. A larger file is not even read.</summary>
+    public const int BytesMax = 2 * SourceFile.LengthMax;
+
+    private const int BufferBytes = 64 * 1024;
+
+    /// <exception cref="IOException">It cannot be read, or is too large.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
+    public static SourceFile Read(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        return Read(path, file);
+    }
+
+    /// <inheritdoc cref="Read(string)"/>
+    public static SourceFile ReadStandardInput()
+    {
+        using var input = Console.OpenStandardInput();
+        return Read("standard input", input);
+    }
+
+    /// <inheritdoc cref="Read(string)"/>
+    public static SourceFile Read(string name, Stream stream)
+    {
+        using var content = new MemoryStream();
+        var buffer = new byte[BufferBytes];
+        for (int read; (read = stream.Read(buffer)) > 0;)
+        {
+            if (content.Length + read > BytesMax)
+                throw new IOException($"the text has more than {BytesMax >> 20} MiB; it is no configuration");
+            content.Write(buffer, 0, read);
+        }
+
+        return SourceFile.Decode(name, content.GetBuffer().AsSpan(0, (int)content.Length));
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Weir.Node.Platform.Logging;
+
+/// <summary>How Weir writes JSON: readable, because no page shows it without escaping.</summary>
+/// <remarks>Types are written and read by generated code: <see cref="JsonTypes"/> lists them.</remarks>
+internal static class JsonText
+{
+    public static JavaScriptEncoder Encoder => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
+
+    /// <summary>Options of every answer of the admin endpoint.</summary>
+    public static JsonSerializerOptions Answers { get; } = Create(JsonNamingPolicy.SnakeCaseLower, isIndented: true);
+
+    /// <summary>Options of the answers that the page is made of, which it reads as they are.</summary>
+    public static JsonSerializerOptions PageAnswers { get; } = Create(JsonNamingPolicy.CamelCase, isIndented: true);
+
+    /// <summary>Options of what other programs write and read: names as theirs, no line breaks.</summary>
+    public static JsonSerializerOptions Foreign { get; } = Create(JsonNamingPolicy.CamelCase, isIndented: false);
+
+    /// <param name="options">Null: <see cref="Answers"/>.</param>
+    public static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions? options = null) =>
+        (JsonTypeInfo<T>)(options ?? Answers).GetTypeInfo(typeof(T));
+
+    public static string Write<T>(T value) => JsonSerializer.Serialize(value, TypeOf<T>());
+
+    public static void Write<T>(Utf8JsonWriter json, T value) => JsonSerializer.Serialize(json, value, TypeOf<T>());
+
+    public static byte[] ToBytes<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, TypeOf<T>());
+
+    /// <exception cref="JsonException">It is something else.</exception>
+    public static T Read<T>(ReadOnlySpan<byte> json, JsonSerializerOptions? options = null) =>
+        JsonSerializer.Deserialize(json, TypeOf<T>(options)) ?? throw new JsonException("it is null");
+
+    private static JsonSerializerOptions Create(JsonNamingPolicy names, bool isIndented) =>
+        new(JsonSerializerDefaults.Web)
+        {
+            Encoder = Encoder,
+            WriteIndented = isIndented,
+            PropertyNamingPolicy = names,
+            Converters = { new Seconds() },
+        };
+
+    /// <summary>Durations as numbers of seconds, as everywhere in answers.</summary>
+    private sealed class Seconds : JsonConverter<TimeSpan>
+    {
+        public override TimeSpan Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            TimeSpan.FromSeconds(reader.GetDouble());
+
+        public override void Write(Utf8JsonWriter writer, TimeSpan value, JsonSerializerOptions options) =>
+            writer.WriteNumberValue(value.TotalSeconds);
+    }
+}

@@ -1,0 +1,25 @@
+using System.Globalization;
+using System.Text;
+
+namespace Weir.Node.Platform.Logging;
+
+/// <summary>Text of others on its way to a terminal.</summary>
+internal static class TerminalText
+{
+    /// <summary>One line without what would steer a terminal: who writes a log must not.</summary>
+    public static string Line(string text)
+    {
+        if (!text.Any(IsControl)) return text;
+        var safe = new StringBuilder(text.Length + 16);
+        foreach (var letter in text)
+        {
+            if (letter is '\n' or '\r') safe.Append(' ');
+            else if (IsControl(letter)) safe.Append(CultureInfo.InvariantCulture, $"\\x{(int)letter:x2}");
+            else safe.Append(letter);
+        }
+
+        return safe.ToString();
+    }
+
+    private static bool IsControl(char letter) => char.IsControl(letter) && letter != '\t';
+}

@@ -1,0 +1,20 @@
+using Weir.Routing.Configuration.Binding;
+
+namespace Weir.Node.Platform.Polling;
+
+/// <summary>A file that is kept current.</summary>
+public sealed record PolledFileOptions
+{
+    /// <summary>Path of the file.</summary>
+    [Argument("filename", Required = true)]
+    public string Filename { get; init; } = "";
+
+    /// <summary>How changes are noticed.</summary>
+    [Argument("detector")]
+    public ChangeDetector Detector { get; init; }
+
+    /// <summary>How often the file is checked for changes.</summary>
+    [Argument("poll_frequency")]
+    [Range(Min = "10ms")]
+    public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
+}

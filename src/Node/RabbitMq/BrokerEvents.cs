@@ -1,0 +1,195 @@
+using System.Globalization;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>What happens between this node and the broker: one method an event, with its log line and its
+/// counter.</summary>
+internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, TimeProvider time)
+{
+    private const string Part = "broker";
+
+    private const string SilentRemedy = "it has no leader; if it gets none although all brokers run (rabbitmq-queues "
+        + "quorum_status QUEUE), it is lost: delete it, and Weir makes it again";
+
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
+    private static readonly double[] ConfirmSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
+
+    private readonly Metric _connections =
+        metrics.Counter("weir_broker_connections_total", "Connections made to a broker.").With();
+
+    private readonly Metric _connectFailures =
+        metrics.Counter("weir_broker_connect_failures_total", "Attempts to connect that failed.").With();
+
+    private readonly Metric _blocked = metrics.Gauge(
+        "weir_broker_blocked", "1 while the broker accepts nothing because of an alarm (memory, disk).").With();
+
+    private readonly MetricFamily _published =
+        metrics.Counter("weir_broker_published_total", "Messages handed to the broker.", "outcome");
+
+    private readonly Metric _publishedBytes =
+        metrics.Counter("weir_broker_published_bytes_total", "Bytes of messages that the broker confirmed.").With();
+
+    private readonly Metric _confirmDuration = metrics.Histogram(
+        "weir_broker_confirm_duration_seconds", "Time from sending a message to its confirmation.", ConfirmSeconds)
+        .With();
+
+    private readonly Metric _consumed =
+        metrics.Counter("weir_broker_consumed_total", "Messages that the broker delivered.").With();
+
+    private readonly Metric _redelivered = metrics.Counter(
+        "weir_broker_redelivered_total", "Messages that the broker delivered again.").With();
+
+    private readonly Metric _sessionsLost =
+        metrics.Counter("weir_broker_sessions_lost_total", "Sessions that ended without being closed.").With();
+
+    private readonly Metric _nodeMessagesDropped = metrics.Counter(
+        "weir_broker_node_messages_dropped_total", "Messages of other nodes that came faster than they were read.")
+        .With();
+
+    private readonly Metric _givenUp = metrics.Counter(
+        "weir_broker_given_up_total",
+        "Messages that the broker took out of a queue at a delivery limit, and that were put back.").With();
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _givenUpAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _silentAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _failedAt = new(StringComparer.Ordinal);
+
+    public void Connected(string purpose, string node)
+    {
+        _connections.Increment();
+        lock (_gate) _failedAt.Clear();
+        log.Write(LogSeverity.Info, Part, "connected", new("for", purpose), new("node", node));
+    }
+
+    /// <summary>Said once, and again when it has lasted. Each of several brokers has a trouble of its own.</summary>
+    public void ConnectFailed(string error)
+    {
+        _connectFailures.Increment();
+        if (!IsNews(_failedAt, error)) return;
+        log.Write(LogSeverity.Error, Part, "no connection; nothing is lost, the spool keeps what comes",
+            new LogField("error", error));
+    }
+
+    public void Disconnected(string purpose, string reason) =>
+        log.Write(LogSeverity.Warn, Part, "the connection ended", new("for", purpose), new("reason", reason));
+
+    public void Blocked(string reason)
+    {
+        _blocked.Set(1);
+        log.Write(LogSeverity.Error, Part,
+            "the broker accepts nothing; nothing is lost, the spools keep it: give the broker memory or disk",
+            new LogField("reason", reason));
+    }
+
+    public void Unblocked()
+    {
+        _blocked.Set(0);
+        log.Write(LogSeverity.Info, Part, "the broker takes messages again");
+    }
+
+    /// <summary>The connection that said so is gone: the next one hears of an alarm by itself.</summary>
+    public void BlockForgotten() => _blocked.Set(0);
+
+    public void Published(PublishOutcome outcome, int bytes, TimeSpan took)
+    {
+        _published.With(outcome.ToString().ToLower(CultureInfo.InvariantCulture)).Increment();
+        if (outcome != PublishOutcome.Confirmed) return;
+        _publishedBytes.Add((long)bytes);
+        _confirmDuration.Observe(took.TotalSeconds);
+    }
+
+    public void ConfirmsMissing(int messages, TimeSpan waited) => log.Write(LogSeverity.Warn, Part,
+        "the broker does not confirm: sending again on a new channel",
+        new("messages", messages), new("waited", $"{waited.TotalSeconds:0}s"));
+
+    public void Consumed(bool isRedelivered)
+    {
+        _consumed.Increment();
+        if (isRedelivered) _redelivered.Increment();
+    }
+
+    public void QueueDiffers(string queue, string difference) => log.Write(LogSeverity.Warn, Part,
+        "a queue exists with other settings and is used as it is: to renew it, delete it once it is empty",
+        new("queue", queue), new("difference", difference));
+
+    /// <summary>Said once a queue.</summary>
+    public void QueueRisky(string queue, string difference) => log.Write(LogSeverity.Error, Part,
+        "a queue exists with other settings: the broker may discard messages that are redelivered often; "
+        + "stop the nodes that use it, let it run empty, and delete it",
+        new("queue", queue), new("difference", difference));
+
+    public void QueueMoved(string from, string to, long messages) => log.Write(LogSeverity.Info, Part,
+        "what a queue of a former version held was moved; delete that queue when no node of the former version is left",
+        new("queue", from), new("to", to), new("messages", messages));
+
+    /// <summary>Said once a queue and some minutes; the counter tells the rest.</summary>
+    public void GivenUp(string queue)
+    {
+        _givenUp.Increment();
+        if (!IsNews(_givenUpAt, queue)) return;
+        log.Write(LogSeverity.Error, Part,
+            "the broker gave messages up at a delivery limit; they were put back, out of order: remove delivery-limit "
+            + "from the policies of Weir's queues (rabbitmqctl list_policies)",
+            new LogField("queue", queue));
+    }
+
+    /// <summary>A queue answers nothing while others do. Said until it answers, every some minutes.</summary>
+    public void QueueSilent(string queue, TimeSpan waited)
+    {
+        if (!IsNews(_silentAt, queue)) return;
+        log.Write(LogSeverity.Error, Part, $"a queue accepts nothing: {SilentRemedy}",
+            new("queue", queue), new("waited", $"{waited.TotalSeconds:0}s"));
+    }
+
+    /// <summary>It has a leader: nobody shall delete it.</summary>
+    public void QueueAnswered(string queue)
+    {
+        lock (_gate) _silentAt.Remove(queue);
+    }
+
+    /// <summary>What happened to queues some minutes ago, with the remedy.</summary>
+    public IEnumerable<string> RisksLately()
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. LatelyOf(_givenUpAt, "the broker gave messages up at a delivery limit (they were put back): remove "
+                    + "delivery-limit from the policies of Weir's queues"),
+                .. LatelyOf(_silentAt, $"it accepts nothing: {SilentRemedy}"),
+            ];
+        }
+    }
+
+    private IEnumerable<string> LatelyOf(Dictionary<string, long> queues, string what) => queues
+        .Where(one => time.GetElapsedTime(one.Value) < RepeatAfter * 2).Select(one => $"{one.Key}: {what}");
+
+    private bool IsNews(Dictionary<string, long> said, string what)
+    {
+        lock (_gate)
+        {
+            if (said.TryGetValue(what, out var at) && time.GetElapsedTime(at) < RepeatAfter) return false;
+            said[what] = time.GetTimestamp();
+            return true;
+        }
+    }
+
+    /// <summary>Said once, until it is so no more.</summary>
+    public void Refused(string reason) => log.Write(LogSeverity.Error, Part,
+        "this node takes no part in the cluster: it owns no shards and publishes nothing; its spool keeps what comes",
+        new LogField("reason", reason));
+
+    public void Admitted() => log.Write(LogSeverity.Info, Part, "this node takes part in the cluster");
+
+    public void SessionLost(string reason)
+    {
+        _sessionsLost.Increment();
+        log.Write(LogSeverity.Warn, Part, "a session with the broker was lost; the next one goes on with its messages",
+            new LogField("reason", reason));
+    }
+
+    public void NodeMessageDropped() => _nodeMessagesDropped.Increment();
+}

@@ -1,0 +1,122 @@
+using Weir.Node.Cluster.Enrolment;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary><c>cluster</c> makes this node a member of a cluster that shares a RabbitMQ broker. It is read
+/// when the node starts.</summary>
+[ConfigurationBlock("cluster")]
+public sealed record ClusterBlockOptions : IValidated
+{
+    /// <summary>Shards of each destination unless the configuration says otherwise: enough for
+    /// some dozen writers.</summary>
+    public const int ShardsDefault = Authority.SlotsDefault;
+
+    public const string NameDefault = "weir";
+
+    // Longer ones leave too little of a queue's name for the rest.
+    private const int NameLengthMax = 60;
+
+    /// <summary>URL of the broker: <c>amqp://user:password@host:5672</c>, or <c>amqps://</c> for TLS.
+    /// Set this or <c>brokers</c>.</summary>
+    [Argument("broker")]
+    public Secret? Broker { get; init; }
+
+    /// <summary>URLs of several nodes of one RabbitMQ cluster. When one is away, the next one is used.</summary>
+    [Argument("brokers")]
+    public IReadOnlyList<Secret> Brokers { get; init; } = [];
+
+    /// <summary>What the node does: an <c>agent</c> collects, a <c>writer</c> pushes what
+    /// agents have collected.</summary>
+    [Argument("roles")]
+    public IReadOnlyList<string> Roles { get; init; } = [NodeSelf.Agent, NodeSelf.Writer];
+
+    /// <summary>Number of queues of each destination, which the writers share. It has to be the
+    /// same on all nodes.</summary>
+    [Argument("shards")]
+    [Range(Min = "1", Max = "1024")]
+    public int Shards { get; init; } = ShardsDefault;
+
+    /// <summary>Name of the cluster. It begins the names of its queues, so that several clusters
+    /// can use one broker.</summary>
+    [Argument("name")]
+    public string Name { get; init; } = NameDefault;
+
+    /// <summary>Name of this node for people. When it is empty, the host name is used.</summary>
+    [Argument("node_name")]
+    public string NodeName { get; init; } = "";
+
+    /// <summary>User for brokers whose URL has none.</summary>
+    [Argument("username")]
+    public string Username { get; init; } = "";
+
+    /// <summary>Password for <c>username</c>.</summary>
+    [Argument("password")]
+    public Secret Password { get; init; } = new("");
+
+    /// <summary>File with the password. It is read for each new connection.</summary>
+    [Argument("password_file")]
+    public string PasswordFile { get; init; } = "";
+
+    /// <summary>Largest size of each shard's queue. When it is full, the spools of the agents fill.</summary>
+    [Argument("shard_max_bytes")]
+    [Range(Min = "16MiB")]
+    public ByteSize ShardMaxBytes { get; init; } = new(QueueSizes.ShardDefault);
+
+    /// <summary>Largest size of what is kept for an endpoint that accepts nothing, in each shard.</summary>
+    [Argument("parked_max_bytes")]
+    [Range(Min = "16MiB")]
+    public ByteSize ParkedMaxBytes { get; init; } = new(QueueSizes.ParkedDefault);
+
+    /// <summary>Largest size of the dead letters of each destination. When it is full, the
+    /// oldest ones are removed.</summary>
+    [Argument("dead_letters_max_bytes")]
+    [Range(Min = "16MiB")]
+    public ByteSize DeadLettersMaxBytes { get; init; } = new(QueueSizes.DeadLettersDefault);
+
+    /// <summary>TLS to brokers with an <c>amqps</c> URL.</summary>
+    [Block("tls_config")]
+    public TlsOptions Tls { get; init; } = new();
+
+    /// <summary>All of <see cref="Broker"/> and <see cref="Brokers"/>.</summary>
+    public IReadOnlyList<Secret> AllBrokers => Broker is { IsEmpty: false } one ? [one, .. Brokers] : Brokers;
+
+    /// <summary>Validated: every URL is one.</summary>
+    internal IReadOnlyList<BrokerAddress> Addresses =>
+        [.. AllBrokers.Select(url => BrokerAddress.TryParse(url.Reveal(), out var address, out _) ? address : null)
+            .OfType<BrokerAddress>()];
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        foreach (var url in AllBrokers)
+            if (!BrokerAddress.TryParse(url.Reveal(), out _, out var problem)) problems.Add("broker", problem);
+        ValidateRoles(Roles, problems);
+        if (Name.Length is 0 or > NameLengthMax || !Name.All(IsNameLetter))
+        {
+            problems.Add("name", $"it takes 1 to {NameLengthMax} letters, digits, - and _",
+                "it begins the names of queues");
+        }
+
+        if (!Password.IsEmpty && PasswordFile.Length > 0)
+            problems.Add("password_file", "password and password_file exclude each other");
+        if ((!Password.IsEmpty || PasswordFile.Length > 0) && Username.Length == 0)
+            problems.Add("username", "a password needs its user");
+    }
+
+    public static void ValidateRoles(IReadOnlyList<string> roles, OptionProblems problems)
+    {
+        foreach (var role in roles)
+        {
+            if (role is not (NodeSelf.Agent or NodeSelf.Writer))
+                problems.Add("roles", $"\"{role}\" is no role", "roles are \"agent\" and \"writer\"");
+        }
+
+        if (roles.Count == 0) problems.Add("roles", "a node has at least one", "roles are \"agent\" and \"writer\"");
+    }
+
+    private static bool IsNameLetter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_';
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>The epochs of a node's starts, kept inside its spool: a line each, the lowest id and the epoch.</summary>
+/// <seealso href="docs/formats/spool.md"/>
+internal static class EpochFile
+{
+    private const string FileName = "epochs";
+
+    /// <summary>Starts that are kept. A fragment that waits for longer has no epoch, as those of the first
+    /// version.</summary>
+    private const int StartsMax = 1000;
+
+    /// <summary>Adds this start. A disk that takes nothing stops no node: then the next start does not know this
+    /// one.</summary>
+    /// <param name="spool">The spool's folder.</param>
+    /// <param name="firstId">No fragment that this start seals has a lower id.</param>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static FragmentEpochs Add(string spool, long firstId, IProcessLog log)
+    {
+        var path = Path.Combine(spool, FileName);
+        // A start that sealed nothing is followed by one with the same id.
+        var starts = Read(path).Where(start => start.FirstId < firstId).TakeLast(StartsMax - 1).ToList();
+        starts.Add(new FragmentEpoch(firstId, NewEpoch()));
+        try
+        {
+            Write(path, starts);
+        }
+        catch (IOException failure)
+        {
+            log.Write(LogSeverity.Warn, "cluster",
+                "the epoch of this start cannot be stored: after the next start, pushes have to be looked up",
+                new LogField("error", failure.Message));
+        }
+
+        return new FragmentEpochs(starts);
+    }
+
+    private static IEnumerable<FragmentEpoch> Read(string path)
+    {
+        if (!File.Exists(path)) yield break;
+        foreach (var line in File.ReadLines(path))
+        {
+            var parts = line.Split(' ');
+            if (parts.Length == 2 && long.TryParse(parts[0], CultureInfo.InvariantCulture, out var firstId)
+                && long.TryParse(parts[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var epoch))
+                yield return new FragmentEpoch(firstId, epoch);
+        }
+    }
+
+    /// <summary>Whole or not at all.</summary>
+    private static void Write(string path, List<FragmentEpoch> starts)
+    {
+        var text = string.Concat(starts.Select(start =>
+            string.Create(CultureInfo.InvariantCulture, $"{start.FirstId} {start.Epoch:x16}\n")));
+        var temporary = path + ".new";
+        using (var file = File.Create(temporary))
+        {
+            file.Write(Encoding.ASCII.GetBytes(text));
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    private static long NewEpoch() =>
+        BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue | 1;
+}

@@ -1,0 +1,71 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>Brings what a queue holds into another one, in order.</summary>
+internal sealed class QueueMover(
+    BrokerConnection connection, QueueDeclarations queues, Publisher publisher, BrokerEvents events, TimeProvider time)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns when the queue is empty, or where there is none.</summary>
+    /// <returns>Whether there is one.</returns>
+    /// <exception cref="BrokerSessionLostException">What was not moved is where it was.</exception>
+    public async ValueTask<bool> MoveAsync(string from, string to, CancellationToken cancel)
+    {
+        try
+        {
+            var open = await connection.GetAsync(cancel);
+            if (!await queues.ExistsAsync(open, from, cancel)) return false;
+            await using var reader = await QueueReader.OpenAsync(open, from, cancel);
+            var moved = await MoveAsync(reader, to, cancel);
+            if (moved > 0) events.QueueMoved(from, to, moved);
+            return true;
+        }
+        catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
+        {
+            throw fault as BrokerSessionLostException ?? new BrokerSessionLostException(fault.Message);
+        }
+    }
+
+    /// <summary>One that may have been sent already.</summary>
+    public static ReadOnlyMemory<byte> MarkResent(ReadOnlyMemory<byte> message) =>
+        FragmentMessage.TryRead(message, out var read, out _) && !read.Fields.IsResent
+            ? FragmentMessage.Write(read.Header, read.Fields with { IsResent = true }, read.Payload.Span) : message;
+
+    private async ValueTask<long> MoveAsync(QueueReader reader, string to, CancellationToken cancel)
+    {
+        for (var moved = 0L; ;)
+        {
+            if (!reader.Messages.TryRead(out var message))
+            {
+                // What somebody else has in hand comes back here, or is done with.
+                if (await reader.CountAsync(cancel) == 0 && !reader.Messages.TryPeek(out _)) return moved;
+                await Task.Delay(LookEvery, time, cancel);
+                if (reader.Messages.Completion.IsCompleted) await reader.Messages.Completion;
+                continue;
+            }
+
+            if (message.Type != RabbitMqSession.MarkType)
+            {
+                await MoveAsync(message, to, cancel);
+                moved++;
+            }
+
+            await reader.AcknowledgeAsync(message, cancel);
+        }
+    }
+
+    private async ValueTask MoveAsync(ReadMessage message, string to, CancellationToken cancel)
+    {
+        for (var body = message.IsRedelivered ? MarkResent(message.Body) : message.Body; ;)
+        {
+            var outcome = await publisher.PublishAsync(to, body, type: null, cancel);
+            if (outcome == PublishOutcome.Confirmed) return;
+            if (outcome == PublishOutcome.Unknown) body = MarkResent(body);
+            await Task.Delay(RetryAfter, time, cancel);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text.RegularExpressions;
+using RabbitMQ.Client;
+using RabbitMQ.Client.Exceptions;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.RabbitMq;
+
+/// <summary>The number of shards of a cluster, kept on the broker: the first node sets it, others must have the same.
+/// With another number a node would put fragments where no writer looks for them.</summary>
+/// <remarks>It is the length of a queue that holds nothing: arguments of queues are what a broker keeps and
+/// compares.</remarks>
+internal sealed partial class ShardCount(
+    BrokerConnection connection, RabbitMqOptions options, BrokerEvents events, TimeProvider time)
+{
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(5);
+
+    private readonly ChangeSignal _changed = new();
+    private string _refusal = "";
+    private bool _isAdmitted;
+
+    /// <summary>Why this node may not take part; "" where it may, and as long as that is not known.</summary>
+    public string Refusal => Volatile.Read(ref _refusal);
+
+    /// <summary>Waits until this node may take part.</summary>
+    public async ValueTask AdmittedAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            var version = _changed.Version;
+            if (Volatile.Read(ref _isAdmitted)) return;
+            await _changed.WaitAsync(version, cancel);
+        }
+    }
+
+    /// <summary>Asks on each connection, and again while the answer is no.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        for (; ; await Task.Delay(AskAgainAfter, time, cancel))
+        {
+            try
+            {
+                var open = await connection.GetAsync(cancel);
+                var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                open.ConnectionShutdownAsync += (_, _) =>
+                {
+                    ended.TrySetResult();
+                    return Task.CompletedTask;
+                };
+                Note(await DifferenceAsync(open, cancel));
+                if (_isAdmitted && open.IsOpen) await ended.Task.WaitAsync(cancel);
+            }
+            catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
+            {
+                // The connection ended; it says so itself.
+            }
+        }
+    }
+
+    private void Note(string? difference)
+    {
+        var refusal = difference is null ? "" : Describe(difference);
+        if (refusal.Length > 0 && refusal != _refusal) events.Refused(refusal);
+        if (refusal.Length == 0 && _refusal.Length > 0) events.Admitted();
+        Volatile.Write(ref _refusal, refusal);
+        Volatile.Write(ref _isAdmitted, refusal.Length == 0);
+        _changed.Set();
+    }
+
+    private string Describe(string difference)
+    {
+        var found = LengthPattern().Match(difference);
+        var there = found.Success ? found.Groups[1].Value : "another number of";
+        return $"the cluster {options.Cluster} has {there} shards, this node {options.Shards}: set "
+            + "cluster.shards of this node to that; to change it for all, stop all nodes, let the queues run empty and "
+            + $"delete the queue {options.ShardCountQueue}";
+    }
+
+    /// <returns>What the broker says; null where the number is the same.</returns>
+    private async ValueTask<string?> DifferenceAsync(IConnection open, CancellationToken cancel)
+    {
+        var settings = new Dictionary<string, object?>
+        {
+            ["x-queue-type"] = "quorum",
+            ["x-max-length"] = options.Shards,
+        };
+        try
+        {
+            await using var channel = await open.CreateChannelAsync(cancellationToken: cancel);
+            await channel.QueueDeclareAsync(
+                options.ShardCountQueue, durable: true, exclusive: false, autoDelete: false, settings,
+                cancellationToken: cancel);
+            return null;
+        }
+        catch (OperationInterruptedException other)
+            when (other.ShutdownReason?.ReplyCode == BrokerFault.PreconditionFailed)
+        {
+            return other.ShutdownReason.ReplyText;
+        }
+    }
+
+    [GeneratedRegex("inequivalent arg 'x-max-length' .* but current is '([0-9]+)'")]
+    private static partial Regex LengthPattern();
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using System.Text.Json;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Polling;
+using Weir.Protocol.Collectors;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.RemoteConfig;
+
+/// <summary>Speaks with a server of remote configurations, by the Connect protocol: each call is one POST.</summary>
+internal sealed class CollectorClient(TimeProvider time) : IDisposable
+{
+    private const string MediaType = "application/proto";
+
+    // A server's page of errors is no message for an operator.
+    private const int ReasonMax = 500;
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly KeptHttpClient _client = new(time);
+
+    /// <exception cref="ComponentException">It was not taken; says why, without credentials.</exception>
+    public async Task RegisterAsync(
+        RemotecfgOptions options, CollectorRegistration registration, CancellationToken cancel) =>
+        await CallAsync(options, "RegisterCollector", CollectorMessages.Write(registration), cancel);
+
+    /// <exception cref="ComponentException">There is no answer; says why, without credentials.</exception>
+    public async Task<CollectorAnswer> AskAsync(
+        RemotecfgOptions options, CollectorRequest request, CancellationToken cancel)
+    {
+        var bytes = await CallAsync(options, "GetConfig", CollectorMessages.Write(request), cancel);
+        return CollectorMessages.TryRead(bytes, out CollectorAnswer answer) ? answer
+            : throw new ComponentException($"{Shown(options)} answers in another protocol");
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    /// <summary>The server as it may be shown.</summary>
+    public static string Shown(RemotecfgOptions options) => HttpAddress.Parse(options.Url)
+        .GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
+
+    private async Task<byte[]> CallAsync(
+        RemotecfgOptions options, string method, byte[] message, CancellationToken cancel)
+    {
+        var (url, shown) = (HttpAddress.Parse(options.Url), Shown(options));
+        using var timeout = new CancellationTokenSource(AnswerTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        try
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{shown}{CollectorMessages.Service}{method}")
+            {
+                Version = HttpClients.VersionOf(options.Client),
+                VersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
+                Content = new ByteArrayContent(message) { Headers = { ContentType = new(MediaType) } },
+                Headers = { { "Connect-Protocol-Version", "1" } },
+            };
+            using var answer = await _client.Of(UserInfo.Into(options.Client, url))
+                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
+            await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
+            var bytes = await FileContent.ReadAsync($"the answer of {shown}", body, either.Token);
+            if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
+                return bytes;
+            throw new ComponentException($"{shown} answers {(int)answer.StatusCode} {ReasonOf(answer, bytes)}");
+        }
+        catch (Exception fault) when (fault is HttpRequestException or IOException)
+        {
+            throw new ComponentException($"{shown} cannot be asked: {FailureText.Of(fault)}"
+                + (fault is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+                    ? "; check tls_config (ca_file, server_name)" : ""));
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new ComponentException($"{shown}: no answer within {AnswerTimeout.TotalSeconds} s");
+        }
+    }
+
+    /// <summary>What the server says itself, where it speaks the protocol.</summary>
+    private static string ReasonOf(HttpResponseMessage answer, byte[] body)
+    {
+        if (answer.StatusCode == HttpStatusCode.OK) return "in another protocol";
+        try
+        {
+            using var error = JsonDocument.Parse(body);
+            if (error.RootElement.ValueKind == JsonValueKind.Object
+                && error.RootElement.TryGetProperty("message", out var message)
+                && message.ToString() is { Length: > 0 } text)
+                return text.Length <= ReasonMax ? text : text[..ReasonMax];
+        }
+        catch (JsonException)
+        {
+            // Something between node and server has answered.
+        }
+
+        return answer.ReasonPhrase ?? "";
+    }
+}

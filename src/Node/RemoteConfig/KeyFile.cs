@@ -1,0 +1,69 @@
+using System.Security.Cryptography;
+
+namespace Weir.Node.RemoteConfig;
+
+/// <summary>Reads keys of signatures: ECDSA, in PEM format.</summary>
+internal static class KeyFile
+{
+    private const string PublicLabel = "PUBLIC KEY";
+
+    /// <summary>Why a file cannot say whom to trust; null: it can.</summary>
+    public static string? ProblemOf(string path)
+    {
+        try
+        {
+            ReadPublic(path);
+            return null;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            return unusable.Message;
+        }
+    }
+
+    /// <returns>All public keys of the file: while a key is replaced, the old and the new one count.</returns>
+    /// <exception cref="IOException">It cannot be read, or has none.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
+    public static IReadOnlyList<ECDsa> ReadPublic(string path)
+    {
+        var keys = new List<ECDsa>();
+        var rest = File.ReadAllText(path).AsSpan();
+        while (PemEncoding.TryFind(rest, out var found))
+        {
+            if (rest[found.Label] is not PublicLabel) throw Unusable(path, $"it holds a {rest[found.Label]}");
+            keys.Add(Import(path, rest[found.Location]));
+            rest = rest[found.Location.End..];
+        }
+
+        return keys.Count > 0 ? keys : throw Unusable(path, "it holds none");
+    }
+
+    /// <exception cref="IOException">It cannot be read, or has no private key.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
+    public static ECDsa ReadPrivate(string path)
+    {
+        var text = File.ReadAllText(path);
+        if (text.Contains(PublicLabel, StringComparison.Ordinal))
+            throw new IOException($"{path} holds a public key: the private one signs");
+        return Import(path, text);
+    }
+
+    private static ECDsa Import(string path, ReadOnlySpan<char> pem)
+    {
+        var key = ECDsa.Create();
+        try
+        {
+            key.ImportFromPem(pem);
+            return key;
+        }
+        catch (Exception unusable) when (unusable is ArgumentException or CryptographicException)
+        {
+            key.Dispose();
+            throw Unusable(path, "it holds another kind of key");
+        }
+    }
+
+    private static IOException Unusable(string path, string reason) => new(
+        $"{path} has no ECDSA key: {reason}; make a private one with `openssl ecparam -name prime256v1 -genkey "
+        + "-noout`, and its public one with `openssl ec -pubout`");
+}

@@ -1,0 +1,72 @@
+using System.Net;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Spool;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.RemoteConfig.Server;
+
+/// <summary>How the server was started.</summary>
+/// <param name="Folder">Holds the configurations.</param>
+/// <param name="StoragePath">Where the state of rollouts is kept.</param>
+/// <param name="TokenFile">Holds the bearer token of nodes and operators; null: the environment may.</param>
+/// <param name="Tls">Null: HTTP.</param>
+/// <param name="Settles">How long a node runs a new version well before the next one gets it.</param>
+/// <param name="Together">How many nodes may be on trial at the same time.</param>
+/// <param name="SkipsUnsupported">Serves also what only Alloy can run.</param>
+internal sealed record FleetServerSettings(
+    string Folder, IPEndPoint Address, string StoragePath, string? TokenFile, HttpTlsOptions? Tls, TimeSpan Settles,
+    int Together, Stability Stability, bool SkipsUnsupported);
+
+/// <summary><c>weir serve-config</c> from start to stop.</summary>
+internal static class FleetServerProcess
+{
+    private const string Part = "server";
+
+    // Alloy puts its whole configuration into the URL. The buffer of a request holds as much.
+    private const int LineMax = 1 << 20;
+
+    /// <returns>The exit code: 0 after a stop by signal, 1 when it could not start.</returns>
+    public static async Task<int> RunAsync(FleetServerSettings settings, ProcessLog log, CancellationToken cancel)
+    {
+        var time = TimeProvider.System;
+        using var stop = new StopSignals(cancel);
+        StorageFolder.CloseWhatIsMade(); // configurations may hold credentials
+        try
+        {
+            if (!Directory.Exists(settings.Folder))
+                throw new IOException($"there is no folder {settings.Folder}: make it, with a default.alloy in it");
+            var isPublic = !IPAddress.IsLoopback(settings.Address.Address);
+            var access = new AdminAccess(
+                new HttpBlockOptions { Tls = settings.Tls },
+                AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
+                isPublic, time);
+            if (access.IsShut)
+                throw new IOException($"{settings.Address} can be reached by others: give --server.http.token-file, or "
+                    + $"set {AdminToken.Variable}");
+            var versions = new VersionFolder(settings.StoragePath);
+            var fleet = new FleetService(
+                new Rollout(versions.ReadState(), settings.Settles, settings.Together), versions, time);
+            var reader = new ConfigurationReader(
+                settings.Stability, new ConfigurationFormat(false, false, false, settings.SkipsUnsupported),
+                new HostInspection());
+            var watch = new FolderWatch(settings.Folder, reader, fleet, log, time);
+            watch.Look(); // nodes that ask at once find it
+            await using var server = new AdminServer(settings.Address, access, LineMax);
+            await server.StartAsync([new CollectorRoutes(fleet), new RolloutRoutes(fleet)], stop.Token);
+            log.Write(LogSeverity.Info, Part, "listening",
+                new LogField("address", server.Address), new LogField("folder", settings.Folder));
+            await watch.RunAsync(stop.Token);
+            return 0;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            log.Write(LogSeverity.Error, Part, "cannot start", new LogField("error", unusable.Message));
+            return 1;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using Weir.Protocol.Collectors;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Server;
+
+/// <summary>There is no configuration for a node; the message is for its operator.</summary>
+internal sealed class NoConfigurationException(string message) : Exception(message);
+
+/// <summary>A file as <c>weir rollout</c> shows it.</summary>
+/// <param name="Version">The newest without mistakes.</param>
+/// <param name="Nodes">Those that the file is selected for.</param>
+/// <param name="Updated">How many of them run the newest version.</param>
+/// <param name="Stopped">Why no other node gets it; "" where nothing is wrong.</param>
+/// <param name="Mistake">Why the text on disk is not served; "" where it is.</param>
+internal sealed record FileView(string Name, string Version, int Nodes, int Updated, string Stopped, string Mistake);
+
+/// <summary>What <c>/api/v1/rollout</c> answers.</summary>
+internal sealed record RolloutView(
+    DateTimeOffset Time, IReadOnlyList<FileView> Files, IReadOnlyList<FleetNode> Nodes);
+
+/// <summary>Gives each node its configuration. All that it decides is on disk before a node learns of it.</summary>
+internal sealed class FleetService(Rollout rollout, VersionFolder versions, TimeProvider time)
+{
+    private const string HostName = RemotecfgOptions.Reserved + "hostname";
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, string> _mistakes = new(StringComparer.Ordinal);
+    private long _kept = rollout.Decisions;
+
+    public RolloutView View
+    {
+        get
+        {
+            lock (_gate)
+            {
+                var state = rollout.State;
+                var names = state.Files.Select(file => file.Name).Union(_mistakes.Keys).Order(StringComparer.Ordinal);
+                return new RolloutView(
+                    time.GetUtcNow(), [.. names.Select(name => ViewOf(name, state))], state.Nodes);
+            }
+        }
+    }
+
+    /// <summary>The files are these now.</summary>
+    public void KeepOnly(IReadOnlyCollection<string> files) => Change(() =>
+    {
+        foreach (var gone in rollout.Files.Except(files).ToList()) rollout.Withdraw(gone);
+        foreach (var gone in _mistakes.Keys.Except(files).ToList()) _mistakes.Remove(gone);
+    });
+
+    /// <param name="text">Has no mistake.</param>
+    public void Offer(string file, string text) => Change(() =>
+    {
+        _mistakes.Remove(file);
+        rollout.Offer(file, versions.Add(text));
+    });
+
+    /// <summary>The text of a file has mistakes: the one before is served on.</summary>
+    public void Refuse(string file, string mistake)
+    {
+        lock (_gate) _mistakes[file] = mistake;
+    }
+
+    public void Register(CollectorRegistration registration) =>
+        Change(() => rollout.Register(registration, time.GetUtcNow()));
+
+    /// <returns>False: the node is not known.</returns>
+    public bool Forget(string node)
+    {
+        var isKnown = false;
+        Change(() =>
+        {
+            var id = rollout.State.Nodes.FirstOrDefault(one => one.Id == node || one.Name == node)?.Id;
+            isKnown = id is not null && rollout.Forget(id);
+        });
+        return isKnown;
+    }
+
+    /// <exception cref="NoConfigurationException">There is none for this node.</exception>
+    public CollectorAnswer Answer(CollectorRequest request)
+    {
+        var version = "";
+        Change(() =>
+        {
+            string[] names = [request.Id, request.Attributes.GetValueOrDefault(HostName, request.Id)];
+            var file = FileSelection.Find(rollout.Files, names, request.Attributes)
+                ?? throw new NoConfigurationException(
+                    "the server has no file without mistakes for this node; write default.alloy there, which is for "
+                    + "all nodes, and see `weir rollout`");
+            version = rollout.Choose(request, file, time.GetUtcNow());
+        });
+        // What this server never had, another one gave: the node keeps it until its turn comes.
+        return version == request.Hash || versions.Find(version) is not { } text
+            ? new CollectorAnswer("", request.Hash, true) : new CollectorAnswer(text, version, false);
+    }
+
+    private void Change(Action change)
+    {
+        lock (_gate)
+        {
+            change();
+            if (_kept == rollout.Decisions) return;
+            versions.Keep(rollout.State);
+            _kept = rollout.Decisions;
+        }
+    }
+
+    private FileView ViewOf(string name, FleetState state)
+    {
+        var mistake = _mistakes.GetValueOrDefault(name, "");
+        if (state.Files.FirstOrDefault(file => file.Name == name) is not { } served)
+            return new FileView(name, "", 0, 0, "", mistake);
+        var nodes = state.Nodes.Where(node => node.File == name).ToList();
+        return new FileView(
+            name, served.Newest, nodes.Count,
+            nodes.Count(node => node.Given == served.Newest && node.RunsSince is not null),
+            rollout.ComplaintOf(name) ?? "", mistake);
+    }
+}

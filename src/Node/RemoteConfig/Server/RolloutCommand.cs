@@ -1,0 +1,92 @@
+using System.CommandLine;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Protocol.Collectors;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Server;
+
+/// <summary><c>weir rollout</c>: which nodes have which configuration, and what keeps it from the others.</summary>
+internal static class RolloutCommand
+{
+    // Enough to tell versions apart.
+    private const int VersionShown = 8;
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options(
+            AdminAddress.Option("Where `weir serve-config` listens.", "127.0.0.1:12347"));
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var command = new Command(
+            "rollout", "Show how far the configurations of `weir serve-config` have come.") { json };
+        options.AddTo(command, canBeWatched: true);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            if (parsed.GetValue(json)) return await client.PrintAsync(RolloutRoutes.Path, token);
+            var view = await client.GetAsync<RolloutView>(RolloutRoutes.Path, token);
+            Print(view, client.Screen);
+            return view.Files.All(file => file.Stopped.Length + file.Mistake.Length == 0)
+                ? ExitCodes.Done : ExitCodes.Failed;
+        }, cancel));
+        command.Add(CreateForget(options));
+        return command;
+    }
+
+    public static void Print(RolloutView view, Screen screen)
+    {
+        var files = new TextTable(new Column("file") { IsWhole = true }, "version", "updated", "state");
+        foreach (var file in view.Files)
+            files.Add(file.Name, Short(file.Version), $"{file.Updated} of {file.Nodes}", StateOf(file));
+        files.Print(screen);
+        if (view.Files.Count == 0)
+        {
+            screen.WriteLine(
+                "No file is served: write default.alloy, or one for a node, into the folder.", Tone.Warning);
+        }
+
+        foreach (var file in view.Files)
+        {
+            if (file.Stopped.Length > 0)
+                screen.WriteLine($"{file.Name} goes to no other node: {file.Stopped}", Tone.Bad);
+            foreach (var line in file.Mistake.Split('\n').Where(line => line.Length > 0))
+                screen.WriteLine(line, Tone.Bad);
+        }
+
+        if (view.Nodes.Count == 0) return;
+        screen.WriteLine();
+        var nodes = new TextTable(new Column("node") { IsWhole = true }, "file", "version", "asked", "state");
+        foreach (var node in view.Nodes)
+            nodes.Add(
+                node.Name, node.File, Short(node.Given),
+                $"{Readable.Duration((view.Time - node.SeenAt).TotalSeconds)} ago", StateOf(node));
+        nodes.Print(screen);
+    }
+
+    private static Cell StateOf(FileView file) => file.Mistake.Length > 0 ? new Cell("has mistakes", Tone.Bad)
+        : file.Stopped.Length > 0 ? new Cell("stopped", Tone.Bad)
+        : file.Updated < file.Nodes ? new Cell("on its way", Tone.Warning)
+        : new Cell("done", Tone.Good);
+
+    private static Cell StateOf(FleetNode node) =>
+        node.Outcome == ConfigurationOutcome.Failed ? new Cell("refused it", Tone.Bad)
+        : node.File.Length == 0 ? new Cell("found no file for it", Tone.Bad)
+        : node.Trouble.Length > 0 ? new Cell(node.Trouble, Tone.Bad)
+        : node.RunsSince is null ? new Cell("has not confirmed it yet", Tone.Warning)
+        : new Cell("runs it", Tone.Good);
+
+    private static string Short(string version) => version.Length > VersionShown ? version[..VersionShown] : version;
+
+    private static Command CreateForget(AdminClient.Options options)
+    {
+        var node = new Argument<string>("NODE") { Description = "Its name or id." };
+        var command = new Command("forget", "Wait no longer for a node that is gone for good.") { node };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var (isDone, text) = await client.PostTextAsync(
+                $"{RolloutRoutes.Path}/nodes/{Uri.EscapeDataString(parsed.GetValue(node)!)}/forget", token);
+            (isDone ? client.Output : client.Errors).WriteLine(Readable.Line(text));
+            return isDone ? ExitCodes.Done : ExitCodes.Failed;
+        }, cancel));
+        return command;
+    }
+}

@@ -1,0 +1,21 @@
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.RemoteConfig.Server;
+
+/// <summary><c>/api/v1/rollout</c>: which nodes have which configuration, and what keeps it from the others.</summary>
+internal sealed class RolloutRoutes(FleetService fleet) : IAdminRoutes
+{
+    public const string Path = "/api/v1/rollout";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(Path, context => AdminServer.JsonAsync(context, fleet.View));
+        routes.MapPost($"{Path}/nodes/{{node}}/forget", context =>
+        {
+            var node = (string)context.Request.RouteValues["node"]!;
+            return fleet.Forget(node)
+                ? AdminServer.TextAsync(context, StatusCodes.Status200OK, $"{node} is forgotten")
+                : AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, $"no node {node} has asked here");
+        });
+    }
+}

@@ -1,0 +1,49 @@
+using System.CommandLine;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Promtail;
+
+namespace Weir.Node.RemoteConfig;
+
+/// <summary><c>weir sign-config</c>: puts a signature into the last line of configurations.</summary>
+internal static class SignConfigCommand
+{
+    public static Command Create()
+    {
+        var files = new Argument<string[]>("FILE")
+        {
+            Description = "Configurations; each gets its signature as a comment in the last line.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var key = new Option<string>("--key-file")
+        {
+            Description = "The private key: ECDSA, in PEM format.", Required = true,
+        };
+        var command = new Command("sign-config", "Sign configurations, so that nodes can refuse others.")
+        {
+            files, key,
+        };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            try
+            {
+                using var signing = KeyFile.ReadPrivate(parsed.GetValue(key)!);
+                foreach (var path in parsed.GetValue(files)!)
+                {
+                    var file = TextFile.Read(path);
+                    if (file.Damage is { } damage) throw new IOException($"{path}: {damage}");
+                    var text = SignedText.Sign(file.Text, PromtailFile.IsLikely(file) ? "#" : "//", signing);
+                    await WholeFile.ReplaceAsync(path, text, File.GetUnixFileMode(path), cancel);
+                }
+
+                return ExitCodes.Done;
+            }
+            catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"weir: {unusable.Message}");
+                return ExitCodes.Failed;
+            }
+        });
+        return command;
+    }
+}

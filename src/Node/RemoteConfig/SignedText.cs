@@ -1,0 +1,62 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Weir.Node.RemoteConfig;
+
+/// <summary>
+/// A configuration with a signature in its last line, as a comment: <c>// weir-signature: …</c>, in YAML with <c>#</c>.
+/// So any server can give it, the two never part, and who does not know signatures reads past it.
+/// </summary>
+/// <remarks>ECDSA with SHA-256 over all bytes before that line; the signature is DER in Base64, as openssl makes
+/// it.</remarks>
+internal static class SignedText
+{
+    private const string Mark = " weir-signature: ";
+    private const string Changed = "it was changed since it was signed, or signed with a key that this node does not "
+        + "trust; sign it again with `weir sign-config --key-file=KEY FILE`";
+
+    private const DSASignatureFormat Format = DSASignatureFormat.Rfc3279DerSequence;
+
+    /// <summary>Signs a text. A signature that it has is replaced.</summary>
+    /// <param name="comment">What a comment begins with.</param>
+    public static string Sign(string text, string comment, ECDsa key)
+    {
+        var content = Part(text).Content;
+        if (content.Length > 0 && !content.EndsWith('\n')) content += "\n";
+        var signature = key.SignData(Encoding.UTF8.GetBytes(content), HashAlgorithmName.SHA256, Format);
+        return $"{content}{comment}{Mark}{Convert.ToBase64String(signature)}\n";
+    }
+
+    /// <summary>Why a text is not to be trusted; null: one of the keys has signed it.</summary>
+    /// <param name="keyFile">Holds public keys, and is read each time: keys are replaced. "": everything is
+    /// trusted.</param>
+    public static string? ProblemOf(string text, string keyFile)
+    {
+        if (keyFile.Length == 0) return null;
+        var (content, signature) = Part(text);
+        if (signature is null) return "it is not signed; sign it with `weir sign-config --key-file=KEY FILE`";
+        var (data, bytes) = (Encoding.UTF8.GetBytes(content), new byte[signature.Length]);
+        if (!Convert.TryFromBase64String(signature, bytes, out var length)) return Changed;
+        try
+        {
+            return KeyFile.ReadPublic(keyFile).Any(key =>
+                key.VerifyData(data, bytes.AsSpan(0, length), HashAlgorithmName.SHA256, Format)) ? null : Changed;
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            return unusable.Message;
+        }
+    }
+
+    /// <returns>No signature where the last line is none.</returns>
+    private static (string Content, string? Signature) Part(string text)
+    {
+        var end = text.AsSpan().TrimEnd("\r\n");
+        var start = end.LastIndexOf('\n') + 1;
+        var line = end[start..];
+        foreach (var comment in (string[])["//", "#"])
+            if (line.StartsWith(comment + Mark, StringComparison.Ordinal))
+                return (text[..start], line[(comment.Length + Mark.Length)..].ToString());
+        return (text, null);
+    }
+}

@@ -1,0 +1,95 @@
+using System.CommandLine;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.RabbitMq;
+using Weir.Routing.Configuration.Values;
+
+namespace Weir.Node.Settings;
+
+/// <summary>What the command line says of the cluster. Two of the names are Alloy's, and without effect on a node
+/// alone.</summary>
+internal sealed class ClusterFlags
+{
+    private readonly Option<string?> _broker = Text(
+        "--cluster.broker", "URL of the RabbitMQ broker that the nodes share (amqp:// or amqps://); separate several "
+        + "with commas. Better in WEIR_CLUSTER_BROKER where it holds a password.");
+
+    private readonly Option<string?> _roles = Text("--cluster.roles", "agent, writer, or both, separated by a comma.");
+
+    private readonly Option<string?> _shards = Text(
+        "--cluster.shards", "Parts of each destination that writers share out. It is given once, to `weir cluster "
+        + "create`; with a broker it is the same on all nodes.");
+
+    private readonly Option<string?> _name = Text(
+        "--cluster.name", "Name of the cluster; clusters on one broker need different names.");
+
+    private readonly Option<string?> _nodeName = Text(
+        "--cluster.node-name", "Name of this node; the host's name by default.");
+
+    private readonly Option<string?> _username = Text("--cluster.username", "User on the broker.");
+
+    private readonly Option<string?> _passwordFile = Text(
+        "--cluster.password-file", "Holds the user's password; read anew for each connection.");
+
+    private readonly Option<string?> _tokenFile = Text(
+        "--cluster.token-file", "Holds a token with which a node joins a cluster of writers, unless it is a member "
+        + "already. WEIR_CLUSTER_TOKEN may hold the token itself.");
+
+    private readonly Option<string?> _listen = Text(
+        "--cluster.listen-addr",
+        $"Where a writer listens for hosts and writers; :{WriterAddress.PortDefault} by default.");
+
+    private readonly Option<string?> _advertise = Text(
+        "--cluster.advertise-addr", "The name or address by which others reach a writer; that of the interface with "
+        + "the default route by default.");
+
+    private readonly Option<string?> _actorPort = Text(
+        "--cluster.actor-port", "The port of a writer for other writers alone; its own port + 2 by default.");
+
+    private readonly Option<string?> _database = Text(
+        "--cluster.database", "PostgreSQL for what a writer remembers, as postgres://user:password@host/database; a "
+        + "SQLite file by default. Better in WEIR_CLUSTER_DATABASE where it holds a password.");
+
+    public void AddTo(Command command)
+    {
+        foreach (var option in (Option[])
+        [
+            _tokenFile, _nodeName, _listen, _advertise, _actorPort, _database, _shards, _broker, _roles, _name,
+            _username, _passwordFile,
+        ])
+            command.Add(option);
+    }
+
+    /// <summary>A flag that is not given is read from its variable: WEIR_CLUSTER_ and its name.</summary>
+    /// <param name="nodeName">Null: the host's.</param>
+    public bool TryReadFleet(ParseResult parsed, string? nodeName, out FleetSettings fleet, out string problem)
+    {
+        var port = Of(_actorPort);
+        var isPort = ushort.TryParse(port, out var number) && number > 0;
+        var token = parsed.GetValue(_tokenFile) is null ? Variable("WEIR_CLUSTER_TOKEN") : null;
+        fleet = new FleetSettings
+        {
+            Token = token is null ? null : new Secret(token), TokenFile = Of(_tokenFile),
+            NodeName = nodeName ?? Environment.MachineName, ListenAddress = Of(_listen),
+            AdvertiseAddress = Of(_advertise), ActorPort = isPort ? number : null,
+            Database = Of(_database) is { } database ? new Secret(database) : null,
+        };
+        problem = port is null || isPort ? "" : $"--cluster.actor-port {port} is no port from 1 to 65535";
+        return problem.Length == 0;
+
+        string? Of(Option<string?> option) => parsed.GetValue(option) is { Length: > 0 } text ? text
+            : Variable($"WEIR_{option.Name[2..].Replace('.', '_').Replace('-', '_').ToUpperInvariant()}");
+        static string? Variable(string name) =>
+            Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? text : null;
+    }
+
+    public ClusterOverrides Value(ParseResult parsed)
+    {
+        return new ClusterOverrides(
+            Of(_broker) is { } broker ? new Secret(broker) : null, Of(_roles), Of(_shards), Of(_name), Of(_nodeName),
+            Of(_username), Password: null, Of(_passwordFile));
+        string? Of(Option<string?> option) => parsed.GetValue(option) is { Length: > 0 } text ? text : null;
+    }
+
+    private static Option<string?> Text(string name, string description) =>
+        new(name) { Description = description, Arity = ArgumentArity.ZeroOrOne };
+}

@@ -1,0 +1,84 @@
+using System.Net;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Configuration;
+using Weir.Node.RabbitMq;
+using Weir.Node.RemoteConfig;
+using Weir.Node.Spool;
+using Weir.Node.Store;
+using Weir.Routing.Configuration.Binding;
+
+namespace Weir.Node.Settings;
+
+/// <summary>How the node was started.</summary>
+/// <param name="Path">A file or a folder; null where there is none.</param>
+/// <param name="HostFolder">Holds a file a host; null where there is none.</param>
+/// <param name="Format">The language of the file.</param>
+/// <param name="Address">Of the admin endpoint; port 0 lets the system choose. Null: a Promtail file may say
+/// it.</param>
+/// <param name="TokenFile">Holds the bearer token of the admin endpoint; null: the environment may.</param>
+/// <param name="StoragePath">Spool, positions, and the embedded store where it is on; "" where the file of Promtail
+/// decides.</param>
+/// <param name="SpoolBytesMax">Disk budget of the spool, at least <see cref="SpoolBytesMin"/>.</param>
+/// <param name="StoreEnabled">Null: on without a configuration, off with one.</param>
+/// <param name="Stability">The least settled components that it may run.</param>
+/// <param name="Cluster">What the command line and the environment say of the cluster.</param>
+internal sealed record NodeSettings(
+    string? Path, string? HostFolder, ConfigurationFormat Format, IPEndPoint? Address, string? TokenFile,
+    string StoragePath, long SpoolBytesMax, bool? StoreEnabled, Stability Stability, ClusterOverrides Cluster)
+{
+    /// <summary>Four times what sources may have waiting for one commit, which has to fit an empty spool.</summary>
+    public const long SpoolBytesMin = 32L << 20;
+
+    /// <summary>Where Promtail's examples listen, on every address.</summary>
+    public const string PromtailPort = ":9080";
+
+    /// <summary>For whom the command line was written.</summary>
+    public Dialect Dialect { get; init; }
+
+    /// <summary>What the command line and the environment say of a cluster of writers.</summary>
+    public FleetSettings Fleet { get; init; } = new();
+
+    /// <summary>It has turned out to be a host of such a cluster.</summary>
+    public bool IsHost { get; init; }
+
+    /// <summary>Has the configuration, of which <c>Path</c> is a copy; null: it is a file of this host.</summary>
+    public ConfigurationServer? Server { get; init; }
+
+    /// <summary>Where Alloy kept its positions, which are taken over; "" for nowhere.</summary>
+    public string AlloyPath { get; init; } = "";
+
+    /// <summary>What the embedded store may hold.</summary>
+    public long StoreBytesMax { get; init; } = LogStore.BytesMaxDefault;
+
+    /// <summary>Further names by which the admin endpoint is asked.</summary>
+    public IReadOnlyList<string> AllowedHosts { get; init; } = [];
+
+    /// <summary>Everybody may scrape <c>/metrics</c>, without a token.</summary>
+    public bool MetricsArePublic { get; init; }
+
+    /// <summary>The same, with the storage beside Promtail's positions where nothing else was said: there its user may
+    /// write, and what is there lasts as long.</summary>
+    /// <param name="positions">Promtail's file.</param>
+    public NodeSettings StoredBeside(string? positions) => StoragePath.Length > 0 ? this : this with
+    {
+        StoragePath = System.IO.Path.Combine(
+            System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(positions ?? "positions.yaml"))!, "weir"),
+    };
+
+    /// <summary>The same for a run that reads its input, to try a file of Promtail: the service that runs here with
+    /// that file keeps its port, its storage and its positions.</summary>
+    public NodeSettings BesideService() => this with
+    {
+        Dialect = Dialect.Weir,
+        Address = Address ?? new IPEndPoint(IPAddress.Loopback, 0),
+        StoragePath = StoragePath.Length > 0 ? StoragePath : StorageFolder.Default,
+    };
+
+    /// <summary>What the node runs now; null: the built-in configuration.</summary>
+    /// <remarks>Looked up at each load, because a host's own file may come later.</remarks>
+    public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, Environment.MachineName);
+
+    public string SpoolPath => System.IO.Path.Combine(StoragePath, "spool");
+
+    public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
+}

@@ -1,0 +1,243 @@
+using System.CommandLine;
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Weir.Node.Configuration;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.RabbitMq;
+using Weir.Node.RemoteConfig;
+using Weir.Node.Spool;
+using Weir.Node.Store;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Settings;
+
+/// <summary>The options of <c>weir run</c>.</summary>
+internal sealed class RunFlags
+{
+    /// <summary>Set by <see cref="ForeignCommandLine"/>.</summary>
+    public const string DialectName = "--dialect";
+
+    private readonly Option<Dialect> _dialect = new(DialectName)
+    {
+        Description = "Whose flags these are.", Hidden = true,
+    };
+
+    private readonly ConfigurationArgument.PathArgument _path = new(
+        "A configuration file, a folder of *.alloy files, or the URL of a file. "
+        + "Without it Weir collects this host's containers and log files.");
+
+    private readonly Option<string?> _hostFolder = new("--config.host-dir")
+    {
+        Description = "A folder with a configuration a host: HOSTNAME.alloy if it is there, else default.alloy.",
+    };
+
+    private readonly Option<string> _address = new("--server.http.listen-addr")
+    {
+        Description = "Where the admin endpoint listens; unless it is given, a Promtail file's server block decides.",
+        DefaultValueFactory = _ => ListenEndpoint.Default.ToString(),
+    };
+
+    private readonly Option<string[]> _hosts = new("--server.http.allowed-hosts")
+    {
+        Description = "More host names that the admin endpoint answers to, besides those of loopback, its address and "
+            + "the host's name; separated by commas.",
+    };
+
+    private readonly Option<bool> _publicMetrics = new("--server.http.metrics-public")
+    {
+        Description = "Everybody who reaches the admin endpoint may scrape /metrics, without a token.",
+    };
+
+    private readonly Option<string?> _token = new("--server.http.token-file")
+    {
+        Description = "Holds the bearer token of the admin endpoint; without it WEIR_TOKEN counts. Needed as soon as "
+            + "the address is not loopback.",
+    };
+
+    private readonly StorageFlags _storage = new();
+
+    private readonly Option<string?> _logLevel = new("--log.level")
+    {
+        Description = "What Weir's own log tells: debug, info, warn or error. It goes before the configuration.",
+    };
+
+    private readonly Option<string> _spool = new("--spool.max-bytes")
+    {
+        Description = "Disk budget of the spool; sources wait when it is used up.",
+        DefaultValueFactory = _ => new ByteSize(SpoolOptions.BytesDefault).ToString(),
+    };
+
+    private readonly Option<bool?> _store = new("--store.enabled")
+    {
+        Description = "Serve the embedded Loki-compatible store on the admin endpoint. "
+            + "On without a configuration, off with one unless given.",
+    };
+
+    private readonly Option<string> _storeBytes = new("--store.max-bytes")
+    {
+        Description = "What the embedded store keeps; the oldest lines make room for new ones.",
+        DefaultValueFactory = _ => new ByteSize(LogStore.BytesMaxDefault).ToString(),
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "Print what would be pushed and where, an entry a line; deliver nothing and keep no position. "
+            + "It ends at Ctrl-C.",
+    };
+
+    private readonly Option<string[]?> _fallbackUrls = new("--config.fallback-url")
+    {
+        Description = "Asked where PATH is a URL that does not answer; may be given several times.",
+    };
+
+    private readonly Option<string> _pollFrequency = new("--config.poll-frequency")
+    {
+        Description = "How often a URL is asked whether the configuration has changed.",
+        DefaultValueFactory = _ => "1m",
+    };
+
+    private readonly Option<string?> _publicKey = new("--config.public-key-file")
+    {
+        Description = "Public keys in PEM format: a configuration from a URL must be signed with one of them.",
+    };
+
+    private readonly ConfigurationArgument.StabilityOption _stability = new();
+
+    private readonly ConfigurationArgument.FormatOptions _format = new();
+
+    private readonly ClusterFlags _cluster = new();
+
+    public RunFlags() => _logLevel.AcceptOnlyFromAmong("debug", "info", "warn", "error");
+
+    public void AddTo(Command command)
+    {
+        _path.AddTo(command, isRequired: false);
+        foreach (var option in new Option[]
+        {
+            _dialect, _hostFolder, _address, _token, _hosts, _publicMetrics, _spool, _store, _storeBytes, _dryRun,
+            _logLevel, _fallbackUrls, _pollFrequency, _publicKey,
+        })
+            command.Add(option);
+        _storage.AddTo(command);
+        _stability.AddTo(command);
+        _format.AddTo(command);
+        _cluster.AddTo(command);
+    }
+
+    /// <summary>Whether <c>--storage.path</c> is given.</summary>
+    public bool HasStorage(ParseResult parsed) => _storage.IsGiven(parsed);
+
+    /// <summary>Whether nothing is to be delivered.</summary>
+    public bool IsDryRun(ParseResult parsed) => parsed.GetValue(_dryRun);
+
+    /// <returns>Null: it was not given.</returns>
+    public LogSeverity? LogLevel(ParseResult parsed) =>
+        parsed.GetValue(_logLevel) is { } level ? Enum.Parse<LogSeverity>(level, ignoreCase: true) : null;
+
+    /// <param name="parsed">The command line.</param>
+    /// <param name="settings">What it asks for; null when false is returned.</param>
+    /// <param name="problem">What is wrong, and how to write it.</param>
+    public bool TryRead(ParseResult parsed, [NotNullWhen(true)] out NodeSettings? settings, out string problem)
+    {
+        settings = null;
+        // Alloy takes ":12345" for every address.
+        if (!ListenEndpoint.TryParse(parsed.GetValue(_address)!, IPAddress.Any, out var endpoint))
+        {
+            problem = $"--server.http.listen-addr {parsed.GetValue(_address)} is no address: "
+                + "write it as 127.0.0.1:12345";
+            return false;
+        }
+
+        string[] hosts = [.. (parsed.GetValue(_hosts) ?? []).SelectMany(Listed)];
+        if (Array.Find(hosts, host => !AllowedHosts.IsHost(host)) is { } malformed)
+        {
+            problem = $"--server.http.allowed-hosts {malformed} is no host: "
+                + "write names or addresses without a port, as in weir.example.com,10.0.0.5";
+            return false;
+        }
+
+        if (!TryReadBudget(parsed, _spool, out var spoolBytesMax, out problem)
+            || !TryReadBudget(parsed, _storeBytes, out var storeBytesMax, out problem)) return false;
+
+        var (path, hostFolder) = (_path.Value(parsed), parsed.GetValue(_hostFolder));
+        if (path is not null && hostFolder is not null)
+        {
+            problem = "give a PATH or --config.host-dir, not both";
+            return false;
+        }
+
+        var dialect = parsed.GetValue(_dialect);
+        if (path is null && hostFolder is null && (IsDryRun(parsed) || dialect != Dialect.Weir))
+        {
+            problem = dialect == Dialect.Promtail ? "which configuration? -config.file=FILE names it"
+                : "which configuration? Give the PATH of a file or folder";
+            return false;
+        }
+
+        var (storage, alloy) = _storage.Value(parsed, dialect);
+        if (!TryReadServer(parsed, path, out var server, out problem)) return false;
+        // Beside Promtail's positions is known only when the file is.
+        if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
+        var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
+        if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)) return false;
+        settings = new NodeSettings(
+            path, hostFolder, _format.Value(parsed),
+            parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
+            storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
+        {
+            Fleet = fleet,
+            Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
+            // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
+            MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
+        };
+        return true;
+    }
+
+    private bool TryReadServer(ParseResult parsed, string? path, out ConfigurationServer? server, out string problem)
+    {
+        (server, problem) = (null, "");
+        if (!ConfigurationServer.IsUrl(path)) return true;
+        string[] urls = [path!, .. parsed.GetValue(_fallbackUrls) ?? []];
+        foreach (var url in urls)
+        {
+            if (HttpAddress.TryParse(url, out _, out problem)) continue;
+            problem = $"a URL of the configuration cannot be used: {problem}";
+            return false;
+        }
+
+        var interval = parsed.GetValue(_pollFrequency)!;
+        if (!GoDuration.TryParse(interval, out var every, out problem) || every < TimeSpan.FromSeconds(1))
+        {
+            problem = $"--config.poll-frequency {interval} is no duration of 1s or more: write it as 1m";
+            return false;
+        }
+
+        var keys = parsed.GetValue(_publicKey) ?? "";
+        if (keys.Length > 0 && KeyFile.ProblemOf(keys) is { } unusable)
+        {
+            problem = unusable;
+            return false;
+        }
+
+        server = new ConfigurationServer(urls, every) { PublicKeyFile = keys };
+        return true;
+    }
+
+    private static bool TryReadBudget(ParseResult parsed, Option<string> option, out long bytes, out string problem)
+    {
+        var text = parsed.GetValue(option)!;
+        var isSize = ByteSize.TryParse(text, out var size, out problem);
+        bytes = size.Bytes;
+        if (isSize && bytes >= NodeSettings.SpoolBytesMin) return true;
+        if (isSize) problem = $"the smallest budget is {new ByteSize(NodeSettings.SpoolBytesMin)}";
+        problem = $"{option.Name} {text}: {problem}";
+        return false;
+    }
+
+    private static string[] Listed(string text) =>
+        text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+}

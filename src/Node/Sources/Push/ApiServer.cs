@@ -1,0 +1,94 @@
+using System.Net;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Sources.Push;
+
+/// <summary>How a listener for pushes behaves.</summary>
+internal sealed record ListenerSettings
+{
+    /// <summary>As it comes, packed or not; null: whoever reads the body bounds it.</summary>
+    public long? BodyBytesMax { get; init; }
+
+    public int ConnectionsMax { get; init; } = ApiServer.ConnectionsMax;
+
+    /// <summary>Longest time for the head of a request.</summary>
+    public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>A connection without a request for this long is closed.</summary>
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>At a stop, requests have this long to end.</summary>
+    public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public HttpTlsOptions? Tls { get; init; }
+
+    public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
+
+    public static ListenerSettings Of(IPushListenerOptions options) => new()
+    {
+        BodyBytesMax = options.MessageSizeMax.Bytes,
+        ConnectionsMax = options.Http.ConnectionsMax > 0 ? options.Http.ConnectionsMax : ApiServer.ConnectionsMax,
+        HeadTimeout = options.Http.ReadTimeout,
+        IdleTimeout = options.Http.IdleTimeout,
+        StopTimeout = options.GracefulShutdownTimeout,
+        Tls = options.Http.Tls,
+    };
+}
+
+/// <summary>The HTTP listener of a source that takes pushes.</summary>
+internal sealed class ApiServer : IAsyncDisposable
+{
+    /// <summary>Connections at once, unless <c>conn_limit</c> says otherwise.</summary>
+    public const int ConnectionsMax = 1024;
+
+    /// <summary>Requests have no longer than this to end, whatever <c>graceful_shutdown_timeout</c> says: the process
+    /// is ending, and what is not answered is pushed again.</summary>
+    private static readonly TimeSpan StopTimeoutMax = TimeSpan.FromSeconds(5);
+
+    private readonly WebApplication _application;
+    private readonly TimeSpan _stopTimeout;
+
+    /// <exception cref="IOException">Certificate or key cannot be used.</exception>
+    public ApiServer(IPEndPoint address, ListenerSettings settings, Action<IEndpointRouteBuilder> map)
+    {
+        _stopTimeout = settings.StopTimeout < StopTimeoutMax ? settings.StopTimeout : StopTimeoutMax;
+        var tls = settings.Tls is null ? null : AdminTls.Load(settings.Tls);
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.AllowAlternateSchemes = true; // HTTP/2 without TLS says http
+            kestrel.Limits.MaxRequestBodySize = settings.BodyBytesMax;
+            kestrel.Limits.MaxConcurrentConnections = settings.ConnectionsMax;
+            kestrel.Limits.RequestHeadersTimeout = settings.HeadTimeout;
+            kestrel.Limits.KeepAliveTimeout = settings.IdleTimeout;
+            kestrel.Listen(address, listen =>
+            {
+                listen.Protocols = settings.Protocols;
+                if (tls is not null) listen.UseHttps(tls);
+                else if (settings.Protocols == HttpProtocols.Http1AndHttp2)
+                    listen.Use(next => connection => PriorKnowledge.ServeAsync(connection, next, settings.IdleTimeout));
+            });
+        });
+        builder.WebHost.UseKestrelHttpsConfiguration();
+        builder.Services.AddRoutingCore();
+        ListenSockets.AddTo(builder.Services);
+        ReceiveBuffers.AddTo(builder.Services);
+        _application = builder.Build();
+        map(_application);
+    }
+
+    /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
+    public Uri Address => new(_application.Urls.First());
+
+    /// <exception cref="IOException">The address is taken or not of this host.</exception>
+    public Task StartAsync(CancellationToken cancel) => _application.StartAsync(cancel);
+
+    public async ValueTask DisposeAsync()
+    {
+        using var deadline = new CancellationTokenSource(_stopTimeout);
+        await _application.StopAsync(deadline.Token);
+        await _application.DisposeAsync();
+    }
+}

@@ -1,0 +1,182 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Library;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Relabeling;
+
+namespace Weir.Node.Sources.Push;
+
+/// <summary>What all listeners for pushes have.</summary>
+internal interface IPushListenerOptions
+{
+    /// <summary>Largest push, unpacked.</summary>
+    ByteSize MessageSizeMax { get; }
+
+    /// <summary>At a stop, requests have this long to end.</summary>
+    TimeSpan GracefulShutdownTimeout { get; }
+
+    ApiHttpOptions Http { get; }
+
+    /// <summary>Whether it asks who pushes.</summary>
+    bool AsksWho => Http.AsksWho;
+}
+
+/// <summary><c>loki.source.api</c> receives lines over HTTP, as Loki does.</summary>
+[Component("loki.source.api")]
+public sealed record ApiSourceOptions : IPushListenerOptions
+{
+    /// <summary>Receivers of the lines.</summary>
+    [Argument("forward_to", Required = true)]
+    public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
+
+    /// <summary>Labels for every line. They win over labels in the push.</summary>
+    [Argument("labels")]
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Rules for the labels of each stream, for example from <c>loki.relabel</c>. Raw lines do
+    /// not go through them.</summary>
+    [Argument("relabel_rules")]
+    public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
+
+    /// <summary>Whether lines keep the timestamps in the push. Otherwise they get the time of their arrival.</summary>
+    [Argument("use_incoming_timestamp")]
+    public bool UseIncomingTimestamp { get; init; }
+
+    /// <summary>Largest push, uncompressed.</summary>
+    [Range(Min = "1KiB", Max = "256MiB")]
+    [Argument("max_send_message_size")]
+    public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
+
+    /// <summary>How long requests may take to end when the component stops.</summary>
+    [Range(Min = "0s")]
+    [Argument("graceful_shutdown_timeout")]
+    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Most tenants at the same time. Further ones get status 429. A tenant that sent nothing for ten
+    /// minutes does not count.</summary>
+    [Range(Min = "1", Max = "100000")]
+    [Argument("max_tenants")]
+    public int TenantsMax { get; init; } = 1000;
+
+    /// <summary>Address and limits of the listener.</summary>
+    [Block("http")]
+    public ApiHttpOptions Http { get; init; } = new();
+
+    /// <summary>Has no effect: clients push over HTTP.</summary>
+    [Block("grpc")]
+    public ApiGrpcOptions? Grpc { get; init; }
+}
+
+/// <summary><c>http</c> sets up the listener.</summary>
+public sealed record ApiHttpOptions
+{
+    /// <summary>Address to listen on. When it is empty, all addresses of the host.</summary>
+    [Argument("listen_address")]
+    public string Address { get; init; } = "";
+
+    /// <summary>Port to listen on. 0: any free port.</summary>
+    [Range(Min = "0", Max = "65535")]
+    [Argument("listen_port")]
+    public int Port { get; init; } = 8080;
+
+    /// <summary>Most connections at the same time. 0: 1,024.</summary>
+    [Range(Min = "0")]
+    [Argument("conn_limit")]
+    public int ConnectionsMax { get; init; }
+
+    /// <summary>Longest time for the headers of a request.</summary>
+    [Range(Min = "1ms")]
+    [Argument("server_read_timeout")]
+    public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Has no effect: answers are short.</summary>
+    [Argument("server_write_timeout")]
+    public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Connections without a request for this long are closed.</summary>
+    [Range(Min = "1ms")]
+    [Argument("server_idle_timeout")]
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
+
+    /// <summary>Serves HTTPS.</summary>
+    [Block("tls")]
+    public HttpTlsOptions? Tls { get; init; }
+
+    /// <summary>Asks for credentials. Without this block everybody who reaches the listener can push.</summary>
+    [Block("auth")]
+    public ApiAuthOptions? Auth { get; init; }
+
+    /// <summary>Whether it asks who pushes.</summary>
+    public bool AsksWho => Auth is not null || Tls?.ClientAuthType == HttpTlsOptions.VerifiedClients;
+}
+
+/// <summary><c>auth</c> sets who may push. One of the credentials is enough.</summary>
+public sealed record ApiAuthOptions : IValidated
+{
+    /// <summary>Token for the header <c>Authorization: Bearer</c>.</summary>
+    [Argument("bearer_token")]
+    public Secret BearerToken { get; init; } = new("");
+
+    /// <summary>File with the token. It is read when the listener starts.</summary>
+    [Argument("bearer_token_file")]
+    public string BearerTokenFile { get; init; } = "";
+
+    /// <summary>User and password.</summary>
+    [Block("basic")]
+    public HttpBasicOptions? Basic { get; init; }
+
+    public void Validate(OptionProblems problems)
+    {
+        if (!BearerToken.IsEmpty && BearerTokenFile.Length > 0)
+            problems.Add("bearer_token_file", "at most one of bearer_token and bearer_token_file is possible");
+        if (BearerToken.IsEmpty && BearerTokenFile.Length == 0 && Basic is null)
+            problems.Add("bearer_token", "give bearer_token, bearer_token_file or the block basic");
+        if (Basic is { Username.Length: 0 } or { Password.IsEmpty: true })
+            problems.Add("basic", "a user name and a password are needed");
+    }
+}
+
+/// <summary><c>grpc</c> has no effect: clients push over HTTP.</summary>
+public sealed record ApiGrpcOptions
+{
+    /// <summary>Has no effect.</summary>
+    [Argument("listen_address")]
+    public string Address { get; init; } = "";
+
+    /// <summary>Has no effect.</summary>
+    [Argument("listen_port")]
+    public int Port { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("conn_limit")]
+    public int ConnectionsMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("max_connection_age")]
+    public TimeSpan ConnectionAgeMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("max_connection_age_grace")]
+    public TimeSpan ConnectionAgeGrace { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("max_connection_idle")]
+    public TimeSpan ConnectionIdleMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("server_max_recv_msg_size")]
+    public int ReceivedBytesMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("server_max_send_msg_size")]
+    public int SentBytesMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Argument("server_max_concurrent_streams")]
+    public int StreamsMax { get; init; }
+
+    /// <summary>Has no effect.</summary>
+    [Block("tls")]
+    public HttpTlsOptions? Tls { get; init; }
+}

@@ -1,0 +1,51 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources.Push;
+
+/// <summary>Where pushed batches go.</summary>
+internal interface IPushTarget : IDisposable
+{
+    /// <summary>A stage holds lines back.</summary>
+    bool HoldsLines { get; }
+
+    /// <summary>Hands the batch over, whatever happens.</summary>
+    /// <param name="sequence">Its number, which is its position.</param>
+    ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel);
+
+    ValueTask ReleaseAsync(bool ending, CancellationToken cancel);
+}
+
+/// <summary>The receivers of a <c>loki.source.api</c>.</summary>
+internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo) : IPushTarget
+{
+    private readonly FanOut _inlet = new(forwardTo);
+
+    public bool HoldsLines => _inlet.HoldsLines;
+
+    public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
+    {
+        var lines = (LogBatch)batch;
+        foreach (ref var entry in lines.Entries) entry.Resume = sequence - 1;
+        return _inlet.SendAsync(lines, cancel);
+    }
+
+    public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => _inlet.ReleaseAsync(ending, cancel);
+
+    public void Dispose() => _inlet.Dispose();
+}
+
+/// <summary>The receivers of a <c>prometheus.receive_http</c>.</summary>
+internal sealed class SamplesTarget(Func<IReadOnlyList<ISamplesReceiver>> forwardTo) : IPushTarget
+{
+    private readonly SamplesFanOut _inlet = new(forwardTo);
+
+    public bool HoldsLines => false;
+
+    public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel) =>
+        _inlet.SendAsync((SampleBatch)batch, cancel);
+
+    public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => ValueTask.CompletedTask;
+
+    public void Dispose() => _inlet.Dispose();
+}

@@ -1,0 +1,86 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
+using Weir.Protocol.Protobuf;
+
+namespace Weir.Node.Sources.Push;
+
+/// <summary>Makes batches of one request of remote write: all of it, or nothing where it is malformed.</summary>
+internal sealed class PushedSamples(PushedSeries known)
+{
+    private const int BatchSamplesMax = 8192;
+    private const int FirstSamples = 64;
+    private const int ExemplarsField = 3;
+    private const int HistogramsField = 4;
+
+    private readonly List<SampleBatch> _batches = [];
+    private byte[] _wire = [];
+
+    public IReadOnlyList<SampleBatch> Batches => _batches;
+
+    /// <summary>Memory that the batches take.</summary>
+    public long BytesHeld => _batches.Sum(batch => (long)batch.BytesHeld);
+
+    public int Samples { get; private set; }
+
+    public int Histograms { get; private set; }
+
+    public int Exemplars { get; private set; }
+
+    /// <param name="request">A <c>WriteRequest</c>.</param>
+    /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
+    public void Read(ReadOnlySpan<byte> request)
+    {
+        LabelSet series = null!; // a request begins with one
+        var isFirst = true; // of its series
+        var reader = new WriteRequestReader(request);
+        while (true)
+        {
+            var token = reader.Read();
+            switch (token)
+            {
+                case WriteToken.Series:
+                    series = known.Of(reader.Labels);
+                    isFirst = true;
+                    break;
+                case WriteToken.Sample:
+                    Next().Add(series, reader.Timestamp, reader.Value);
+                    Samples++;
+                    isFirst = false;
+                    break;
+                case WriteToken.Histogram:
+                    Next().Add(series, reader.Timestamp, 0);
+                    Attach(HistogramsField, reader.Content, isHistogram: true);
+                    Histograms++;
+                    isFirst = false;
+                    break;
+                case WriteToken.Exemplar:
+                    if (isFirst) Next().Add(series, reader.Timestamp, 0).IsExemplar = true;
+                    isFirst = false;
+                    Attach(ExemplarsField, reader.Content, isHistogram: false);
+                    Exemplars++;
+                    break;
+                case WriteToken.Fault:
+                    foreach (var batch in _batches) batch.Dispose();
+                    _batches.Clear();
+                    throw new PushException($"{reader.Fault} at byte {reader.Offset} of the write request");
+                case WriteToken.End:
+                    return;
+            }
+        }
+    }
+
+    private SampleBatch Next()
+    {
+        if (_batches.Count == 0 || _batches[^1].Count >= BatchSamplesMax)
+            _batches.Add(new SampleBatch(_batches.Count == 0 ? FirstSamples : BatchSamplesMax));
+        return _batches[^1];
+    }
+
+    private void Attach(int field, ReadOnlySpan<byte> content, bool isHistogram)
+    {
+        var bytes = FieldWriter.Bytes(content.Length);
+        if (_wire.Length < bytes) _wire = new byte[bytes * 2];
+        _batches[^1].Attach(_wire.AsSpan(0, FieldWriter.Write(_wire, field, content)), isHistogram);
+    }
+}

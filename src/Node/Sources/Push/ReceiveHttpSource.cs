@@ -1,0 +1,18 @@
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources.Push;
+
+/// <summary><c>prometheus.receive_http</c>: takes samples by remote write, and answers when the spool has
+/// them.</summary>
+internal sealed class ReceiveHttpSource(IComponentHost host, ISourcePositions positions)
+    : PushSource<ReceiveHttpOptions>(
+        host, positions, ApiMetrics.OfSamples(host.Events.Metrics, host.Id), "samples")
+{
+    private readonly PushedSeries _series = new(host.Labels);
+
+    protected override IPushTarget OpenTarget() => new SamplesTarget(() => Arguments.ForwardTo);
+
+    protected override PushRoutes MakeRoutes(PushIntake intake, PushAccess access) =>
+        new SamplesRoutes(Host, intake, Budget, Metrics, access, () => Arguments, _series);
+}

@@ -1,0 +1,200 @@
+using System.Runtime.InteropServices;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Spool;
+
+/// <summary>The folder of <c>--storage.path</c>. It holds lines that only the user who runs weir may have been allowed
+/// to read, so it is that user's alone. Where root gives it to a group, as Kubernetes does with <c>fsGroup</c>, what
+/// Weir keeps in it is.</summary>
+internal static partial class StorageFolder
+{
+    /// <summary>Where a node stores unless it is told.</summary>
+    public const string Default = "data-weir/";
+
+    private const string Part = "node";
+    private const uint OthersBits = 0x3f; // octal 077
+    private const uint Root = 0;
+    private const int ReadWriteSearch = 7; // R_OK, W_OK and X_OK of access(2)
+    private const int NoFollow = 0x100; // AT_SYMLINK_NOFOLLOW
+
+    private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnersFolder = OwnersFile | UnixFileMode.UserExecute;
+
+    private const UnixFileMode OthersWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
+    private const UnixFileMode Others = OthersWrite | UnixFileMode.GroupRead | UnixFileMode.GroupExecute
+        | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+
+    /// <summary>The last good configuration of a server.</summary>
+    public const string CopyOfRemote = "remote-configuration";
+
+    /// <summary>The last good configurations of <c>remotecfg</c>.</summary>
+    public const string Served = "remotecfg";
+
+    private const string VolumesOwn = "lost+found"; // at the root of a volume
+
+    private const string Spool = "spool";
+
+    private static readonly string[] Kept =
+    [
+        Spool, "store.db", "store.db-wal", "store.db-shm", CopyOfRemote, CopyOfRemote + ".before", Served,
+        Cluster.Enrolment.Membership.FolderName,
+    ];
+
+    /// <summary>What the process makes from here on is closed to other users.</summary>
+    public static void CloseWhatIsMade() => _ = SetMask(OthersBits);
+
+    /// <summary>Makes the folder, or closes one that is there to others.</summary>
+    /// <exception cref="IOException">It cannot be made, is another user's, or cannot be closed.</exception>
+    public static void Prepare(string path, ProcessLog log)
+    {
+        Create(path);
+        if (IsLentByRoot(path)) UseAsItIs(path, log);
+        else
+        {
+            TakeOver(path, log);
+            CloseFolder(path, IsShared(path), log);
+        }
+
+        foreach (var name in Kept) CloseContent(Path.Combine(path, name));
+    }
+
+    private static void Create(string path)
+    {
+        try
+        {
+            Directory.CreateDirectory(path, OwnersFolder);
+        }
+        catch (UnauthorizedAccessException refused)
+        {
+            throw new IOException(
+                $"{refused.Message} Weir stores there what it has not delivered yet: name a folder that this user may "
+                + "write to (--storage.path)");
+        }
+    }
+
+    /// <summary>Whether it holds more than weir's files.</summary>
+    private static bool IsShared(string path) => Directory.EnumerateFileSystemEntries(path)
+        .Any(entry => Path.GetFileName(entry) is var name && name != VolumesOwn && !Kept.Contains(name));
+
+    private static bool IsLentByRoot(string path) =>
+        EffectiveUser() != Root && OwnerOf(path) == Root && Access(path, ReadWriteSearch) == 0;
+
+    /// <summary>Only root can close it, and root has chosen who may write there.</summary>
+    private static void UseAsItIs(string path, ProcessLog log)
+    {
+        var mode = File.GetUnixFileMode(path);
+        if (mode.HasFlag(UnixFileMode.OtherWrite) && IsShared(path)) throw WritableByOthers(path, mode);
+        foreach (var kept in Kept.Select(name => Path.Combine(path, name)).Where(Path.Exists))
+        {
+            if (OwnerOf(kept, NoFollow) is not Root and var owner && owner != EffectiveUser())
+                throw OfAnotherUser(kept, owner, $"chown -R {EffectiveUser()} {kept}");
+        }
+
+        log.Write(LogSeverity.Info, Part,
+            "the storage path belongs to root: it stays as it is, and what Weir makes in it is closed to other users",
+            new("path", path), new("mode", Octal(mode)));
+    }
+
+    private static void TakeOver(string path, ProcessLog log)
+    {
+        var (owner, user) = (OwnerOf(path), EffectiveUser());
+        if (owner == user) return;
+        if (user == Root) SpoolLock.Check(Path.Combine(path, Spool)); // a node that runs there must keep its folder
+        if (user == Root && !IsShared(path) && ChangeOwner(path, user, uint.MaxValue) == 0)
+        {
+            log.Write(LogSeverity.Warn, Part, "the storage path belonged to another user: now it belongs to this one",
+                new("path", path), new("user_before", owner), new("user", user));
+            return;
+        }
+
+        // Another folder would leave behind what waits in this one, and a new one needs the right to make it.
+        var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
+        throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
+            isNew ? $", or name a folder in it that weir makes itself (--storage.path={Inside(path)})" : "");
+    }
+
+    private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(
+        $"{what} belongs to user {owner}, so weir (user {EffectiveUser()}) cannot keep others from what it stores "
+        + $"there: give it to weir's user ({command}){alternative}");
+
+    private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
+        $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's files: "
+        + $"give weir a folder of its own (--storage.path={Inside(path)})"
+        + (HasSpool(path) ? $", and move {Path.Combine(path, Spool)} into it: it holds what waits" : ""));
+
+    private static bool HasSpool(string path) => Directory.Exists(Path.Combine(path, Spool));
+
+    private static string Inside(string path) => Path.Combine(path, "weir");
+
+    private static void CloseFolder(string path, bool isShared, ProcessLog log)
+    {
+        var mode = File.GetUnixFileMode(path);
+        if ((mode & Others) == 0) return;
+        if (!isShared)
+        {
+            Close(path, OwnersFolder);
+            log.Write(LogSeverity.Warn, Part, "the storage path was open to other users: Weir has closed it",
+                new("path", path), new("mode_before", Octal(mode)), new("mode", Octal(OwnersFolder)));
+        }
+        else if ((mode & OthersWrite) != 0) throw WritableByOthers(path, mode);
+        else
+        {
+            log.Write(LogSeverity.Warn, Part,
+                "the storage path holds more than weir's files and is open to other users: it stays as it is, and what "
+                + "weir keeps in it is closed to them; a folder of its own is better",
+                new("path", path), new("mode", Octal(mode)));
+        }
+    }
+
+    private static void CloseContent(string path)
+    {
+        if (Directory.Exists(path))
+        {
+            Close(path, OwnersFolder);
+            foreach (var entry in Directory.EnumerateFileSystemEntries(path)) CloseContent(entry);
+        }
+        else if (File.Exists(path)) Close(path, OwnersFile);
+    }
+
+    private static void Close(string path, UnixFileMode mode)
+    {
+        var before = File.GetUnixFileMode(path);
+        if ((before & Others) == 0) return;
+        try
+        {
+            File.SetUnixFileMode(path, mode);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // Left by a run as root, and given to the group with the volume.
+            if (OwnerOf(path) == Root && before.HasFlag(UnixFileMode.GroupWrite)
+                && !before.HasFlag(UnixFileMode.OtherWrite)) return;
+            throw new IOException(
+                $"{path} is open to other users (mode {Octal(before)}) and weir may not close it: "
+                + $"chmod {Octal(mode)} it, or give it to weir's user (chown {EffectiveUser()})");
+        }
+    }
+
+    public static unsafe uint OwnerOf(string path, int flags = 0)
+    {
+        StatxBuffer buffer;
+        if (LibC.Statx(LibC.AtCurrentDirectory, path, flags, LibC.StatxBasicAndBirth, &buffer) == 0) return buffer.User;
+        throw new IOException($"{path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+    }
+
+    private static string Octal(UnixFileMode mode) => Convert.ToString((int)mode, 8).PadLeft(4, '0');
+
+    [LibraryImport("libc", EntryPoint = "umask")]
+    private static partial uint SetMask(uint mask);
+
+    [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint EffectiveUser();
+
+    [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ChangeOwner(string path, uint user, uint group);
+}

@@ -1,0 +1,11 @@
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Store;
+
+/// <summary>Tells whoever takes this node for a Loki that its store is off. A bare 404 looks like a wrong
+/// URL.</summary>
+internal sealed class StoreOffRoutes : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.Map("/loki/api/v1/{**rest}", context =>
+        AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "this Weir node runs without --store.enabled"));
+}

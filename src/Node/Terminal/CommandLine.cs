@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Parsing;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Library;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Terminal;
+
+/// <summary>Reads the command line and runs a command. A mistake is said in one line, with a line of usage below
+/// it.</summary>
+internal static class CommandLine
+{
+    private static readonly ParserConfiguration Parsing = new()
+    {
+        ResponseFileTokenReplacer = null, // "@broker" is a name, not a file of arguments
+    };
+
+    /// <returns>The exit code.</returns>
+    public static Task<int> InvokeAsync(
+        RootCommand root, IReadOnlyList<string> arguments, InvocationConfiguration streams,
+        CancellationToken cancel = default)
+    {
+        var parsed = root.Parse(
+            ForeignFlags.WithTwoDashes(arguments, NamesOf(root.Parse(arguments, Parsing).CommandResult)), Parsing);
+        if (parsed.Action is HelpAction || AsksForVersion(parsed) || FindMistake(parsed) is not { } mistake)
+            return parsed.InvokeAsync(streams, cancel);
+        streams.Error.WriteLine($"weir: {mistake}");
+        streams.Error.WriteLine(UsageOf(parsed.CommandResult));
+        return Task.FromResult(ExitCodes.Misused);
+    }
+
+    private static bool AsksForVersion(ParseResult parsed) =>
+        parsed.RootCommandResult.Command.Options.OfType<VersionOption>().Any(option =>
+            parsed.GetResult(option) is { Implicit: false });
+
+    /// <returns>Null where there is none.</returns>
+    private static string? FindMistake(ParseResult parsed)
+    {
+        var of = parsed.CommandResult;
+        if (UnknownOption(parsed) is { } option) return ForeignFlags.RemedyFor(of.Command.Name, option) ?? WithNearest(
+            $"{PathOf(of)} has no option {option}", option, VisibleNamesOf(of));
+        if (of.Command.Arguments.Count == 0 && of.Command.Subcommands.Count > 0)
+        {
+            var commands = of.Command.Subcommands.Select(one => one.Name).ToList();
+            if (parsed.UnmatchedTokens.Count > 0)
+            {
+                var word = parsed.UnmatchedTokens[0];
+                return WithNearest($"{PathOf(of)} has no command {word}", word, commands);
+            }
+
+            if (of.Command.Action is null) return $"which command? One of {string.Join(", ", commands)}";
+        }
+
+        return parsed.UnmatchedTokens.Count > 0
+            ? $"{PathOf(of)} does not take so many arguments: {parsed.UnmatchedTokens[0]} is one too many"
+            : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
+    }
+
+    /// <summary>What looks like an option and is none: the parser takes it for an argument or the value of the option
+    /// before it.</summary>
+    /// <returns>Its name, without a value; null where there is none.</returns>
+    private static string? UnknownOption(ParseResult parsed)
+    {
+        var before = "";
+        foreach (var token in parsed.Tokens)
+        {
+            if (token.Type == TokenType.DoubleDash) return null;
+            if (token.Type == TokenType.Argument && token.Value.Length > 1 && token.Value[0] == '-'
+                && !ForeignFlags.TakesFlags(before)) return token.Value.Split('=')[0];
+            before = token.Value;
+        }
+
+        return null;
+    }
+
+    /// <summary>A word of a letter or two is near to anything.</summary>
+    public static string WithNearest(string problem, string word, IEnumerable<string> known) =>
+        word.Length > 2 && Suggestion.Closest(word, known) is { } nearest
+            ? $"{problem}: did you mean {nearest}?" : problem;
+
+    private static string UsageOf(CommandResult of)
+    {
+        var path = PathOf(of);
+        var command = of.Command.Subcommands.Count == 0 ? "" : of.Command.Action is null ? " COMMAND" : " [COMMAND]";
+        var arguments = string.Concat(of.Command.Arguments.Select(one =>
+            one.Arity.MinimumNumberOfValues > 0 ? $" {NameOf(one)}" : $" [{NameOf(one)}]"));
+        return $"usage: {path}{command}{arguments} [options]    (`{path} --help` lists them)";
+    }
+
+    private static string NameOf(Argument argument) =>
+        argument.Arity.MaximumNumberOfValues > 1 ? $"{argument.Name}..." : argument.Name;
+
+    private static string PathOf(CommandResult of) => of.Parent is CommandResult above
+        ? $"{PathOf(above)} {of.Command.Name}" : "weir";
+
+    /// <summary>Every name that an option of a command may be given with.</summary>
+    private static HashSet<string> NamesOf(CommandResult of) =>
+        [.. OptionsOf(of).SelectMany(option => option.Aliases.Prepend(option.Name))];
+
+    private static IEnumerable<string> VisibleNamesOf(CommandResult of) => OptionsOf(of)
+        .Where(option => !option.Hidden).SelectMany(option => option.Aliases.Prepend(option.Name))
+        .Where(name => name.StartsWith('-'));
+
+    private static IEnumerable<Option> OptionsOf(CommandResult of)
+    {
+        for (SymbolResult? at = of; at is CommandResult level; at = at.Parent)
+            foreach (var option in level.Command.Options.Where(option => level == of || option.Recursive))
+                yield return option;
+    }
+}

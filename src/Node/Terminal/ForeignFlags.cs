@@ -1,0 +1,47 @@
+namespace Weir.Node.Terminal;
+
+/// <summary>What command lines of Promtail and Alloy carry over: flags written with one dash, and flags that Weir does
+/// not have but knows the remedy for.</summary>
+internal static class ForeignFlags
+{
+    /// <summary>Alloy's, for flags of the program whose file it converts.</summary>
+    public const string ExtraArguments = "--config.extra-args";
+
+    /// <summary>By the beginning of the name, the longest first.</summary>
+    private static readonly (string Prefix, string Remedy)[] Remedies =
+    [
+        ("server.profiling", "Weir serves no profiles: /metrics has what the process uses"),
+        ("server.", "Weir's listener has --server.http.listen-addr, and TLS and credentials in the block `http`"),
+        ("check-syntax", "`weir validate FILE` checks a file without running it"),
+        ("inspect", "`weir run --dry-run FILE` prints what would be pushed"),
+        ("client.", "put what it says under `clients` of Promtail's file, or into the `endpoint` of `loki.write`"),
+        ("limit", "put it under `limits_config` of Promtail's file"),
+        ("max-", "put it under `limits_config` of Promtail's file"),
+        ("target.", "put it under `target_config` of Promtail's file"),
+        ("tracing.", "Weir writes no traces of itself"),
+    ];
+
+    /// <summary>Programs in Go take <c>-name</c> for <c>--name</c>.</summary>
+    /// <param name="arguments">As given.</param>
+    /// <param name="known">Names of options, with their dashes.</param>
+    public static IReadOnlyList<string> WithTwoDashes(IReadOnlyList<string> arguments, IReadOnlySet<string> known)
+    {
+        var options = arguments.TakeWhile(text => text != "--").Count();
+        return [.. arguments.Select((text, i) => i < options && IsShort(text.Split('=')[0]) ? $"-{text}" : text)];
+        bool IsShort(string name) => name.Length > 2 && name[0] == '-' && name[1] != '-'
+            && !known.Contains(name) && known.Contains($"-{name}");
+    }
+
+    /// <summary>Whether the value of an option is itself written as flags.</summary>
+    public static bool TakesFlags(string option) => option == ExtraArguments;
+
+    /// <returns>Null for a flag that neither Promtail nor Alloy has.</returns>
+    public static string? RemedyFor(string command, string option)
+    {
+        if (command != "run") return null;
+        var name = option.TrimStart('-');
+        foreach (var (prefix, remedy) in Remedies)
+            if (name.StartsWith(prefix, StringComparison.Ordinal)) return $"Weir does not take {option}: {remedy}";
+        return null;
+    }
+}

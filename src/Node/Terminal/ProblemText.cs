@@ -1,0 +1,70 @@
+using Weir.Routing.Cluster.Overview;
+
+namespace Weir.Node.Terminal;
+
+/// <summary>Prints what is wrong and what to do about it: in whole lines, broken where the screen ends.</summary>
+internal static class ProblemText
+{
+    /// <summary>Problems that are printed where nothing limits them; the API has more.</summary>
+    private const int ProblemsMax = 20;
+
+    private const string Indent = "  ";
+
+    public static void Print(ClusterOverview overview, Screen screen, int problemsMax = ProblemsMax)
+    {
+        foreach (var line in Wrap(Readable.Line(overview.Sentence), screen.Width))
+            screen.WriteLine(line, ToneOf(overview.Level));
+        foreach (var problem in overview.Problems.Take(problemsMax))
+        {
+            screen.WriteLine();
+            Print(problem, overview.Time, screen);
+        }
+
+        if (overview.Problems.Count > problemsMax)
+        {
+            screen.WriteLine();
+            screen.WriteLine($"and {overview.Problems.Count - problemsMax} more: /api/v1/overview has all");
+        }
+    }
+
+    /// <param name="now">By the clock of the node that answered.</param>
+    public static void Print(Problem problem, DateTimeOffset now, Screen screen)
+    {
+        var node = problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node;
+        var since = problem.Since is { } at && now > at ? $", for {Readable.Duration((now - at).TotalSeconds)}" : "";
+        Print($"{(node.Length > 0 ? $"{node}: " : "")}{problem.Subject}{since}", "", ToneOf(problem.Level), screen);
+        Print(problem.Cause, Indent, Tone.Plain, screen);
+        Print($"→ {problem.Remedy}", Indent, Tone.Plain, screen);
+    }
+
+    /// <summary>Breaks between words, and before a command rather than in it: it is there to be copied.</summary>
+    /// <param name="width">Null: one line.</param>
+    public static IEnumerable<string> Wrap(string text, int? width)
+    {
+        while (width is { } most && text.Length > most)
+        {
+            var end = text.LastIndexOf(' ', most);
+            if (end <= 0) end = most;
+            var (opened, closed) = (text.LastIndexOf(" `", end, StringComparison.Ordinal), text.IndexOf('`', end));
+            var isInCommand = text.AsSpan(0, end).Count('`') % 2 == 1 && closed > 0;
+            if (isInCommand && opened > 0 && closed - opened <= most) end = opened;
+            yield return text[..end];
+            text = text[end..].TrimStart();
+        }
+
+        yield return text;
+    }
+
+    private static void Print(string text, string indent, Tone tone, Screen screen)
+    {
+        foreach (var line in Wrap(Readable.Line(text), screen.Width - indent.Length))
+            screen.WriteLine(indent + line, tone);
+    }
+
+    public static Tone ToneOf(ProblemLevel level) => level switch
+    {
+        ProblemLevel.Ok => Tone.Good,
+        ProblemLevel.Warning => Tone.Warning,
+        _ => Tone.Bad,
+    };
+}

@@ -1,0 +1,45 @@
+namespace Weir.Node.Terminal;
+
+/// <summary>What a text says of how things are.</summary>
+internal enum Tone : byte
+{
+    Plain,
+    Heading,
+    Good,
+    Warning,
+    Bad,
+}
+
+/// <summary>Where a command prints to.</summary>
+/// <param name="Width">In characters, of a terminal; null: the output is piped, and nothing is shortened.</param>
+/// <param name="HasColour">Whether it understands escape sequences of colours, and they are wanted.</param>
+internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
+{
+    /// <summary>Empties a terminal and begins at its top.</summary>
+    public const string Clear = "\e[H\e[2J";
+
+    private const int WidthMin = 20;
+
+    /// <param name="output">A terminal if it is the process's own output, and that is one.</param>
+    public static Screen Of(TextWriter output)
+    {
+        if (output != Console.Out || Console.IsOutputRedirected) return new Screen(output, null, HasColour: false);
+        return new Screen(
+            output, Math.Max(Console.WindowWidth, WidthMin), MayColour(Environment.GetEnvironmentVariable));
+    }
+
+    /// <summary>https://no-color.org: any value but none switches colours off.</summary>
+    public static bool MayColour(Func<string, string?> environment) =>
+        environment("NO_COLOR") is null or "" && environment("TERM") is not (null or "" or "dumb");
+
+    public string Paint(string text, Tone tone)
+    {
+        if (!HasColour || tone == Tone.Plain || text.Length == 0) return text;
+        var code = tone switch { Tone.Heading => 1, Tone.Good => 32, Tone.Warning => 33, _ => 31 };
+        return $"\e[{code}m{text}\e[0m";
+    }
+
+    /// <summary>A line of its own; what would steer a terminal is shown as text.</summary>
+    public void WriteLine(string text = "", Tone tone = Tone.Plain) =>
+        Output.WriteLine(Paint(Readable.Line(text), tone));
+}

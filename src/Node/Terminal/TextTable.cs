@@ -1,0 +1,114 @@
+namespace Weir.Node.Terminal;
+
+/// <summary>A column of a table.</summary>
+internal sealed record Column(string Header)
+{
+    /// <summary>Never shortened: people copy it.</summary>
+    public bool IsWhole { get; init; }
+
+    /// <summary>Where the screen is too narrow for all columns, the one with the highest is left out first; those of 0
+    /// stay.</summary>
+    public int LeftOut { get; init; }
+
+    /// <summary>Characters that it should have before another one is left out for it.</summary>
+    public int Wanted { get; init; } = 24;
+
+    public static implicit operator Column(string header) => new(header);
+}
+
+/// <summary>A cell, in a colour if it says that something is wrong.</summary>
+internal readonly record struct Cell(string Text, Tone Tone = Tone.Plain)
+{
+    public static implicit operator Cell(string text) => new(text);
+}
+
+/// <summary>A table for people. On a terminal it is as wide as that at the most: long cells lose their middle, then
+/// columns are left out; piped it has everything.</summary>
+internal sealed class TextTable(params Column[] columns)
+{
+    private const string Gap = "  ";
+    private const string Nothing = "-";
+
+    /// <summary>No cell is shortened below.</summary>
+    private const int ShortMin = 8;
+
+    private readonly List<Cell[]> _rows = [];
+
+    /// <param name="cells">As many as there are columns; what would steer a terminal is shown as text.</param>
+    public void Add(params Cell[] cells) =>
+        _rows.Add([.. cells.Select(cell => cell with { Text = Readable.Line(cell.Text) })]);
+
+    public void Print(Screen screen)
+    {
+        var shown = Enumerable.Range(0, columns.Length).ToList();
+        var widths = columns.Select((column, i) =>
+            _rows.Select(row => row[i].Text.Length).Append(column.Header.Length).Max()).ToArray();
+        var leftOut = screen.Width is { } width ? Fit(shown, widths, width) : [];
+        Cell[] header = [.. columns.Select(column => new Cell(column.Header, Tone.Heading))];
+        foreach (var row in _rows.Prepend(header)) screen.Output.WriteLine(Line(screen, row, shown, widths));
+        if (leftOut.Count > 0)
+            screen.WriteLine(Shorten($"too narrow for: {string.Join(", ", leftOut)}", screen.Width!.Value));
+    }
+
+    /// <summary>The text with its middle replaced if it is longer than that.</summary>
+    public static string Shorten(string text, int width)
+    {
+        if (text.Length <= width) return text;
+        if (width < 3) return text[..Math.Max(width, 0)];
+        var (head, tail) = (width / 2, width - width / 2 - 1);
+        if (char.IsHighSurrogate(text[head - 1])) head--;
+        if (char.IsLowSurrogate(text[^tail])) tail--;
+        return $"{text[..head]}…{text[^tail..]}";
+    }
+
+    private static string Line(Screen screen, Cell[] row, List<int> shown, int[] widths)
+    {
+        var cells = shown.Select((column, place) =>
+        {
+            var text = Shorten(row[column].Text, widths[column]);
+            var padding = place < shown.Count - 1 ? new string(' ', widths[column] - text.Length) : "";
+            return screen.Paint(text, row[column].Tone) + padding;
+        });
+        return string.Join(Gap, cells).TrimEnd();
+    }
+
+    /// <summary>Makes what is shown as wide as the screen at the most.</summary>
+    /// <returns>Headers of columns that found no room.</returns>
+    private List<string> Fit(List<int> shown, int[] widths, int width)
+    {
+        List<string> leftOut = [];
+        shown.RemoveAll(IsEmpty);
+        while (shown.Sum(i => WantedOf(i, widths[i])) + Gap.Length * (shown.Count - 1) > width
+            && shown.Where(i => columns[i].LeftOut > 0).ToList() is { Count: > 0 } optional)
+            LeaveOut(optional.MaxBy(i => columns[i].LeftOut));
+        while (shown.Count > 1 && shown.Count * (1 + Gap.Length) - Gap.Length > width) LeaveOut(shown[^1]);
+        Shrink(shown, widths, width);
+        return leftOut;
+
+        void LeaveOut(int column)
+        {
+            shown.Remove(column);
+            leftOut.Add(columns[column].Header);
+        }
+    }
+
+    /// <summary>Takes from the widest column; from those that must stay readable only when nothing else is left.
+    /// </summary>
+    private void Shrink(List<int> shown, int[] widths, int width)
+    {
+        for (var over = shown.Sum(i => widths[i]) + Gap.Length * (shown.Count - 1) - width; over > 0; over--)
+        {
+            var rich = shown.Where(i => widths[i] > LeastOf(i, widths[i])).ToList();
+            widths[(rich.Count > 0 ? rich : shown).MaxBy(i => widths[i])]--;
+        }
+    }
+
+    private int LeastOf(int column, int width) => columns[column].IsWhole ? width
+        : Math.Min(width, Math.Max(columns[column].Header.Length, ShortMin));
+
+    private int WantedOf(int column, int width) =>
+        columns[column].IsWhole ? width : Math.Min(width, columns[column].Wanted);
+
+    private bool IsEmpty(int column) =>
+        _rows.Count > 0 && _rows.TrueForAll(row => row[column].Text is "" or Nothing);
+}

@@ -1,0 +1,116 @@
+using Weir.Node.Checking.Doctor;
+using Weir.Node.Configuration;
+using Weir.Node.Terminal;
+using Weir.Node.Tests.Cluster;
+using Weir.Node.Tests.Operations;
+using Weir.Node.Tests.Platform.Http.Server;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Tests.Checking.Doctor;
+
+/// <summary><c>weir doctor</c> and <c>weir status --check</c>: what they find, and their exit codes.</summary>
+public sealed class DoctorCommandTests : OperatorTrial
+{
+    [Theory]
+    [InlineData(HealthState.Healthy, "--check", 0)]
+    [InlineData(HealthState.Degraded, "--check", 1)]
+    [InlineData(HealthState.Degraded, "--check=error", 0)]
+    [InlineData(HealthState.Unhealthy, "--check=error", 1)]
+    public async Task A_check_ends_with_1_where_there_is_a_problem(HealthState state, string option, int expected)
+    {
+        await using var rig = await StartAsync(state);
+
+        var code = await RunAsync(rig, "status", option);
+
+        Assert.Equal((expected, ""), (code, Errors.ToString()));
+        Assert.Equal(state != HealthState.Healthy, Output.ToString().Contains("it is so", StringComparison.Ordinal));
+        Assert.DoesNotContain("uptime", Output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("status", "--check")]
+    [InlineData("doctor")]
+    public async Task A_node_that_cannot_be_asked_is_neither_well_nor_ill(params string[] command)
+    {
+        await using var other = await AdminRig.StartAsync();
+
+        var code = await InvokeAsync(WeirCommand.Create(), [.. command, "--addr", other.Address.Authority]);
+
+        Assert.Equal((ExitCodes.Undecided, ""), (code, Output.ToString()));
+        Assert.Contains("or no Weir node", Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_doctor_finds_nothing_in_a_node_that_is_well()
+    {
+        await using var rig = await StartAsync(HealthState.Healthy);
+        var path = WriteReading(Write("app.log", ""));
+        await using var node = await ServeAsync(rig, path);
+
+        var code = await InvokeAsync(WeirCommand.Create(), "doctor", "--addr", node.Address.Authority);
+
+        Assert.Equal((0, ""), (code, Errors.ToString()));
+        Assert.EndsWith($"{path}, has no mistake.\n", Output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_doctor_lists_problems_of_the_node_and_of_its_configuration_worst_first()
+    {
+        await using var rig = await StartAsync(HealthState.Unhealthy);
+        var path = WriteReading(Write("app.log", ""));
+        await using var node = await ServeAsync(rig, path);
+        WriteReading($"{Folder.FullName}/none.log");
+
+        var code = await InvokeAsync(WeirCommand.Create(), "doctor", "--addr", node.Address.Authority);
+
+        Assert.Equal((1, ""), (code, Errors.ToString()));
+        Assert.Matches(
+            @"(?s)^3 problems:\n.*it is so.*a\.alloy:3:\d+ \[path-matches-nothing\]\n.*none\.log matches no file.*"
+            + $"the former text is still in force\n  → `weir reload --addr {node.Address.Authority}`\n$",
+            Output.ToString());
+    }
+
+    [Theory]
+    [InlineData("app.log", 0)]
+    [InlineData("none.log", 1)]
+    public async Task The_doctor_checks_a_file_without_a_node_and_counts_warnings(string log, int expected)
+    {
+        Write("app.log", "");
+
+        var code = await InvokeAsync(WeirCommand.Create(), "doctor", WriteReading($"{Folder.FullName}/{log}"));
+
+        Assert.Equal(expected, code);
+        Assert.Equal(expected == 1, Errors.ToString().Contains("path-matches-nothing", StringComparison.Ordinal));
+    }
+
+    private string WriteReading(string log) => Write("a.alloy", $$"""
+        loki.echo "e" { }
+        loki.source.file "f" {
+          targets    = [{ __path__ = "{{log}}" }]
+          forward_to = [loki.echo.e.receiver]
+        }
+        """);
+
+    private static async Task<ClusterRig> StartAsync(HealthState state)
+    {
+        var rig = await ClusterRig.StartAsync();
+        rig.Beside.Add(new ComponentState(
+            "loki.echo.e", "loki.echo", new Health(state, "it is so", DateTimeOffset.UnixEpoch), [], null, null, null));
+        rig.Part.Participation.Presence.Changed();
+        await rig.UntilAsync("/api/v1/nodes", nodes => nodes[0].GetProperty("components").GetInt32() == 1);
+        return rig;
+    }
+
+    /// <summary>The node with a configuration in force.</summary>
+    private static Task<AdminRig> ServeAsync(ClusterRig rig, string path)
+    {
+        var state = new ConfigurationState(path, new MetricRegistry(), TimeProvider.System);
+        state.Taken(CreateReader().ReadPath(path));
+        return AdminRig.StartAsync([.. rig.Part.Routes, new ConfigurationRoutes(state, path, CreateReader)]);
+
+        static ConfigurationReader CreateReader() => new(
+            Stability.GenerallyAvailable, new ConfigurationFormat(null, false, false, false), new HostInspection());
+    }
+}

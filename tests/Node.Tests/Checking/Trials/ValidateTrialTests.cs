@@ -1,0 +1,123 @@
+using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Settings;
+using Weir.Node.Tests.Terminal;
+
+namespace Weir.Node.Tests.Checking.Trials;
+
+/// <summary><c>weir validate</c> refuses what <c>weir run</c> refuses when it starts.</summary>
+public sealed class ValidateTrialTests : CommandTrial
+{
+    private const string Writer = "loki.write \"w\" { endpoint { url = \"http://loki:3100/loki/api/v1/push\" } }\n";
+
+    [Theory]
+    [InlineData("local.file \"f\" { filename = \"/no-such\" }",
+        "1:1: error: /no-such cannot be read: there is no such file")]
+    [InlineData("loki.process \"p\" {\nforward_to = [loki.write.w.receiver]\nstage.geoip {\nsource = \"ip\"\n"
+        + "db_type = \"city\"\ndb = \"/no-such\"\n}\n}", "1:1: error: /no-such cannot be read: there is no such file")]
+    public async Task A_file_that_is_missing_is_an_error_as_it_is_for_run(string block, string expected)
+    {
+        var path = Write("c.alloy", $"{block}\n{Writer}");
+
+        var codes = (await ValidateAsync(path), await RunAsync(path));
+
+        Assert.Equal((1, 1), codes);
+        Assert.Contains(expected, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("loki.write \"t\" {\nendpoint {\nurl = \"https://l/push\"\n"
+        + "tls_config {\nca_file = \"/no-such\"\n}\n}\n}", "1:1: error: tls_config: ")]
+    [InlineData("http {\ntls {\ncert_file = \"/no-such\"\nkey_file = \"/no-such\"\n}\n}", "/no-such'")]
+    public async Task A_certificate_that_is_missing_is_an_error(string block, string expected)
+    {
+        var code = await ValidateAsync(Write("c.alloy", $"{block}\n{Writer}"));
+
+        Assert.Equal(1, code);
+        Assert.Contains(expected, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task What_depends_on_an_unset_variable_is_not_tried_out()
+    {
+        var path = Write("c.alloy", $"local.file \"f\" {{ filename = sys.env(\"WEIR_TEST_NOT_SET\") }}\n{Writer}");
+
+        Assert.Equal(0, await ValidateAsync(path));
+    }
+
+    [Fact]
+    public async Task What_depends_on_the_network_is_not_tried_out()
+    {
+        var path = Write("c.alloy", """
+            remote.http "r" { url = "http://nowhere.invalid/" }
+            loki.write "w" {
+              endpoint {
+                url       = "http://loki:3100/loki/api/v1/push"
+                tenant_id = remote.http.r.content
+              }
+            }
+            """);
+
+        var code = await ValidateAsync(path);
+
+        Assert.Equal(0, code);
+        Assert.DoesNotContain("error", Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_listener_s_tls_takes_the_names_of_Alloy_s_code_and_of_its_documentation()
+    {
+        const string Source = """
+            loki.source.api "a" {
+              forward_to = [loki.write.w.receiver]
+              http {
+                listen_port = 0
+                tls {
+                  cert_pem      = "c"
+                  key_pem       = "k"
+                  NAME          = "ca"
+                  cipher_suites = "TLS_AES_128_GCM_SHA256"
+                  min_version   = "VersionTLS12"
+                }
+              }
+            }
+
+            """;
+
+        var codes = (await ValidateAsync(Write("a.alloy", Source.Replace("NAME", "client_ca") + Writer)),
+            await ValidateAsync(Write("b.alloy", Source.Replace("NAME", "client_ca_pem") + Writer)));
+
+        Assert.Equal((0, 0), codes);
+    }
+
+    [Fact]
+    public async Task An_endpoint_s_placeholder_is_a_warning()
+    {
+        var code = await ValidateAsync(Write("c.alloy",
+            "loki.write \"w\" { endpoint { url = \"http://u:hunter@2@<IP_HOST>:3100/loki/api/v1/push\" } }\n"));
+
+        Assert.Equal(0, code);
+        Assert.Contains("the url's host is no name of a host", Errors.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter", Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    private Task<int> ValidateAsync(string path) =>
+        InvokeAsync([ValidateCommand.Create(new HostInspection())], ["validate", path]);
+
+    private static async Task<int> RunAsync(string path)
+    {
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        return await new DryRun(SettingsOf(path), new ProcessLog(TextWriter.Null, TimeProvider.System), TextWriter.Null)
+            .RunAsync(stop.Token);
+    }
+
+    private static NodeSettings SettingsOf(string path)
+    {
+        var (flags, run) = (new RunFlags(), new System.CommandLine.Command("run"));
+        flags.AddTo(run);
+        flags.TryRead(run.Parse([path]), out var settings, out _);
+        return settings!;
+    }
+}

@@ -1,0 +1,66 @@
+using Weir.Node.Configuration;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Configuration;
+
+public sealed class ConfigurationStateTests
+{
+    private readonly MetricRegistry _metrics = new();
+    private readonly ConfigurationState _state;
+
+    public ConfigurationStateTests() => _state = new ConfigurationState("a.alloy", _metrics, new ManualTime());
+
+    [Fact]
+    public void Nothing_is_shown_of_one_that_is_in_force_and_means_what_it_says()
+    {
+        _state.Taken(Read("loki.echo \"e\" { }\nloki.source.api \"a\" { forward_to = [loki.echo.e.receiver] }\n"));
+
+        Assert.Empty(_state.Shown);
+        Assert.Contains("weir_config_last_load_successful 1\n", _metrics.Render(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void One_that_is_refused_is_shown_until_another_is_taken()
+    {
+        _state.Taken(Read("logging { }\n"));
+
+        _state.Refused(["a.alloy:2:3: error: first\n  | excerpt", "a.alloy:9:1: error: second"]);
+        var shown = Assert.Single(_state.Shown);
+        var refused = _metrics.Render();
+        _state.Taken(Read("logging { }\n"));
+
+        Assert.Equal(("configuration", HealthState.Unhealthy), (shown.Id, shown.Health.State));
+        Assert.Matches(
+            @"^a\.alloy was not taken over at \S+Z, the one of \S+Z stays in force: a\.alloy:2:3: error: first "
+            + @"\(and 1 more\)$", shown.Health.Message);
+        Assert.Equal(2, ((ConfigurationStatus)shown.Status!).Errors.Count);
+        Assert.Contains("weir_config_last_load_successful 0\n", refused, StringComparison.Ordinal);
+        Assert.Empty(_state.Shown);
+    }
+
+    [Theory]
+    [InlineData("loki.source.file \"f\" { targets = [] }", "targets is empty: nothing is read")]
+    [InlineData(
+        "loki.write \"w\" { endpoint { url = \"http://loki/\"\n tenant_id = sys.env(\"WEIR_UNSET\") } }",
+        "WEIR_UNSET is not set")]
+    public void What_would_only_be_known_by_missing_lines_is_shown(string part, string expected)
+    {
+        var text = part.Replace("targets = []", "targets = []\nforward_to = [loki.echo.e.receiver]\n",
+            StringComparison.Ordinal);
+
+        _state.Taken(Read($"loki.echo \"e\" {{ }}\n{text}\n"));
+
+        var shown = Assert.Single(_state.Shown);
+        Assert.Equal(HealthState.Degraded, shown.Health.State);
+        Assert.Contains(
+            ((ConfigurationStatus)shown.Status!).Doubts, doubt => doubt.Contains(expected, StringComparison.Ordinal));
+    }
+
+    private static ReadConfiguration Read(string text) => new ConfigurationReader(
+        Stability.Experimental, new ConfigurationFormat(), new HostInspection(), isRunning: true)
+        .Read([new SourceFile("a.alloy", text)]);
+}

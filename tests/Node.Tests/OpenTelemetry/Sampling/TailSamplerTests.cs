@@ -1,0 +1,120 @@
+using Weir.Node.OpenTelemetry.Sampling;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Sampling;
+using Weir.Routing.Pipeline.Telemetry;
+using Weir.Support;
+using Weir.Support.Otlp;
+
+namespace Weir.Node.Tests.OpenTelemetry.Sampling;
+
+/// <summary>The custody of spans until their trace is decided.</summary>
+public sealed class TailSamplerTests
+{
+    private const string Id = "otelcol.processor.tail_sampling.t";
+
+    private static readonly TimeSpan Long = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
+
+    private readonly MemorySpool _spool = new();
+    private readonly CollectingTelemetry _receiver = new();
+
+    [Fact]
+    public async Task Traces_with_an_error_are_kept_whole_and_others_dropped()
+    {
+        await RunAsync(Short, async sampler =>
+        {
+            await SendAsync(sampler, Span(1, "a"), Span(2, "b"));
+            await SendAsync(sampler, Span(1, "c", isFailed: true));
+            await _receiver.UntilAsync("two spans", receiver => receiver.Spans.Count == 2);
+            await UntilEmptyAsync();
+        });
+
+        Assert.Equal(["a", "c"], _receiver.Spans.Select(span => span.Name).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task What_waits_for_a_decision_survives_a_restart_with_all_that_was_known()
+    {
+        await RunAsync(Long, async sampler =>
+        {
+            await SendAsync(sampler, Span(1, "a"), Span(2, "b"));
+            await SendAsync(sampler, Span(1, "c", isFailed: true));
+            await UntilStoredAsync(3);
+        });
+        Assert.Empty(_receiver.Spans);
+
+        await RunAsync(Short, async _ =>
+        {
+            await _receiver.UntilAsync("two spans", receiver => receiver.Spans.Count == 2);
+            await UntilEmptyAsync();
+        });
+
+        Assert.Equal(["a", "c"], _receiver.Spans.Select(span => span.Name).Order(StringComparer.Ordinal));
+    }
+
+    private static OtlpMessage Span(byte trace, string name, bool isFailed = false)
+    {
+        var span = new OtlpMessage();
+        span.SetBytes(1, new byte[] { 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, trace });
+        span.SetText(5, name);
+        span.SetFixed64(7, 1);
+        if (isFailed) span.GetOrAdd(15).SetVarint(3, 2);
+        return span;
+    }
+
+    private static async Task SendAsync(TailSampler sampler, params OtlpMessage[] spans)
+    {
+        var request = new OtlpMessage();
+        var scope = request.Add(1).Add(2);
+        foreach (var span in spans) scope.Add(2, span);
+        using var inlet = sampler.Open();
+        await inlet.SendAsync(new TelemetryBatch(OtlpSignal.Traces, request), default);
+    }
+
+    /// <summary>Runs a node's delivery path with a sampler, over the spool of the one before.</summary>
+    private async Task RunAsync(TimeSpan wait, Func<TailSampler, Task> body)
+    {
+        var host = new RecordingHost(Id);
+        await using var delivery = new NodeDelivery(
+            _spool, new LabelSets(), host.Events, TimeProvider.System, new Random(1));
+        await delivery.StartAsync(default);
+        var sampler = new TailSampler(host, delivery);
+        await sampler.ApplyAsync((object)new TailSamplingOptions
+        {
+            DecisionWait = wait,
+            Policies =
+            [
+                new TracePolicyOptions
+                {
+                    Name = "errors", Kind = TracePolicyKind.StatusCode, StatusCode = new() { Codes = ["ERROR"] },
+                },
+            ],
+            Output = new TelemetryOutputOptions { Traces = [_receiver] },
+        }, default);
+        using var stop = new CancellationTokenSource();
+        var running = sampler.RunAsync(stop.Token);
+        await body(sampler);
+        await stop.CancelAsync();
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await sampler.DisposeAsync();
+    }
+
+    private Task UntilStoredAsync(int spans) => UntilAsync(
+        $"{spans} spans in the spool", () => _spool.Fragments.Sum(fragment => fragment.Facts.Entries) == spans);
+
+    private Task UntilEmptyAsync() => UntilAsync("an empty spool", () => _spool.Fragments.Count == 0);
+
+    private async Task UntilAsync(string what, Func<bool> holds)
+    {
+        var signals = new Signals();
+        _spool.Committed = () =>
+        {
+            signals.Raise();
+            return ValueTask.CompletedTask;
+        };
+        await signals.UntilAsync(what, holds);
+    }
+}

@@ -1,0 +1,34 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Node.Tests.Platform.Http.Server;
+
+namespace Weir.Node.Tests.Operations.Requests;
+
+/// <summary>What commands say of a node that does not answer them.</summary>
+public sealed class AdminClientTests : OperatorTrial
+{
+    [Fact]
+    public async Task A_certificate_of_an_own_authority_is_named_with_the_way_to_trust_it()
+    {
+        using var certificate = TlsTests.SelfSigned();
+        await using var server = await LoopbackServer.StartAsync(https: https => https.ServerCertificate = certificate);
+
+        var code = await InvokeAsync(Root(), "status", "--addr", $"https://localhost:{server.Port}");
+
+        Assert.Equal(1, code);
+        Assert.Contains("certificate is invalid", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("set SSL_CERT_FILE", Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_no_token_to_ask_for_says_how_to_give_it_one()
+    {
+        await using var shut = await AdminRig.StartAsync(new AdminAccess(
+            new HttpBlockOptions(), AdminToken.Read(null, null), isPublic: true, TimeProvider.System));
+
+        var code = await InvokeAsync(Root(), "status", "--addr", shut.Address.Authority);
+
+        Assert.Equal(1, code);
+        Assert.Contains(AdminAccess.ShutText, Errors.ToString(), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.RegularExpressions;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Overview;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Operations.Status;
+
+/// <summary>A command in a remedy runs as it is printed.</summary>
+public sealed partial class RemedyTests
+{
+    [Fact]
+    public void Every_command_in_the_text_of_a_problem_is_complete()
+    {
+        var commands = Directory.GetFiles(Path.Combine(Repository.Root, "src/Routing/Cluster/Overview"))
+            .SelectMany(File.ReadLines).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+            .SelectMany(line => Command().Matches(line)).Select(match => match.Groups[1].Value).Distinct().ToList();
+
+        Assert.Contains("reload", commands);
+        Assert.All(commands, command => Assert.Empty(WeirCommand.Create().Parse(command).Errors));
+    }
+
+    [Fact]
+    public void Commands_reach_the_node_that_was_asked()
+    {
+        var options = new RemedyOptions(("--addr", "web-1:9"), ("--token-file", "/a b"), ("--unset", null));
+        var problem = new Problem(
+            ProblemLevel.Error, "", "", "", "", "`weir lanes resume 1f`, `weir reload` (on b), `timedatectl`", null);
+
+        Assert.Equal(
+            "`weir lanes resume 1f --addr web-1:9 --token-file '/a b'`, `weir reload` (on b), `timedatectl`",
+            options.AddTo(problem).Remedy);
+    }
+
+    [Fact]
+    public void A_line_is_broken_before_a_command_and_not_in_it() => Assert.Equal(
+        ["mend the cause, then", "`weir deadletters resend --all`"],
+        ProblemText.Wrap("mend the cause, then `weir deadletters resend --all`", 40));
+
+    [GeneratedRegex("`weir ([^`]+)`")]
+    private static partial Regex Command();
+}
