@@ -25,7 +25,8 @@ internal sealed partial class MetricTexts
             foreach (Match match in NameAndText().Matches(File.ReadAllText(file)))
             {
                 var text = string.Concat(match.Groups["text"].Captures.Select(part => part.Value));
-                _texts[match.Groups["name"].Value] = Regex.Unescape(text);
+                // One word is the next name in a list of names, such as an alias.
+                if (text.Contains(' ')) _texts[match.Groups["name"].Value] = Regex.Unescape(text);
             }
         }
     }
