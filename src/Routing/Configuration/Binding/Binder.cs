@@ -13,6 +13,9 @@ namespace Weir.Routing.Configuration.Binding;
 /// </summary>
 public sealed class Binder
 {
+    /// <summary>The code of warnings from <see cref="OptionProblems.Warn"/>.</summary>
+    private const string NoEffect = "no-effect";
+
     private readonly Evaluator _evaluator;
     private readonly DiagnosticBag _diagnostics;
     private readonly ValueBinder _values;
@@ -192,6 +195,9 @@ public sealed class Binder
                 _diagnostics.Error(
                     name is null ? header : PlaceOf(name, header, body), $"{name ?? block}: {message}", hint);
             }
+
+            foreach (var (name, message, hint) in problems.Warnings)
+                _diagnostics.Warning(PlaceOf(name, header, body), $"{name}: {message}", hint, NoEffect);
         }
     }
 
