@@ -7,26 +7,39 @@ namespace Weir.Node.Tests.Reference;
 /// <summary>Writes the reference of the command line from the definitions of the commands.</summary>
 internal static class CommandPage
 {
+    /// <summary>An option that so many commands have is explained once.</summary>
+    private const int SharingCommandsMin = 4;
+
     public static string Write()
     {
         var text = new StringBuilder(
             "# Command line\n\n[commands.md](commands.md) shows how to use the commands. "
-            + "This page lists all of them with their options.\n\n");
-        foreach (var path in CommandTree.Walk(WeirCommand.Create()).Skip(1))
+            + "This page lists all of them with their options.\n\n## Shared options\n\n");
+        var paths = CommandTree.Walk(WeirCommand.Create()).Skip(1).ToList();
+        var shared = paths.SelectMany(path => path.Options).Select(RowOf).CountBy(row => row)
+            .Where(row => row.Value >= SharingCommandsMin).Select(row => row.Key).DistinctBy(row => row.Name).ToList();
+        WriteList(text, shared);
+        foreach (var path in paths)
         {
             var arguments = string.Concat(path.Command.Arguments.Select(argument => $" {argument.Name}"));
-            text.Append($"## `weir {path.Text}{arguments}`\n\n{path.Description}\n\n");
-            var rows = path.Command.Arguments.Select(argument => (argument.Name, argument.Description))
-                .Concat(path.Options.Select(option => (Name: NamesOf(option), option.Description))).ToList();
-            if (rows.Count == 0) continue;
-            text.Append("| | |\n|---|---|\n");
-            foreach (var (name, description) in rows)
-                text.Append($"| `{name}` | {description?.Replace("|", "\\|", StringComparison.Ordinal)} |\n");
-            text.Append('\n');
+            var options = path.Options.Select(RowOf).ToList();
+            var names = options.Intersect(shared).Select(row => $"`{row.Name.Split('`')[0]}`").ToList();
+            text.Append($"## `weir {path.Text}{arguments}`\n\n{path.Description}")
+                .Append(names.Count == 0 ? "\n\n" : $" It takes {string.Join(", ", names)}.\n\n");
+            var rows = path.Command.Arguments.Select(argument => (argument.Name, argument.Description));
+            WriteList(text, [.. rows, .. options.Except(shared)]);
         }
 
         return text.ToString().TrimEnd() + "\n";
     }
 
-    private static string NamesOf(Option option) => string.Join("`, `", [option.Name, .. option.Aliases.Order()]);
+    private static void WriteList(StringBuilder text, List<(string Name, string? Description)> rows)
+    {
+        if (rows.Count == 0) return;
+        foreach (var (name, description) in rows) text.Append($"- `{name}`: {description}\n");
+        text.Append('\n');
+    }
+
+    private static (string Name, string? Description) RowOf(Option option) =>
+        (string.Join("`, `", [option.Name, .. option.Aliases.Order()]), option.Description);
 }

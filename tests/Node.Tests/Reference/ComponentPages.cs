@@ -19,6 +19,7 @@ internal sealed class ComponentPages
 
     private readonly DocComments _comments = new();
     private readonly MetricTexts _metrics = new();
+    private readonly Sections _sections = new(Records);
 
     /// <summary>Components, blocks of the node and of the language, and stages.</summary>
     public static IEnumerable<string> Names => Records.Keys;
@@ -31,8 +32,11 @@ internal sealed class ComponentPages
     /// <summary>The generated part of a page: arguments, blocks, exports and metrics.</summary>
     public string Describe(string name)
     {
-        var text = new StringBuilder();
-        DescribeBody(text, "", Records[name]);
+        var text = new StringBuilder("## Arguments\n\n");
+        var body = new OptionBody(Records[name]);
+        if (body.Rows.Count + body.Parts.Count + body.Schema.Members.Count == 0) text.Append("It has none.\n\n");
+        DescribeBody(text, name, body);
+        DescribeSections(text, name);
         if (Catalog.TryFind(name, out var block) && block is { IsComponent: true, Exports: { } exports }
             && exports != typeof(ModuleExports))
         {
@@ -44,6 +48,15 @@ internal sealed class ComponentPages
         text.Append("## Metrics\n\n| metric | meaning |\n|---|---|\n");
         foreach (var (metric, meaning) in metrics) text.Append($"| `{metric}` | {meaning} |\n");
         return text.Append('\n').ToString();
+    }
+
+    /// <summary>The page of the blocks that several components have.</summary>
+    public string DescribeShared()
+    {
+        var text = new StringBuilder(
+            "# Shared blocks\n\nSeveral [components](README.md) have these blocks and settings.\n\n");
+        DescribeSections(text, Sections.SharedPage);
+        return text.ToString().TrimEnd() + "\n";
     }
 
     private static SortedDictionary<string, Type> FindRecords()
@@ -59,60 +72,94 @@ internal sealed class ComponentPages
         return records;
     }
 
-    /// <param name="path">The block with those around it, as in <c>endpoint > oauth2</c>; "" for the page itself.
-    /// </param>
-    private void DescribeBody(StringBuilder text, string path, Type type)
+    private void DescribeSections(StringBuilder text, string page)
     {
-        var schema = RecordSchema.Of(type);
-        var initial = schema.Create();
-        text.Append(path.Length == 0 ? "## Arguments\n\n" : $"## `{path}`\n\n{_comments.Of(type)}\n\n");
-        if (schema.Arguments.Count == 0) text.Append("It has no arguments.\n\n");
-        else
+        foreach (var section in _sections.On(page))
         {
-            text.Append("| argument | type | default | meaning |\n|---|---|---|---|\n");
-            foreach (var slot in schema.Arguments.Values.OrderByDescending(slot => slot.Required))
-            {
-                text.Append($"| `{slot.Name}` | {TypeOf(slot)} | ")
-                    .Append(slot.Required ? "required" : DefaultOf(ProgramValues.ToValue(slot.Get(initial))))
-                    .Append($" | {CommentOf(slot)} |\n");
-            }
-
-            text.Append('\n');
+            text.Append($"## {section.Title}\n\n");
+            if (_comments.Of(section.Type) is { Length: > 0 } comment) text.Append($"{comment}\n\n");
+            DescribeBody(text, page, new OptionBody(section.Type));
         }
-
-        if (schema.Sequence is { } sequence && ValueTypes.ListElement(sequence.Type) == typeof(IStageOptions))
-            text.Append("Any number of [stages](README.md#stages) can follow. They run in the order of the file.\n\n");
-        DescribeBlocks(text, path, schema);
     }
 
-    private void DescribeBlocks(StringBuilder text, string path, RecordSchema schema)
+    private void DescribeBody(StringBuilder text, string page, OptionBody body)
     {
-        if (schema.Blocks.Count > 0)
+        var members = body.Schema.Members.Where(member => !Records.ContainsKey(member.Key)).ToList();
+        if (body.Rows.Count + members.Count > 0)
         {
-            text.Append("| block | | meaning |\n|---|---|---|\n");
-            foreach (var slot in schema.Blocks.Values)
+            text.Append("| name | type | default | meaning |\n|---|---|---|---|\n");
+            DescribeRows(text, page, "", body, null);
+            foreach (var (name, member) in members)
             {
-                var count = ValueTypes.ListElement(slot.Type) is null ? "" : "any number";
-                text.Append($"| `{slot.Name}` | {(slot.Required ? "required" : count)} | {CommentOf(slot)} |\n");
+                text.Append($"| {Linked(page, name, member)} | blocks |  | {Cell(_comments.Of(member))} |\n");
+                if (_sections.Of(member) is null) DescribeRows(text, page, $"{name} > ", new OptionBody(member), null);
             }
 
             text.Append('\n');
         }
 
-        var prefix = path.Length == 0 ? "" : $"{path} > ";
-        foreach (var slot in schema.Blocks.Values)
-            DescribeBody(text, prefix + slot.Name, ValueTypes.ListElement(slot.Type) ?? slot.Type);
-        foreach (var (name, member) in schema.Members)
-            if (!Records.ContainsKey(name)) DescribeBody(text, prefix + name, member);
+        foreach (var part in body.Parts)
+        {
+            var section = _sections.Of(part.Type)!;
+            var changed = ChangedDefaults(part.Type, part.Defaults);
+            text.Append($"It also takes what stands under [{section.Title}]({section.LinkFrom(page)})")
+                .Append(changed.Length == 0 ? ".\n\n" : $", by default with {changed}.\n\n");
+        }
+
+        if (body.Schema.Sequence is { } sequence && ValueTypes.ListElement(sequence.Type) == typeof(IStageOptions))
+            text.Append("Any number of [stages](README.md#stages) can follow. They run in the order of the file.\n\n");
+    }
+
+    /// <param name="prefix">The blocks between the table's own and these rows, as in <c>endpoint > </c>.</param>
+    /// <param name="initial">What the block begins with, or null for the defaults of its type.</param>
+    private void DescribeRows(StringBuilder text, string page, string prefix, OptionBody body, object? initial)
+    {
+        foreach (var slot in body.Rows)
+        {
+            if (body.IsBlock(slot)) DescribeBlock(text, page, prefix, slot, initial ?? body.Defaults);
+            else text.Append(ArgumentRow(prefix, slot, initial ?? body.Defaults));
+        }
+    }
+
+    private string ArgumentRow(string prefix, OptionSlot slot, object defaults) =>
+        $"| `{prefix}{slot.Name}` | {TypeOf(slot)} | "
+        + $"{(slot.Required ? "required" : Code(DefaultOf(slot, defaults)))} | {CommentOf(slot)} |\n";
+
+    private void DescribeBlock(StringBuilder text, string page, string prefix, OptionSlot slot, object defaults)
+    {
+        var record = OptionBody.RecordOf(slot);
+        var initial = record == slot.Type ? slot.Get(defaults) : null;
+        var hasSection = _sections.Of(record) is not null;
+        var changed = hasSection && initial is not null ? ChangedDefaults(record, initial) : "";
+        var (ofSlot, ofRecord) = (CommentOf(slot), Cell(_comments.Of(record)));
+
+        // Without a section this row is the only place for a comment: it gets the one that says more.
+        var comment = ofSlot.Length == 0 || (!hasSection && ofRecord.Length > ofSlot.Length) ? ofRecord : ofSlot;
+        text.Append($"| {Linked(page, prefix + slot.Name, record)} | {(record == slot.Type ? "block" : "blocks")} | ")
+            .Append($"{(slot.Required ? "required" : changed)} | {comment} |\n");
+        if (!hasSection) DescribeRows(text, page, $"{prefix}{slot.Name} > ", new OptionBody(record), initial);
+    }
+
+    private string Linked(string page, string name, Type record) =>
+        _sections.Of(record) is { } section ? $"[`{name}`]({section.LinkFrom(page)})" : $"`{name}`";
+
+    /// <summary>A section has the defaults of its type. The place that uses it may begin with others.</summary>
+    private static string ChangedDefaults(Type type, object initial)
+    {
+        var schema = RecordSchema.Of(type);
+        var usual = schema.Create();
+        return string.Join(", ", schema.Arguments.Values
+            .Where(slot => !slot.Required && DefaultOf(slot, initial) != DefaultOf(slot, usual))
+            .Select(slot => Code($"{slot.Name} = {(DefaultOf(slot, initial) is [_, ..] value ? value : "\"\"")}")));
     }
 
     private void DescribeExports(StringBuilder text, Type exports)
     {
-        text.Append("## Exports\n\n| export | type | meaning |\n|---|---|---|\n");
+        text.Append("## Exports\n\n");
         foreach (var (name, property) in ExportsSchema.Of(exports).Properties)
         {
-            var comment = Cell(_comments.Of(property.DeclaringType!, property.Name));
-            text.Append($"| `{name}` | {TypeNames.Of(property.PropertyType)} | {comment} |\n");
+            var comment = _comments.Of(property.DeclaringType!, property.Name);
+            text.Append($"- `{name}`, {TypeNames.Of(property.PropertyType)}. {comment}".TrimEnd()).Append('\n');
         }
 
         text.Append('\n');
@@ -135,7 +182,10 @@ internal sealed class ComponentPages
     }
 
     /// <returns>As the configuration writes it; "" for nothing.</returns>
-    private static string DefaultOf(Value value) => WriteValue(value) is { Length: > 0 } text ? $"`{Cell(text)}`" : "";
+    private static string DefaultOf(OptionSlot slot, object defaults) =>
+        WriteValue(ProgramValues.ToValue(slot.Get(defaults)));
+
+    private static string Code(string text) => text.Length == 0 ? "" : $"`{Cell(text)}`";
 
     public static string WriteValue(Value value) => value switch
     {

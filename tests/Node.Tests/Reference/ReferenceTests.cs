@@ -29,6 +29,12 @@ public sealed partial class ReferenceTests
         }
 
         """,
+        """
+        otelcol.exporter.otlp "tempo" {
+          client { endpoint = "tempo:4317" }
+        }
+
+        """,
     ];
 
     private static readonly string Folder = Path.Combine(Repository.Root, "docs", "reference");
@@ -45,7 +51,6 @@ public sealed partial class ReferenceTests
         var page = $"# {name}\n\n{Pages.PurposeOf(name)}\n\n{written}\n\n{Mark}\n\n{Pages.Describe(name)}";
 
         AssertWritten($"components/{name}.md", page.TrimEnd() + "\n");
-        Assert.Contains("## Differences from Alloy", written, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -74,7 +79,10 @@ public sealed partial class ReferenceTests
     [Fact]
     public void The_index_has_every_page_with_its_purpose()
     {
-        var text = new StringBuilder("# Components, blocks and stages\n");
+        var text = new StringBuilder("# Components, blocks and stages\n\n"
+            + "Each page has an example, the differences from Alloy where any are known, and the arguments. "
+            + "`a > b` is `b` within the block `a`.\nThe type `blocks` may stand any number of times. "
+            + $"TLS, authentication, proxies and other [shared blocks]({Sections.SharedPage}.md) have one page.\n");
         foreach (var kind in ComponentPages.Names.GroupBy(KindOf).OrderBy(kind => kind.Key, StringComparer.Ordinal))
         {
             text.Append($"\n## {kind.Key}\n\n| | |\n|---|---|\n");
@@ -83,6 +91,27 @@ public sealed partial class ReferenceTests
         }
 
         AssertWritten("components/README.md", text.ToString());
+    }
+
+    [Fact]
+    public void Blocks_of_several_components_stand_on_one_page() =>
+        AssertWritten($"components/{Sections.SharedPage}.md", Pages.DescribeShared());
+
+    [Fact]
+    public void Every_block_links_to_one_heading()
+    {
+        var pages = ComponentPages.Names.ToDictionary(name => name, name => $"# {name}\n{Pages.Describe(name)}");
+        pages.Add(Sections.SharedPage, Pages.DescribeShared());
+
+        var broken =
+            from page in pages
+            from link in LinkToSection().Matches(page.Value)
+            let target = link.Groups["page"].Success ? link.Groups["page"].Value : page.Key
+            where pages.ContainsKey(target) && pages[target].Split('\n').Count(line => line.StartsWith('#')
+                && Section.AnchorOf(line.TrimStart('#', ' ')) == link.Groups["anchor"].Value) != 1
+            select $"{page.Key}: {link.Value}";
+
+        Assert.Empty(broken);
     }
 
     [Fact]
@@ -140,4 +169,7 @@ public sealed partial class ReferenceTests
 
     [GeneratedRegex(@"```alloy\n(?<code>.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example();
+
+    [GeneratedRegex(@"\]\((?:(?<page>[\w.-]+)\.md)?#(?<anchor>[^)]+)\)")]
+    private static partial Regex LinkToSection();
 }
