@@ -13,13 +13,16 @@ internal static class AlloySubstitutes
         ["redis"] = 9121, ["snmp"] = 9116, ["squid"] = 9301, ["statsd"] = 9102, ["windows"] = 9182,
     };
 
+    /// <returns>A hint; null for all but a component that Alloy has renamed.</returns>
+    public static string? NewNameOf(string component) =>
+        component == Exporter + "agent" ? "prometheus.exporter.self is its name now" : null;
+
     /// <returns>The beginning of a hint; "" where there is nothing to say.</returns>
     public static string Of(string component)
     {
         if (component.StartsWith(Exporter, StringComparison.Ordinal))
         {
             var name = component[Exporter.Length..];
-            if (name == "agent") return "prometheus.exporter.self is its name now; or ";
             var port = Ports.TryGetValue(name, out var known) ? $"{known}" : "PORT";
             return $"run the {name} exporter as a program of its own, and scrape it with prometheus.scrape: "
                 + $"targets = [{{__address__ = \"localhost:{port}\"}}]; or ";

@@ -145,12 +145,26 @@ internal sealed class LoadContext(
         if (AlloyNames.ConfigurationBlocks.Contains(name))
             found.Error(block.NamePlace, $"block \"{name}\" is known, but not supported by Weir yet",
                 Skipping, UnsupportedCode);
-        else if (AlloyNames.IsComponent(name))
+        else if (AlloyNames.Components.Contains(name))
             found.Error(block.NamePlace, $"component \"{name}\" is known, but not supported by Weir yet",
                 AlloySubstitutes.Of(name) + Skipping, UnsupportedCode);
+        else if (AlloyNames.IsComponent(name)) // by its beginning alone: it may be of another version of Alloy
+            found.Error(block.NamePlace, $"unrecognized component \"{name}\"",
+                AlloySubstitutes.NewNameOf(name) ?? SimilarInFamily(name) ?? $"look at its spelling; or {Skipping}",
+                UnsupportedCode);
         else
             found.Error(block.NamePlace, $"unrecognized component \"{name}\"",
                 Suggestion.DidYouMean(name,
                     catalog.Names.Concat(AlloyNames.Components).Concat(AlloyNames.ConfigurationBlocks)));
+    }
+
+    /// <summary>Compares the last parts: by their long beginning, all exporters would be similar.</summary>
+    private static string? SimilarInFamily(string name)
+    {
+        var family = name[..(name.LastIndexOf('.') + 1)];
+        var members = AlloyNames.Components.Where(other => other.StartsWith(family, StringComparison.Ordinal))
+            .Select(other => other[family.Length..]);
+        return Suggestion.Closest(name[family.Length..], members) is { } closest
+            ? $"did you mean \"{family}{closest}\"?" : null;
     }
 }

@@ -80,6 +80,7 @@ public sealed class ImportAndLoopTests
 
     [Theory]
     [InlineData("sample.nope \"x\" { }", "unrecognized component \"sample.nope\"")]
+    [InlineData("prometheus.exporter.teapot \"x\" { }", "unrecognized component \"prometheus.exporter.teapot\"")]
     [InlineData("prometheus.exporter.mysql \"x\" { }",
         "component \"prometheus.exporter.mysql\" is known, but not supported by Weir yet")]
     [InlineData("sample.process \"p\" { forward_to = argument.to.value }", "argument \"to\" is not declared")]
