@@ -19,6 +19,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     private FieldBuffer _series = new(); // of the histogram in hand
     private FieldBuffer _other = new(); // of the sample in hand
     private double _sum;
+    private double _count;
     private long _timestamp;
     private bool _hasTimestamp;
 
@@ -27,7 +28,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     {
         var (part, bound) = (MetricPart.Whole, 0.0);
         if (sample is { IsHistogram: false, Type: MetricType.Histogram })
-            part = MetricSeries.Write(sample.Series, _other, out bound);
+            part = MetricSeries.Write(sample, _other, out bound);
         if (part is not (MetricPart.Bucket or MetricPart.Sum or MetricPart.Count)) return End() && next.Add(sample);
         if (!_other.Written.SequenceEqual(_series.Written))
         {
@@ -37,7 +38,8 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
 
         (_timestamp, _hasTimestamp) = (sample.Timestamp, sample.HasTimestamp);
         if (part == MetricPart.Sum) _sum = sample.Value;
-        else if (part == MetricPart.Bucket) _buckets.Add((bound, sample.Value)); // that of +Inf is the count
+        else if (part == MetricPart.Count) _count = sample.Value;
+        else _buckets.Add((bound, sample.Value));
         _exemplars.Raw(sample.Wire);
         return !keepsClassic || next.Add(sample);
     }
@@ -67,7 +69,7 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
         _buckets.Clear();
         _exemplars.Clear();
         _series.Clear();
-        _sum = 0;
+        _sum = _count = 0;
         return isWanted;
     }
 
@@ -75,6 +77,9 @@ public sealed class ClassicHistograms(ISampleSink next, bool keepsClassic) : ISa
     private void WriteHistogram()
     {
         _buckets.Sort();
+        // The bucket +Inf counts all. A page may leave it out.
+        if (double.IsFinite(_buckets[^1].Bound))
+            _buckets.Add((double.PositiveInfinity, Math.Max(_count, _buckets[^1].Count)));
         _part.Clear();
         _part.Number(1, (ulong)_buckets[^1].Count);
         _part.Double(3, _sum);

@@ -71,6 +71,9 @@ public readonly ref struct ExposedSample
 
     public MetricType Type { get; init; }
 
+    /// <summary>What the last <c># TYPE</c> before it says, of whatever metric.</summary>
+    public MetricType TypeAbove { get; init; }
+
     /// <summary>"" where the page names none.</summary>
     public ReadOnlySpan<byte> Unit { get; init; }
 }

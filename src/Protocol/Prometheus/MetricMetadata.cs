@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Text.Unicode;
-using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
 
@@ -14,10 +12,10 @@ public static class MetricMetadata
     internal const int UnitField = 5;
 
     /// <summary>Hands the sink what a page says of a metric.</summary>
-    /// <param name="help">As the text format has it, or plain.</param>
+    /// <param name="format">Says which escapes the name and the help have.</param>
     internal static void Send(
         ISampleSink sink, PageScratch scratch, ReadOnlySpan<byte> name, MetricType type, ReadOnlySpan<byte> help,
-        ReadOnlySpan<byte> unit, bool isEscaped)
+        ReadOnlySpan<byte> unit, ExpositionFormat format)
     {
         // A text that is not UTF-8 would have the whole push refused.
         if (!Utf8.IsValid(name) || !Utf8.IsValid(unit)) return;
@@ -25,16 +23,16 @@ public static class MetricMetadata
         var message = scratch.Message;
         message.Clear();
         if (type != MetricType.Unknown) message.Number(TypeField, (ulong)type); // both count alike
-        message.Bytes(NameField, name);
-        if (isEscaped && help.Contains((byte)'\\'))
+        if (format == ExpositionFormat.Protobuf)
         {
-            var plain = ArrayPool<byte>.Shared.Rent(help.Length);
-            message.Bytes(HelpField, plain.AsSpan(0, SeriesReader.Unescape(help, plain)));
-            ArrayPool<byte>.Shared.Return(plain);
+            message.Bytes(NameField, name);
+            if (!help.IsEmpty) message.Bytes(HelpField, help);
         }
-        else if (!help.IsEmpty)
+        else
         {
-            message.Bytes(HelpField, help);
+            PageEscapes.Write(message, NameField, name);
+            if (!help.IsEmpty)
+                PageEscapes.Write(message, HelpField, help, hasQuotes: format == ExpositionFormat.OpenMetrics);
         }
 
         if (!unit.IsEmpty) message.Bytes(UnitField, unit);

@@ -5,42 +5,42 @@ namespace Weir.Protocol.Prometheus;
 /// <summary>What a series is of a metric that has several.</summary>
 internal enum MetricPart
 {
-    /// <summary>The metric has no other, or it is a quantile.</summary>
+    /// <summary>The value of a counter, a quantile, or nothing that its type has.</summary>
     Whole,
     Bucket,
     Sum,
     Count,
-    Total,
 
     /// <summary>Its value is the time at which the metric began.</summary>
     Created,
 }
 
-/// <summary>Finds what the series of a metric have in common: all but the end of the name and the label
-/// <c>le</c>.</summary>
+/// <summary>Finds what the series of a metric have in common: all but the end of the name and the label <c>le</c> or
+/// <c>quantile</c>.</summary>
 internal static class MetricSeries
 {
-    /// <summary>Writes what is common.</summary>
-    /// <param name="destination">Of no use where the series is <see cref="MetricPart.Whole"/>.</param>
-    /// <param name="bound">Of <c>le</c>; NaN for none.</param>
-    public static MetricPart Write(ReadOnlySpan<byte> series, FieldBuffer destination, out double bound)
+    /// <summary>Writes what the sample's series has in common with the others of its metric.</summary>
+    /// <param name="bound">Of <c>le</c> or <c>quantile</c>; NaN for none.</param>
+    public static MetricPart Write(in ExposedSample sample, FieldBuffer destination, out double bound)
     {
         bound = double.NaN;
         destination.Clear();
-        var labels = new SeriesReader(series);
-        if (!labels.TryRead() || !labels.Name.SequenceEqual(SeriesReader.MetricName)) return MetricPart.Whole;
-        var part = PartOf(labels.Value, out var suffix);
-        if (part == MetricPart.Whole) return part;
-        var name = labels.Value[..^suffix];
+        var name = SeriesReader.NameOf(sample.Series);
+        var part = PartOf(name, sample.Type, out var suffix);
+        name = name[..^suffix];
         var isPlain = MetricNames.IsLegacyMetric(name);
         if (isPlain) destination.Raw(name);
         else AddQuoted(destination, "{"u8, name);
         var separator = isPlain ? (byte)'{' : (byte)',';
+        var bounds = sample.Type == MetricType.Histogram ? "le"u8
+            : sample.Type == MetricType.Summary ? "quantile"u8 : default;
+        var labels = new SeriesReader(sample.Series);
         while (labels.TryRead())
         {
-            if (labels.Name.SequenceEqual("le"u8))
+            if (labels.Name.SequenceEqual(SeriesReader.MetricName)) continue;
+            if (labels.Name.SequenceEqual(bounds) && SampleNumber.TryParse(labels.Value, out var number))
             {
-                if (!SampleNumber.TryParse(labels.Value, out bound)) return MetricPart.Whole;
+                bound = number;
                 continue;
             }
 
@@ -52,18 +52,19 @@ internal static class MetricSeries
         }
 
         if (!isPlain || separator == (byte)',') destination.Raw((byte)'}');
-        return part == MetricPart.Bucket && double.IsNaN(bound) ? MetricPart.Whole : part;
+        // A malformed series goes on as it is, to be refused.
+        return labels.Problem.Length > 0 || (part == MetricPart.Bucket && double.IsNaN(bound))
+            ? MetricPart.Whole : part;
     }
 
-    private static MetricPart PartOf(ReadOnlySpan<byte> name, out int suffix)
+    private static MetricPart PartOf(ReadOnlySpan<byte> name, MetricType type, out int suffix)
     {
-        var (part, length) = name.EndsWith("_bucket"u8) ? (MetricPart.Bucket, 7)
+        (var part, suffix) = name.EndsWith("_created"u8) ? (MetricPart.Created, 8)
+            : type == MetricType.Counter ? (MetricPart.Whole, name.EndsWith("_total"u8) ? 6 : 0)
+            : name.EndsWith("_bucket"u8) ? (MetricPart.Bucket, 7)
             : name.EndsWith("_sum"u8) ? (MetricPart.Sum, 4)
             : name.EndsWith("_count"u8) ? (MetricPart.Count, 6)
-            : name.EndsWith("_total"u8) ? (MetricPart.Total, 6)
-            : name.EndsWith("_created"u8) ? (MetricPart.Created, 8)
             : (MetricPart.Whole, 0);
-        suffix = length;
         return part;
     }
 

@@ -49,7 +49,7 @@ internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options
         }
 
         if (!fields.AtEnd || _name.IsEmpty) return false;
-        MetricMetadata.Send(sink, scratch, _name, _type, help, _unit, isEscaped: false);
+        MetricMetadata.Send(sink, scratch, _name, _type, help, _unit, ExpositionFormat.Protobuf);
         fields = new FieldReader(family);
         while (_isWanted && fields.TryRead())
             if (fields.Field == 4 && !TryReadMetric(fields.Bytes, sink)) return false;

@@ -111,7 +111,12 @@ public static class SampleNumber
             NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         var unsigned = text.Length > 0 && text[0] is (byte)'+' or (byte)'-' ? text[1..] : text;
         if (unsigned.Length > 0 && (char.IsAsciiDigit((char)unsigned[0]) || unsigned[0] == (byte)'.'))
-            return double.TryParse(text, Styles, CultureInfo.InvariantCulture, out value);
+        {
+            // .NET passes over zero bytes at the end, and makes infinity of what is too large.
+            return double.TryParse(text, Styles, CultureInfo.InvariantCulture, out value)
+                && double.IsFinite(value) && text[^1] != 0;
+        }
+
         value = IsWord(unsigned, "inf") || IsWord(unsigned, "infinity") ? double.PositiveInfinity : NotANumber;
         if (double.IsNaN(value)) return unsigned.Length == text.Length && IsWord(text, "nan");
         if (text[0] == (byte)'-') value = -value;

@@ -6,7 +6,9 @@ namespace Weir.Protocol.Prometheus;
 /// <remarks>The metric's name is the label <c>__name__</c>. Escapes are left in: see <see cref="Unescape"/>.</remarks>
 public ref struct SeriesReader(ReadOnlySpan<byte> series)
 {
-    private static readonly SearchValues<byte> NameEnds = SearchValues.Create(" \t{}=,\""u8);
+    // A name with one of these, or with a control character, has to stand in quotes.
+    private static readonly SearchValues<byte> NameEnds =
+        SearchValues.Create([.. " {}=,\"\\"u8, .. Enumerable.Range(0, ' ').Select(control => (byte)control)]);
 
     private readonly ReadOnlySpan<byte> _series = series;
     private int _at;
@@ -20,6 +22,9 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
 
     /// <summary>What is wrong; "" after the last label.</summary>
     public string Problem { get; private set; } = "";
+
+    /// <summary>The label is a quoted text without a value, which is the metric's name.</summary>
+    internal bool IsNameAlone { get; private set; }
 
     /// <returns>False at the end and at a fault: <see cref="Problem"/> tells them apart.</returns>
     public bool TryRead()
@@ -40,14 +45,10 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
             _at++;
             SkipBlanks();
         }
-        else if (Next() == ',')
+        else if (Next() == ',') // Prometheus does not insist on it
         {
             _at++;
             SkipBlanks();
-        }
-        else if (Next() != '}')
-        {
-            return Fail("a comma is missing between labels");
         }
 
         return Next() == '}' ? EndsHere() : TryReadLabel();
@@ -56,18 +57,16 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
     /// <summary>Writes a value without its escapes.</summary>
     /// <param name="plain">As long as <paramref name="escaped"/>.</param>
     /// <returns>Bytes written.</returns>
-    public static int Unescape(ReadOnlySpan<byte> escaped, Span<byte> plain)
-    {
-        var written = 0;
-        for (var i = 0; i < escaped.Length; i++)
-        {
-            var next = i + 1 < escaped.Length ? escaped[i + 1] : default;
-            var isEscape = escaped[i] == (byte)'\\' && next is (byte)'\\' or (byte)'"' or (byte)'n';
-            plain[written++] = !isEscape ? escaped[i] : next == (byte)'n' ? (byte)'\n' : next;
-            if (isEscape) i++;
-        }
+    public static int Unescape(ReadOnlySpan<byte> escaped, Span<byte> plain) =>
+        PageEscapes.Remove(escaped, plain, hasQuotes: true);
 
-        return written;
+    /// <summary>The metric's name, wherever it stands; empty where there is none.</summary>
+    internal static ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> series)
+    {
+        var labels = new SeriesReader(series);
+        while (labels.TryRead())
+            if (labels.Name.SequenceEqual(MetricName)) return labels.Value;
+        return default;
     }
 
     private bool TryReadLabel()
@@ -85,12 +84,12 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
 
         if (Name.IsEmpty) return Fail("a label has no name");
         SkipBlanks();
-        if (Next() != '=')
+        IsNameAlone = Next() != '=';
+        if (IsNameAlone)
         {
-            // A quoted name alone is the metric's.
             Value = Name;
             Name = MetricName;
-            return isQuoted || Fail("a label has no value");
+            return (isQuoted && Next() is ',' or '}') || Fail("a label has no value");
         }
 
         _at++;

@@ -3,7 +3,7 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Protocol.Prometheus;
 
 /// <summary>Gives the samples of counters, histograms and summaries the time at which these began. In OpenMetrics it
-/// stands behind them, as a series <c>…_created</c>, which is not handed on.</summary>
+/// stands among them, as a series <c>…_created</c>, which is not handed on.</summary>
 /// <remarks>The samples of a metric stand in a row. <see cref="End"/> hands those of the last one over.</remarks>
 public sealed class StartTimes(ISampleSink next) : ISampleSink
 {
@@ -16,14 +16,14 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
     private readonly FieldBuffer _texts = new();
     private FieldBuffer _metric = new(); // of the samples in hand
     private FieldBuffer _other = new(); // of the next sample
+    private long _start; // of the metric in hand; 0: unknown
 
     /// <inheritdoc/>
     public bool Add(in ExposedSample sample)
     {
-        var part = MetricPart.Whole;
-        if (sample is { IsHistogram: false, Type: MetricType.Counter or MetricType.Histogram or MetricType.Summary })
-            part = MetricSeries.Write(sample.Series, _other, out _);
-        if (part == MetricPart.Whole) return End() && next.Add(sample);
+        if (sample.IsHistogram || sample.Type is not (MetricType.Counter or MetricType.Histogram or MetricType.Summary))
+            return End() && next.Add(sample);
+        var part = MetricSeries.Write(sample, _other, out _);
         if (!_other.Written.SequenceEqual(_metric.Written))
         {
             if (!End()) return false;
@@ -33,9 +33,11 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
         if (part == MetricPart.Created)
         {
             var start = Math.Round(sample.Value * 1000);
-            return HandOver(start is > 0 and < MillisecondsMax ? (long)start : 0);
+            _start = start is > 0 and < MillisecondsMax ? (long)start : 0;
+            return HandOver(_start);
         }
 
+        if (_start > 0) return next.Add(sample with { Start = _start });
         if (_held.Count == HeldMax && !End()) return false;
         Hold(sample);
         return true;
@@ -46,7 +48,11 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
 
     /// <summary>Hands over the samples in hand: nothing says when they began.</summary>
     /// <returns>False: the rest of the page is not wanted.</returns>
-    public bool End() => HandOver(start: 0);
+    public bool End()
+    {
+        _start = 0;
+        return HandOver(start: 0);
+    }
 
     private void Hold(in ExposedSample sample)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Weir.Protocol.Prometheus;
 
@@ -17,10 +18,13 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     private int _at;
     private string _problem = "";
     private MetricType _type;
+    private MetricType _typeAbove;
     private ReadOnlySpan<byte> _family;
     private ReadOnlySpan<byte> _unit;
     private ReadOnlySpan<byte> _help;
     private bool _isTold = true; // what is known of the family
+
+    private static ReadOnlySpan<byte> Blanks => " \t"u8;
 
     /// <returns>What is wrong; "" when it was read.</returns>
     public string Read(ISampleSink sink)
@@ -72,7 +76,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
 
         if (next == '#' && isOpenMetrics && !TryReadExemplar(timestamp)) return Fail("its exemplar is malformed");
         if (Next() != '\n') return Fail("text follows the sample");
-        var isOfFamily = series.StartsWith(_family);
+        var isOfFamily = (series[0] == (byte)'{' ? SeriesReader.NameOf(series) : series).StartsWith(_family);
         sample = new ExposedSample
         {
             Series = series,
@@ -81,6 +85,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
             HasTimestamp = hasTimestamp,
             Wire = scratch.Wire.Written,
             Type = isOfFamily ? _type : MetricType.Unknown,
+            TypeAbove = _typeAbove,
             Unit = isOfFamily ? _unit : default,
         };
         return true;
@@ -125,18 +130,24 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
             if (step < 0) return -1;
             at += step + 1;
             if (text[at - 1] == (byte)'}') return at;
-            do
-            {
-                step = text[at..].IndexOfAny((byte)'"', (byte)'\\');
-                if (step < 0) return -1;
-                at += step + 1;
-                if (text[at - 1] == (byte)'"') break;
-                at++; // the escaped character
-            }
-            while (at < text.Length);
-
-            if (at >= text.Length) return -1;
+            at = EndOfQuote(text, at);
+            if (at < 0) return -1;
         }
+    }
+
+    /// <returns>After the closing quote; -1 when there is none.</returns>
+    private static int EndOfQuote(ReadOnlySpan<byte> text, int at)
+    {
+        while (at < text.Length)
+        {
+            var step = text[at..].IndexOfAny((byte)'"', (byte)'\\');
+            if (step < 0) break;
+            at += step + 1;
+            if (text[at - 1] == (byte)'"') return at;
+            at++; // the escaped character
+        }
+
+        return -1;
     }
 
     /// <summary>Milliseconds; OpenMetrics has seconds with a fraction.</summary>
@@ -162,7 +173,13 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         _at += end;
         scratch.Message.Clear();
         var labels = new SeriesReader(_page[start.._at]);
-        while (labels.TryRead()) WireLabels.Add(scratch, labels.Name, labels.Value);
+        while (labels.TryRead())
+        {
+            // A text that is not UTF-8 would have the whole push refused.
+            if (labels.IsNameAlone || !Utf8.IsValid(labels.Name) || !Utf8.IsValid(labels.Value)) return false;
+            WireLabels.Add(scratch, labels.Name, labels.Value);
+        }
+
         if (labels.Problem.Length > 0 || !SampleNumber.TryParse(Word(), out var value)) return false;
         if (Next() != '\n' && !TryReadTimestamp(Word(), out timestamp)) return false;
         scratch.Message.Double(2, value);
@@ -174,27 +191,34 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     /// <summary>Reads what a comment says of a family; other comments say nothing.</summary>
     private void Note(ReadOnlySpan<byte> line)
     {
-        if (!line.StartsWith("# TYPE "u8) && !line.StartsWith("# HELP "u8) && !line.StartsWith("# UNIT "u8)) return;
-        var rest = line[7..].TrimStart((byte)' ');
-        var space = rest.IndexOfAny((byte)' ', (byte)'\t');
-        if (space < 0) return;
-        var word = rest[(space + 1)..].Trim(" \t"u8);
-        if (!rest[..space].SequenceEqual(_family))
+        var rest = line[1..].TrimStart(Blanks);
+        if (rest.Length == line.Length - 1 || rest.IndexOfAny(Blanks) != "TYPE".Length) return;
+        if (!rest.StartsWith("TYPE"u8) && !rest.StartsWith("HELP"u8) && !rest.StartsWith("UNIT"u8)) return;
+        var keyword = rest[0];
+        rest = rest["TYPE".Length..].TrimStart(Blanks);
+        var isQuoted = rest.StartsWith((byte)'"');
+        var end = isQuoted ? EndOfQuote(rest, 1) : rest.IndexOfAny(Blanks);
+        if (end < 0 || end == rest.Length) return;
+        var name = isQuoted ? rest[1..(end - 1)] : rest[..end];
+        if (!name.SequenceEqual(_family))
         {
             _type = MetricType.Unknown;
             _unit = _help = default;
-            _family = rest[..space];
+            _family = name;
         }
 
-        if (line[2] == (byte)'U') _unit = word;
-        else if (line[2] == (byte)'H') _help = word;
-        else _type = TypeOf(word);
+        var word = rest[end..].Trim(Blanks);
+        if (keyword == (byte)'U') _unit = word;
+        else if (keyword == (byte)'H') _help = word.IsEmpty ? word : rest[(end + 1)..];
+        else _type = _typeAbove = TypeOf(word);
         _isTold = false;
     }
 
     private void Tell(ISampleSink sink)
     {
-        MetricMetadata.Send(sink, scratch, _family, _type, _help, _unit, isEscaped: true);
+        MetricMetadata.Send(
+            sink, scratch, _family, _type, _help, _unit,
+            isOpenMetrics ? ExpositionFormat.OpenMetrics : ExpositionFormat.Text);
         _isTold = true;
     }
 

@@ -38,12 +38,22 @@ public sealed class ClassicHistogramsTests
     public void They_are_kept_beside_it_where_that_is_wanted() =>
         Assert.Equal(8 + 2 + 1, Read(keepsClassic: true).Count);
 
-    private static List<(string Series, byte[] Wire)> Read(bool keepsClassic)
+    [Fact]
+    public void Without_a_bucket_for_all_the_count_says_how_many_there_are()
+    {
+        var found = Read(keepsClassic: false, "# TYPE a histogram\na_bucket{le=\"1\"} 2\na_count 5\n");
+
+        var histogram = Assert.Single(TimeSeries.Parser.ParseFrom(Assert.Single(found).Wire).Histograms);
+        Assert.Equal(5ul, histogram.CountInt);
+        Assert.Equal([2, 1], histogram.PositiveDeltas);
+    }
+
+    private static List<(string Series, byte[] Wire)> Read(bool keepsClassic, string page = Page)
     {
         var sink = new Sink();
         var histograms = new ClassicHistograms(sink, keepsClassic);
         var isRead = new PageReader().TryRead(
-            Encoding.UTF8.GetBytes(Page), ExpositionFormat.Text, new PageOptions(PageSink.Now), histograms, out _);
+            Encoding.UTF8.GetBytes(page), ExpositionFormat.Text, new PageOptions(PageSink.Now), histograms, out _);
         Assert.True(isRead && histograms.End());
         return sink.Found;
     }

@@ -7,6 +7,7 @@ public sealed class SeriesReaderTests
 {
     [Theory]
     [InlineData("up", "__name__=up")]
+    [InlineData("jobs{a=\"1\" b=\"2\"c=\"3\"}", "__name__=jobs a=1 b=2 c=3")]
     [InlineData("up{}", "__name__=up")]
     [InlineData("up { a = \"b\" , c=\"d\", }", "__name__=up a=b c=d")]
     [InlineData("""up{a="x\\y\"z\n\t"}""", "__name__=up a=x\\y\"z\n\\t")]
@@ -25,7 +26,11 @@ public sealed class SeriesReaderTests
     [InlineData("up{=\"b\"}", "a label has no name")]
     [InlineData("up{a=b}", "a label's value is not in quotes")]
     [InlineData("up{a=\"b}", "a quote does not end")]
-    [InlineData("up{a=\"b\"c=\"d\"}", "a comma is missing between labels")]
+    [InlineData("up{a=\"b\"", "a label has no name")]
+    [InlineData("up{a=\"b\",,c=\"d\"}", "a label has no name")]
+    [InlineData("{\"up\" a=\"b\"}", "a label has no value")]
+    [InlineData("up{a\\n=\"b\"}", "a label has no value")]
+    [InlineData("up\u0001{a=\"b\"}", "text follows the name")]
     [InlineData("up{a=\"b\"} x", "text follows the labels")]
     public void What_is_malformed_is_named(string series, string problem) =>
         Assert.Equal(problem, Read(series).Problem);

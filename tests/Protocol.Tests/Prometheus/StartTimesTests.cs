@@ -20,6 +20,14 @@ public sealed class StartTimesTests
         size{quantile="0.5"} 1
         size_count 2
         size_created NaN
+        # TYPE "rpc.time" summary
+        {"rpc.time_count"} 2
+        {quantile="0.5","rpc.time"} 1
+        {"rpc.time_created"} 1700000002
+        {"rpc.time_sum"} 4
+        # TYPE limits counter
+        limits_total{le="x"} 6
+        limits_created{le="x"} 1700000003
         # TYPE temperature_created gauge
         temperature_created 9
         # EOF
@@ -42,7 +50,9 @@ public sealed class StartTimesTests
             "wait_bucket{le=\"1.0\",path=\"/a\"} 2 1700000001000",
             "wait_bucket{le=\"+Inf\",path=\"/a\"} 3 1700000001000",
             "wait_sum{path=\"/a\"} 3.5 1700000001000", "wait_count{path=\"/a\"} 3 1700000001000",
-            "size{quantile=\"0.5\"} 1 0", "size_count 2 0", "temperature_created 9 0",
+            "size{quantile=\"0.5\"} 1 0", "size_count 2 0", "{\"rpc.time_count\"} 2 1700000002000",
+            "{quantile=\"0.5\",\"rpc.time\"} 1 1700000002000", "{\"rpc.time_sum\"} 4 1700000002000",
+            "limits_total{le=\"x\"} 6 1700000003000", "temperature_created 9 0",
         ], sink.Found);
     }
 

@@ -84,6 +84,32 @@ public sealed class TextPageTests
             ["3=[1=1 2=a 4=[]]", "3=[1=2 2=b_seconds 5=seconds]", "3=[2=d 4=Of no type.]"], sink.Metadata);
     }
 
+    [Theory]
+    [InlineData("#  TYPE a gauge\n#\tHELP\t a Some help.\na 1", "3=[1=2 2=a 4=Some help.]")]
+    [InlineData("# TYPE \"a b\" gauge\n# HELP \"a b\" Some help.\n{\"a b\"} 1", "3=[1=2 2=a b 4=Some help.]")]
+    [InlineData("# TYPE \"a\\\"\" gauge\n{\"a\\\"\"} 1", "3=[1=2 2=a\"]")]
+    [InlineData("# HELP a  A \\\"b\\\" \\\\ \na 1", "3=[2=a 4= A \\\"b\\\" \\ ]")]
+    [InlineData("#TYPE a gauge\n# TYPES a gauge\n# TYPE \"a gauge\n# HELP a\n# HELP\n#\na 1", "")]
+    public void Types_and_helps_are_read_with_any_blanks_and_with_quoted_names(string page, string expected)
+    {
+        var sink = new PageSink();
+
+        var isRead = new PageReader().TryRead(
+            Encoding.UTF8.GetBytes(page), ExpositionFormat.Text, new PageOptions(PageSink.Now), sink, out _);
+
+        Assert.Equal((true, expected), (isRead, string.Join('\n', sink.Metadata)));
+    }
+
+    [Fact]
+    public void An_exemplar_that_is_not_UTF_8_is_refused()
+    {
+        var page = Encoding.Latin1.GetBytes("a 1 # {x=\"\u00ff\"} 1\n# EOF");
+
+        var (_, problem) = PageSink.Read(page, ExpositionFormat.OpenMetrics);
+
+        Assert.Contains("its exemplar is malformed", problem, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Times_of_the_page_are_left_aside_where_they_are_not_honoured()
     {
@@ -98,6 +124,8 @@ public sealed class TextPageTests
     [InlineData("a", "line 1 is no sample (the page ends within it): a")]
     [InlineData("a{b=\"c} 1\n", "line 1 is no sample (its labels do not end): a{b=\"c} 1")]
     [InlineData("a 0x1\n", "line 1 is no sample (it has no value after its name and labels): a 0x1")]
+    [InlineData("a 1e999\n", "line 1 is no sample (it has no value after its name and labels): a 1e999")]
+    [InlineData("a 1 2\0", "line 1 is no sample (its timestamp is no number): a 1 2\0")]
     [InlineData("a 1 soon\n", "line 1 is no sample (its timestamp is no number): a 1 soon")]
     [InlineData("a 1 2 3\n", "line 1 is no sample (text follows the sample): a 1 2 3")]
     [InlineData("a 1 # {x=\"y\"} 1\n", "line 1 is no sample (text follows the sample): a 1 # {x=\"y\"} 1")]
@@ -108,6 +136,7 @@ public sealed class TextPageTests
     [InlineData("a 1\n", "the page ends without # EOF: it was cut")]
     [InlineData("# EOF\na 1\n", "line 1 is no sample (text follows # EOF): ")]
     [InlineData("a 1 # {x} 1\n# EOF", "line 1 is no sample (its exemplar is malformed): a 1 # {x} 1")]
+    [InlineData("a 1 # {\"x\"} 1\n# EOF", "line 1 is no sample (its exemplar is malformed): a 1 # {\"x\"} 1")]
     public void An_OpenMetrics_page_is_whole_or_refused(string page, string expected) =>
         Assert.Equal(expected, PageSink.Read(page, ExpositionFormat.OpenMetrics).Problem);
 
@@ -147,8 +176,9 @@ public sealed class TextPageTests
     [Fact]
     public void A_warm_page_allocates_nothing()
     {
-        var page = Encoding.UTF8.GetBytes(OpenMetricsPage);
-        var (reader, sink) = (new PageReader(), new CountingSink());
+        const string Quoted = "#  TYPE \"a.b\" summary\n# HELP \"a.b\" c\\n\n{x=\"y\" \"a.b_sum\"} 1\n";
+        var page = Encoding.UTF8.GetBytes(Quoted + OpenMetricsPage);
+        var (reader, sink) = (new PageReader(), new StartTimes(new CountingSink()));
 
         Allocations.AssertNone(() =>
         {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
@@ -26,7 +25,9 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         _labels.Clear();
         var reader = new SeriesReader(sample.Series);
         problem = "";
-        while (problem.Length == 0 && reader.TryRead()) problem = Read(reader.Name, reader.Value, sample.Type);
+        // Prometheus goes by the last type, also where it is another metric's. Another bound would be another series.
+        var type = sample.Type == MetricType.Unknown ? sample.TypeAbove : sample.Type;
+        while (problem.Length == 0 && reader.TryRead()) problem = Read(reader.Name, reader.Value, type);
         if (reader.Problem.Length > 0) problem = reader.Problem;
         if (problem.Length == 0 && IndexOf(SeriesLabels.Name) < 0) problem = "it has no name";
         if (problem.Length == 0)
@@ -59,7 +60,7 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         if ((label.Name == "le" && type is MetricType.Histogram or MetricType.GaugeHistogram)
             || (label.Name == "quantile" && type == MetricType.Summary))
         {
-            label = label with { Value = Bound(label.Value) };
+            if (SampleNumber.TryParse(value, out var bound)) label = label with { Value = Bound(bound) };
         }
 
         if (label.Value.Length > 0) _labels.Add(label);
@@ -76,10 +77,11 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         return result;
     }
 
-    private static string Bound(string text)
+    private static string Bound(double number)
     {
-        if (!double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)) return text;
-        if (!double.IsFinite(number)) return text;
+        if (double.IsNaN(number)) return "NaN";
+        if (double.IsInfinity(number)) return number > 0 ? "+Inf" : "-Inf";
+        if (number == 0) return "0.0"; // also -0
         var bound = GoNumber.Shortest(number, plainMax: 6);
         return bound.AsSpan().IndexOfAny('.', 'e') < 0 ? bound + ".0" : bound;
     }

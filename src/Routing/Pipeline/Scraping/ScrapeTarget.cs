@@ -51,6 +51,8 @@ public sealed record ScrapeTarget(
         if (problem.Length == 0 && timeout > interval)
             problem = $"{address}: __scrape_timeout__ is longer than __scrape_interval__";
         var scheme = ValueOr(labels, "__scheme__", defaults.Scheme);
+        if (problem.Length == 0 && scheme.ToLowerInvariant() is not ("http" or "https"))
+            problem = $"{address}: __scheme__ is \"{scheme}\", not \"http\" or \"https\"";
         var text = $"{scheme}://{address}{Escape(path)}{QueryOf(labels, defaults)}";
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) && problem.Length == 0)
             problem = $"{text} is no address";
@@ -94,7 +96,7 @@ public sealed record ScrapeTarget(
             if (values.Count > 0) parameters[name] = [.. values];
         foreach (var (name, value) in labels)
         {
-            if (!name.StartsWith(ParameterPrefix, StringComparison.Ordinal)) continue;
+            if (!name.StartsWith(ParameterPrefix, StringComparison.Ordinal) || value.Length == 0) continue;
             var parameter = name[ParameterPrefix.Length..];
             if (parameters.TryGetValue(parameter, out var known)) known[0] = value;
             else parameters[parameter] = [value];

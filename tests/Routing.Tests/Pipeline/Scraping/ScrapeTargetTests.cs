@@ -15,7 +15,7 @@ public sealed class ScrapeTargetTests
     [Fact]
     public void A_target_has_the_labels_and_the_address_that_Prometheus_gives_it()
     {
-        var plain = Create(("__address__", "h:1"), ("team", "x"), ("__meta_y", "z"));
+        var plain = Create(("__address__", "h:1"), ("team", "x"), ("__meta_y", "z"), ("__param_module", ""));
         var special = Create(
             ("__address__", "h:1"), ("job", "j"), ("instance", "i"), ("__scheme__", "https"),
             ("__metrics_path__", "/a b?c"), ("__param_module", "m"), ("__param_target", "t/1"),
@@ -31,6 +31,7 @@ public sealed class ScrapeTargetTests
     [Theory]
     [InlineData("__address__", "", "a target has no __address__")]
     [InlineData("__address__", "http://h:1/metrics", "not a host and a port")]
+    [InlineData("__scheme__", "tcp", "h:1: __scheme__ is \"tcp\", not \"http\" or \"https\"")]
     [InlineData("__scrape_interval__", "15", "__scrape_interval__ is \"15\", not a duration")]
     [InlineData("__scrape_timeout__", "2m", "__scrape_timeout__ is longer than __scrape_interval__")]
     public void A_target_that_cannot_be_scraped_says_why(string name, string value, string expected)

@@ -142,6 +142,20 @@ public sealed class TargetSamplesTests
         Assert.Equal([$"{labels} 1 1"], Read(samples, page));
     }
 
+    [Theory]
+    [InlineData("#  TYPE a histogram\na_bucket{le=\"1\"} 1", "1.0")]
+    [InlineData("# TYPE \"rpc.duration\" histogram\n{\"rpc.duration_bucket\",le=\"1\"} 1", "1.0")]
+    [InlineData("# TYPE a histogram\n# HELP b Of no type.\nb_bucket{le=\"1\"} 1", "1.0")]
+    [InlineData("# TYPE a histogram\na_bucket{x=\"y\" le=\"inf\"} 1", "+Inf")]
+    [InlineData("# TYPE a histogram\na_bucket{le=\"-0\"} 1", "0.0")]
+    [InlineData("# TYPE a histogram\na_bucket{le=\" 1\"} 1", " 1")]
+    public void Bounds_are_written_as_Prometheus_writes_them(string page, string bound)
+    {
+        var sample = Assert.Single(Read(Samples(new ScrapeRules { TakesUtf8Names = true }), page));
+
+        Assert.Contains($"le=\"{bound}\"", sample, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Types_and_units_become_labels_where_that_is_wanted()
     {

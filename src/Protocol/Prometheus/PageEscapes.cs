@@ -1,0 +1,39 @@
+using System.Buffers;
+using Weir.Protocol.Protobuf;
+
+namespace Weir.Protocol.Prometheus;
+
+/// <summary>The escapes of the text formats: <c>\\</c>, <c>\n</c> and <c>\"</c>. Any other backslash stays.</summary>
+internal static class PageEscapes
+{
+    /// <summary>Writes a text without its escapes as a field.</summary>
+    /// <param name="hasQuotes">Whether <c>\"</c> is an escape: in a help of Prometheus' text format it is none.</param>
+    public static void Write(FieldBuffer message, int field, ReadOnlySpan<byte> escaped, bool hasQuotes = true)
+    {
+        if (!escaped.Contains((byte)'\\'))
+        {
+            message.Bytes(field, escaped);
+            return;
+        }
+
+        var plain = ArrayPool<byte>.Shared.Rent(escaped.Length);
+        message.Bytes(field, plain.AsSpan(0, Remove(escaped, plain, hasQuotes)));
+        ArrayPool<byte>.Shared.Return(plain);
+    }
+
+    /// <returns>Bytes written.</returns>
+    public static int Remove(ReadOnlySpan<byte> escaped, Span<byte> plain, bool hasQuotes)
+    {
+        var written = 0;
+        for (var i = 0; i < escaped.Length; i++)
+        {
+            var next = i + 1 < escaped.Length ? escaped[i + 1] : default;
+            var isEscape = escaped[i] == (byte)'\\'
+                && (next is (byte)'\\' or (byte)'n' || (hasQuotes && next == (byte)'"'));
+            plain[written++] = !isEscape ? escaped[i] : next == (byte)'n' ? (byte)'\n' : next;
+            if (isEscape) i++;
+        }
+
+        return written;
+    }
+}
