@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
 
@@ -114,6 +117,8 @@ public ref struct PushRequestReader
     private PushToken ReadEntry()
     {
         EntryContent = _entries.Bytes;
+        if (TryReadUsualEntry(EntryContent)) return PushToken.Entry;
+
         Line = default;
         Timestamp = 0;
         var start = _entriesStart + _entries.BytesOffset;
@@ -143,6 +148,38 @@ public ref struct PushRequestReader
 
         Offset = start + fields.Offset;
         return Fail("a malformed entry");
+    }
+
+    /// <summary>The way of nearly all entries: a time between 1978 and 2106, then a line of less than 16 KiB, and
+    /// nothing else. A writer of a fleet reads every entry to check it.</summary>
+    private bool TryReadUsualEntry(ReadOnlySpan<byte> entry)
+    {
+        const int TimeTag = 0x0a, SecondsTag = 0x08, NanosTag = 0x10, LineTag = 0x12, NanosAt = 9;
+        if (entry.Length < NanosAt + sizeof(ulong) || entry[0] != TimeTag || entry[2] != SecondsTag
+            || entry[NanosAt - 1] != NanosTag) return false;
+        var timeEnd = 2 + entry[1];
+        if (!TryReadShortVarint(entry[3..], 5, out var seconds) || seconds > uint.MaxValue
+            || !TryReadShortVarint(entry[NanosAt..], timeEnd - NanosAt, out var nanos)
+            || nanos >= UnixNanoseconds.PerSecond || entry[timeEnd] != LineTag
+            || !FieldReader.TryReadNearLength(entry, timeEnd + 1, out var start, out var length)
+            || start + length != entry.Length) return false;
+        Timestamp = seconds * UnixNanoseconds.PerSecond + nanos;
+        Line = entry[start..];
+        return true;
+    }
+
+    /// <param name="source">At least 8 bytes.</param>
+    /// <returns>False unless it has just so many bytes, at most 5.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool TryReadShortVarint(ReadOnlySpan<byte> source, int bytes, out long value)
+    {
+        var word = BinaryPrimitives.ReadInt64LittleEndian(source);
+        var isSo = bytes is >= 1 and <= 5
+            && BitOperations.TrailingZeroCount(~word & 0x8080808080) == 8 * bytes - 1;
+        word &= (1L << (8 * bytes)) - 1;
+        value = word & 0x7f | (word >> 1) & (0x7fL << 7) | (word >> 2) & (0x7fL << 14) | (word >> 3) & (0x7fL << 21)
+            | (word >> 4) & (0x7fL << 28);
+        return isSo;
     }
 
     /// <returns>False when malformed, or outside what nanoseconds in 64 bits can hold (1677 to 2262).</returns>

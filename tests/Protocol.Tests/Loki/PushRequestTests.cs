@@ -37,6 +37,20 @@ public sealed class PushRequestTests
     }
 
     [Fact]
+    public void Every_length_of_seconds_and_nanoseconds_is_read_before_lines_of_every_length()
+    {
+        long[] seconds = [(1L << 28) - 1, 1L << 28, 1_800_000_000, uint.MaxValue, 1L << 32, 9_000_000_000];
+        long[] nanoseconds = [0, 1, 127, 128, 16_383, 16_384, (1 << 21) - 1, 1 << 21, 1 << 28, 999_999_999];
+        int[] lengths = [0, 1, 5, 127, 128, 16_383, 16_384];
+        var expected = (from second in seconds from nanosecond in nanoseconds from length in lengths
+                        select (Timestamp: second * 1_000_000_000 + nanosecond, Line: new string('x', length))).ToList();
+
+        var streams = Read(Request(new Stream("{}", [.. expected.Select(one => new Entry(one.Timestamp, one.Line))])));
+
+        Assert.Equal(expected, streams[0].Entries.Select(entry => (entry.Timestamp, entry.Line)));
+    }
+
+    [Fact]
     public void Random_requests_survive_a_round_trip_alone_and_joined()
     {
         Fuzz.Run(300, random =>
