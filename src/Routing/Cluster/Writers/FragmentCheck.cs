@@ -22,8 +22,11 @@ internal static class FragmentCheck
             var request = buffer.AsSpan(0, facts.UncompressedLength);
             if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out var length) || length != request.Length)
                 return "it is no Snappy block by itself";
-            return RequestParts.TryCount(FragmentKinds.Of(fragment.Key.Destination), request, out _)
-                ? null : "it is no whole request";
+            var kind = FragmentKinds.Of(fragment.Key.Destination);
+            if (!RequestParts.TryCount(kind, request, out _)) return "it is no whole request";
+            // Its push needs them, and would decode it again.
+            if (kind == FragmentKind.LokiPush) fragment.StreamHashes = StreamOrder.FindStreams(request);
+            return null;
         }
         finally
         {

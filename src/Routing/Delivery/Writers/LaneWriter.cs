@@ -8,7 +8,7 @@ namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Sends the fragments of a lane, one push at a time and in order, until each entry is proven stored or is a
 /// dead letter.</summary>
-/// <remarks>A push that is accepted is never decoded. All others go to an <see cref="EntrySearch"/>.</remarks>
+/// <remarks>A push that is not accepted goes to an <see cref="EntrySearch"/>.</remarks>
 /// <seealso href="docs/reference/answers.md"/>
 internal sealed class LaneWriter : LaneRunner
 {
@@ -25,6 +25,7 @@ internal sealed class LaneWriter : LaneRunner
     private readonly FragmentKind _kind;
     private readonly PushSender _sender;
     private readonly RefusalMemory _memory;
+    private readonly StreamOrder? _order;
     private readonly List<DeadLetter> _letters = [];
     private int _dropped; // entries of the current push that are too old
     private long _keptFrom = long.MinValue; // older entries are dropped
@@ -40,6 +41,7 @@ internal sealed class LaneWriter : LaneRunner
         _sender = new PushSender(
             lane.Key, endpoint, context, gate, random, new WriterControls(Progress, ResumedAsync, DelayAsync));
         _memory = new RefusalMemory(context.Time);
+        if (_kind == FragmentKind.LokiPush) _order = new StreamOrder(context.Encoders, context.Time);
     }
 
     public override LaneStatus Status =>
@@ -53,7 +55,7 @@ internal sealed class LaneWriter : LaneRunner
         AddDamagedLetter();
         var fragments = InFlight.FindAll(PushBody.IsWhole);
         if (_endpoint.AgeMax > TimeSpan.Zero) DropOld(fragments);
-        await DeliverAsync(fragments, IsInDoubt, cancel);
+        await DeliverAsync(_order?.Arrange(fragments) ?? fragments, IsInDoubt, cancel);
         Acknowledge();
         if (_letters.Count > 0 && _kind == FragmentKind.RemoteWrite)
             await Task.Delay(LetterCommitTime, _context.Time, cancel);
@@ -77,8 +79,8 @@ internal sealed class LaneWriter : LaneRunner
         }
 
         var settled = await _sender.SettleAsync(body, Patience.Usual, cancel);
-        if (settled.Verdict == Verdict.Accepted) return;
-        if (fragments.Count > 1 && settled is { Verdict: Verdict.TooLarge, Rest: null })
+        if (settled.Verdict == Verdict.Accepted) _order?.NoteAccepted(fragments);
+        else if (fragments.Count > 1 && settled is { Verdict: Verdict.TooLarge, Rest: null })
             await DeliverHalvesAsync(fragments, settled.IsInDoubt, cancel);
         else if (settled is not { Verdict: Verdict.Refused, Rest: null } && Decode(fragments) is { } entries)
         {

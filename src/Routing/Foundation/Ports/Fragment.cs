@@ -31,6 +31,9 @@ public class Fragment(
     /// <summary>Its entries by stream and hour, for whoever stores it first; else empty.</summary>
     public IReadOnlyList<StreamCount> Streams { get; init; } = [];
 
+    /// <summary>Of the names of its streams, for this process only; null until somebody has looked.</summary>
+    internal int[]? StreamHashes { get; set; }
+
     public FragmentKey Key => key;
 
     public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;

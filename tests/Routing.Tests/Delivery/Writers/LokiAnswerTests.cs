@@ -92,6 +92,32 @@ public sealed class LokiAnswerTests
         AssertFates(loki, "a1 a2 a3 a4 a5 b1 b2 b3 b4", "stream_limit_reached: c1 c2 c3 d1");
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(403)]
+    public void The_first_stream_above_the_limit_does_not_hide_before_a_known_one(int queries)
+    {
+        var rules = new LokiRules(_fixture.Time) { StreamsMax = 2, TellsOfLastStreamOnly = true };
+        var loki = new RuledLoki(rules, queries);
+
+        Deliver(loki, Lines("a1 b1"), Lines("a2 c1 b2 c2"), Lines("a3"));
+
+        // Without queries the known streams are sent again, and Loki drops their last entries as copies.
+        AssertFates(loki, "a1 a2 a3 b1 b2", "stream_limit_reached: c1 c2");
+    }
+
+    [Fact]
+    public void A_new_stream_costs_no_request_and_each_stream_keeps_its_order()
+    {
+        var loki = new RuledLoki(new LokiRules(_fixture.Time));
+
+        Deliver(loki, Lines("a1"), Lines("b1 a2 c1 b2 a3"), Lines("b3 a4"));
+
+        Assert.Equal(
+            ["a1", "a2 a3 b1 b2 c1", "b3 a4"],
+            loki.Client.Pushes.Select(push => string.Join(' ', push.Entries.Select(entry => entry.Line))));
+    }
+
     [Fact]
     public void A_flood_of_new_streams_costs_few_requests_and_none_of_them_counts_as_sent()
     {
