@@ -74,9 +74,12 @@ internal static class StatusCommand
 
     private static async Task<int> PrintAsync(AdminClient client, CancellationToken cancel)
     {
-        var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
-        var destinations = await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel);
-        if (await client.FindOverviewAsync(cancel) is { } overview) ProblemText.Print(overview, client.Screen);
+        // At once: of a large fleet each answer takes a moment.
+        var (all, named, judged) = (
+            client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel),
+            client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
+        var (cluster, destinations) = (await all, await named);
+        if (await judged is { } overview) ProblemText.Print(overview, client.Screen);
         else
         {
             client.Screen.WriteLine("The node that is asked is of an older version, and names no remedies.");

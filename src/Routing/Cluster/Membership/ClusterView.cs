@@ -48,7 +48,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         }
     }
 
-    public IReadOnlyList<LaneView> Lanes =>
+    /// <summary>Made once: most other parts need it, and a large fleet has thousands.</summary>
+    public IReadOnlyList<LaneView> Lanes => field ??=
     [
         .. _live.SelectMany(member => member.State.Lanes.Select(lane => Describe(member, lane)))
             .OrderBy(lane => lane.Destination, StringComparer.Ordinal)
@@ -71,9 +72,10 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         get
         {
+            if (field is not null) return field;
             var lanes = Lanes.ToLookup(lane => lane.Destination, StringComparer.Ordinal);
             var shards = Shards.ToLookup(shard => shard.Destination, StringComparer.Ordinal);
-            return [.. DestinationIds().Select(id => Describe(id, [.. lanes[id]], [.. shards[id]]))];
+            return field = [.. DestinationIds().Select(id => Describe(id, [.. lanes[id]], [.. shards[id]]))];
         }
     }
 
