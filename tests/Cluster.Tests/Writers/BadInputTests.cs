@@ -56,6 +56,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
             now => now > JoinToken.Read(expired).ExpiresAt);
         (await host.ClusterAsync("join", expired)).Expect(1, "a token that expired at", "weir cluster token");
 
+        await FleetNode.RefusalAsync(fleet.Writers, "writer", "foreign_token", "a token that its cluster has not made");
         await FleetNode.RefusalAsync(fleet.Writers, "writer", "expired_token", "a token that expired at");
         Assert.Null(Membership.Read(host.Storage));
     }
@@ -143,6 +144,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
 
         await odd.Process.HealthSaysAsync(
             "the writer w0 has the endpoint e1 in loki.write.default, and this one has not");
+        await FleetNode.RefusalAsync([odd], "writer", "different_endpoints", "give all writers the same endpoints");
         (await whole.AskAsync("status")).Expect(0, "give all writers the same endpoints", "clock");
         await CallActorPortAsync(fleet.Hosts[0], whole);
 

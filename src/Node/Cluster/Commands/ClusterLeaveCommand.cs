@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Security;
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Spool;
@@ -74,7 +73,7 @@ internal static class ClusterLeaveCommand
     /// <returns>Whether a writer has revoked the host's certificate.</returns>
     private static async Task<bool> TellAsync(Membership member, CancellationToken cancel)
     {
-        var own = SslStreamCertificateContext.Create(member.OpenCertificate()!, null, offline: true);
+        var own = member.CreateCallerContext();
         foreach (var address in member.Addresses)
         {
             using var channel = new WriterChannel(address, member.Stored.Authority, own);

@@ -55,6 +55,7 @@ internal static class Enroller
             {
                 cancel.ThrowIfCancellationRequested();
                 failures.Add((address, WriterChannel.Describe(failure)));
+                if (failures[^1].Why == WriterChannel.Foreign) await KnockAsync(address, time, cancel);
             }
         }
 
@@ -66,5 +67,16 @@ internal static class Enroller
             : new EnrolmentException(
                 $"no writer answers: {tried}; see whether the writer runs and this host can reach its port; if the "
                 + "address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
+    }
+
+    /// <summary>Asks a writer of another cluster without the token, so that it logs and counts the refusal too.
+    /// </summary>
+    private static async Task KnockAsync(string address, TimeProvider time, CancellationToken cancel)
+    {
+        using var channel = new WriterChannel(address, authority: null, own: null);
+        using var call = new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
+            new EnrolmentRequest { Protocol = OfferLimits.Protocol },
+            deadline: (time.GetUtcNow() + OfferLimits.TurnMax).UtcDateTime, cancellationToken: cancel);
+        await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

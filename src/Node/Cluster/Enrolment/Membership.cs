@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
@@ -88,6 +89,10 @@ internal sealed class Membership
         using var certificate = X509CertificateLoader.LoadCertificate(_stored.Certificate.Span);
         return certificate.CopyWithPrivateKey(key);
     }
+
+    /// <summary>What an enrolled node shows when it calls a writer.</summary>
+    public SslStreamCertificateContext CreateCallerContext() =>
+        SslStreamCertificateContext.Create(OpenCertificate()!, null, offline: true);
 
     /// <returns>Whether it is different now.</returns>
     public bool Change(Action<StoredMembership> change)

@@ -21,9 +21,9 @@ internal sealed class WriterChannel : IDisposable
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(20);
 
-    /// <param name="authority">Its public key.</param>
+    /// <param name="authority">Its public key. Null: any server will do, so nothing secret is sent.</param>
     /// <param name="own">Null before the enrolment.</param>
-    public WriterChannel(string address, ByteString authority, SslStreamCertificateContext? own)
+    public WriterChannel(string address, ByteString? authority, SslStreamCertificateContext? own)
     {
         Http = new HttpClient(new SocketsHttpHandler
         {
@@ -34,8 +34,8 @@ internal sealed class WriterChannel : IDisposable
             {
                 ClientCertificateContext = own, CertificateChainPolicy = NodeCertificates.NoChain,
                 AllowTlsResume = false, // a resumed session would have the certificate before the last
-                RemoteCertificateValidationCallback = (_, shown, _, _) =>
-                    NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true },
+                RemoteCertificateValidationCallback = (_, shown, _, _) => authority is null
+                    || NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true },
             },
         })
         {

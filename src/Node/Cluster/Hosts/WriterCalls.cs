@@ -33,9 +33,7 @@ internal sealed class WriterCalls(Membership member, Uploads uploads) : IWriterC
             if (_certificate?.Of != stored.Certificate || _channels.Count > ChannelsMax)
             {
                 _channels.Clear(); // not disposed: their calls go on, and idle connections end by themselves
-                _certificate = (
-                    stored.Certificate,
-                    SslStreamCertificateContext.Create(member.OpenCertificate()!, null, offline: true));
+                _certificate = (stored.Certificate, member.CreateCallerContext());
             }
 
             if (!_channels.TryGetValue(address, out var channel))

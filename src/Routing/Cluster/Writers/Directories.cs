@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -114,9 +115,12 @@ internal sealed class Directories(Intake intake, Func<string, string, string> hi
     private void NoteDisagreement()
     {
         var own = OwnEndpoints();
-        var text = _others.Values.SelectMany(other => other.Endpoints.Except(own).Select(lacking =>
-            $"the writer {other.Name} has the endpoint {lacking.Endpoint} in {lacking.Destination}, and this one has "
-            + "not; give all writers the same endpoints")).FirstOrDefault();
+        var (other, text) = _others.Values.SelectMany(one => one.Endpoints.Except(own).Select(lacking => (
+            one.Name,
+            $"the writer {one.Name} has the endpoint {lacking.Endpoint} in {lacking.Destination}, and this one has "
+            + "not; give all writers the same endpoints"))).FirstOrDefault();
+        if (text is not null && text != _disagreement?.Text)
+            intake.Context.Refused.Refused(Refusals.Of("different_endpoints", text), other);
         _disagreement = text is null ? null : (text, _disagreement?.Since ?? intake.Context.Time.GetUtcNow());
     }
 
