@@ -38,6 +38,9 @@ internal sealed class WriterServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, certificate));
         builder.WebHost.UseKestrelHttpsConfiguration();
+        // A connection's own work never blocks, and each change of thread wakes one.
+        builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
+        ReceiveBuffers.AddTo(builder.Services);
         // Otherwise it would end by itself at a signal, while hosts wait for their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddRoutingCore();

@@ -22,6 +22,10 @@ internal static class OfferLimits
     /// <summary>A call ends when the other side takes longer for its turn.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
+    /// <summary>A lane whose offers follow each other within this time keeps its call. The writer waits twice as
+    /// long.</summary>
+    public static readonly TimeSpan KeptCallIdleMax = TurnMax / 2;
+
     /// <summary>Bytes of lines in an offer, unless it is one fragment: a push of the default size.</summary>
     public const int LineBytesMax = 1024 * 1024;
 

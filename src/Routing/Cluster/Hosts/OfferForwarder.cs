@@ -28,6 +28,7 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly OutcomeBook _book;
+    private readonly LaneCall _call;
     private readonly long _startedAt;
     private string? _owner; // its address
     private Lease? _lease; // while a writer may push the fragments in flight
@@ -41,6 +42,7 @@ internal sealed class OfferForwarder : LaneRunner
     {
         (_lane, _endpoint, _route, _time, _random) = (lane, endpoint, route, context.Time, random);
         _book = new OutcomeBook(lane, context);
+        _call = new LaneCall(route.Calls, _time);
         _startedAt = _time.GetTimestamp();
     }
 
@@ -68,6 +70,8 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
+    protected override void Stop() => _call.Close();
+
     /// <returns>How long to wait before the next attempt.</returns>
     private async ValueTask<TimeSpan> AttemptAsync(CancellationToken cancel)
     {
@@ -77,19 +81,20 @@ internal sealed class OfferForwarder : LaneRunner
         var proposal = Propose(wantsRelay: _owner is not null && _owner != address);
         try
         {
-            using var call = new TimedCall<HostMessage, WriterMessage>(
-                _route.Calls.Offer(address), OfferLimits.TurnMax, _time, cancel);
-            return End(await ConverseAsync(call, proposal, address), proposal, address);
+            var last = await ConverseAsync(_call.Open(address, cancel), proposal, address);
+            _call.Finish(proposal, last);
+            return End(last, proposal, address);
         }
         catch (CallException failure)
         {
+            _call.Close();
             _route.Addresses.NoteFailure(address);
             return Retry($"no writer answers: {address}: {failure.Message}; see whether the writers run, and whether "
                 + "this host can reach their port");
         }
     }
 
-    /// <returns>The message that ends the call.</returns>
+    /// <returns>The message that ends the offer.</returns>
     private async ValueTask<WriterMessage> ConverseAsync(
         TimedCall<HostMessage, WriterMessage> call, Proposal proposal, string address)
     {
@@ -202,7 +207,7 @@ internal sealed class OfferForwarder : LaneRunner
         var proposal = new Proposal
         {
             Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = _endpoint, Tenant = tenant,
-            Partition = partition, IsInDoubt = _isInDoubt, WantsRelay = wantsRelay,
+            Partition = partition, IsInDoubt = _isInDoubt, WantsRelay = wantsRelay, KeepsCall = _call.IsBusy,
             IsLeased = LeaseLeft > TimeSpan.Zero, LeasedTo = _lease?.Writer ?? 0,
         };
         var bytes = 0L;

@@ -16,6 +16,9 @@ internal sealed class OfferCall(
     /// twice.</summary>
     private static readonly TimeSpan UnlimitedPush = TimeSpan.FromMinutes(1);
 
+    /// <summary>The most that they wait where the endpoint cannot be asked: it gets the push again anyway.</summary>
+    private static readonly TimeSpan UnaskedPush = TimeSpan.FromSeconds(10);
+
     private readonly IntakeContext _context = intake.Context;
     private Caller _host = caller;
     private EndpointSettings? _endpoint;
@@ -30,7 +33,9 @@ internal sealed class OfferCall(
             call, OfferLimits.TurnMax, intake.Context.Time, cancel);
         try
         {
-            await new OfferCall(timed, caller, intake, cancel).RunAsync();
+            var said = await timed.ReceiveAsync();
+            while (await new OfferCall(timed, caller, intake, cancel).RunAsync(said.Proposal)
+                && await ReceiveNextAsync(timed) is { } next) said = next;
         }
         catch (CallException failure) when (!cancel.IsCancellationRequested)
         {
@@ -44,12 +49,26 @@ internal sealed class OfferCall(
         }
     }
 
-    private async Task RunAsync()
+    /// <returns>Null when the lane has had nothing more to offer.</returns>
+    private static async ValueTask<HostMessage?> ReceiveNextAsync(TimedCall<WriterMessage, HostMessage> call)
     {
-        var proposal = (await call.ReceiveAsync()).Proposal;
+        try
+        {
+            return await call.ReceiveAsync();
+        }
+        catch (CallException)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>Whether the host may make another offer in this call.</returns>
+    private async Task<bool> RunAsync(Proposal? proposal)
+    {
         if (_host.IsWriter && proposal?.RelayedFor is { } relayed) _host = relayed;
         var last = ProposalCheck.FindFault(proposal) is { } fault ? Refuse(fault) : await AnswerAsync(proposal!);
         if (last is not null) await SendAsync(last);
+        return last?.Outcome is not null && proposal!.KeepsCall;
     }
 
     /// <returns>The last message; null when another writer has said it.</returns>
@@ -179,6 +198,12 @@ internal sealed class OfferCall(
         return work.IsCompleted;
     }
 
+    private static TimeSpan WaitFor(EndpointSettings endpoint)
+    {
+        var timeout = endpoint.Timeout > TimeSpan.Zero ? endpoint.Timeout : UnlimitedPush;
+        return endpoint.Lookup is null && timeout > UnaskedPush ? UnaskedPush : timeout;
+    }
+
     private WriterMessage Refuse(Refusal refusal)
     {
         _context.Refused.Refused(refusal, _host.Name);
@@ -188,8 +213,7 @@ internal sealed class OfferCall(
     private ValueTask SendAsync(WriterMessage message)
     {
         message.Incarnation = _context.Incarnation;
-        if (_endpoint is { Timeout: var timeout })
-            message.PushTimeoutMs = (long)(timeout > TimeSpan.Zero ? timeout : UnlimitedPush).TotalMilliseconds;
+        if (_endpoint is not null) message.PushTimeoutMs = (long)WaitFor(_endpoint).TotalMilliseconds;
         if ((message.Waits || message.Heartbeat) && _slot?.Trouble is { } trouble)
             message.Trouble = HostTexts.Of(trouble, _context.Time.GetUtcNow());
         return call.SendAsync(message);

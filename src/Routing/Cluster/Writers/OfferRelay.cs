@@ -16,7 +16,7 @@ internal static class OfferRelay
     {
         using var owner = new TimedCall<HostMessage, WriterMessage>(toOwner, OfferLimits.TurnMax, time, cancel);
         var passed = proposal.Clone();
-        (passed.RelayedFor, passed.WantsRelay) = (caller, false);
+        (passed.RelayedFor, passed.WantsRelay, passed.KeepsCall) = (caller, false, false);
         WriterMessage said;
         try
         {

@@ -63,6 +63,11 @@ internal abstract class LaneRunner(
     /// <summary>Delivers the fragments <see cref="InFlight"/>, acknowledges them and clears the list.</summary>
     protected abstract ValueTask DeliverAsync(CancellationToken cancel);
 
+    /// <summary>Its loop has ended, by a stop or a fault. After a fault it starts again.</summary>
+    protected virtual void Stop()
+    {
+    }
+
     /// <summary>Returns at once unless an operator has paused the lane.</summary>
     protected async ValueTask ResumedAsync(CancellationToken cancel)
     {
@@ -122,6 +127,7 @@ internal abstract class LaneRunner(
         }
         finally
         {
+            Stop();
             GiveBack();
         }
     }

@@ -45,10 +45,52 @@ public sealed class OfferTests
         Assert.Equal(["host0:0", "host0:1"], _stored);
     }
 
-    [Fact]
-    public void After_a_writer_has_died_with_an_offer_its_host_waits_for_lease_and_timeout()
+    [Theory]
+    [InlineData(1, 2, 1)]
+    [InlineData(20, 10, 0)]
+    public void A_busy_lane_keeps_its_call_and_a_quiet_one_does_not(int secondsApart, int begun, int open)
+    {
+        var fleet = Fleet(hosts: 1, writers: 1);
+
+        fleet.Play(async () =>
+        {
+            for (var i = 0; i < 10; i++)
+            {
+                fleet.Hosts[0].Write(1);
+                await fleet.WaitAsync(secondsApart);
+            }
+
+            await fleet.DeliveredAsync();
+            Assert.Equal((begun, open), fleet.Network.CallCount);
+
+            await fleet.WaitAsync(60);
+            fleet.Hosts[0].Write(1);
+            await fleet.DeliveredAsync();
+            Assert.Equal((begun + 1, 0), fleet.Network.CallCount);
+        });
+
+        Assert.Equal(Enumerable.Range(0, 11).Select(i => $"host0:{i}"), _stored);
+        Assert.Equal(0, fleet.Writers[0].Count("silent"));
+    }
+
+    [Theory]
+    [InlineData(10, false, 10)]
+    [InlineData(30, false, 10)]
+    [InlineData(30, true, 30)]
+    public void After_a_writer_has_died_with_an_offer_its_host_waits_for_lease_and_push(
+        int timeout, bool canBeAsked, int push)
     {
         var fleet = Fleet(hosts: 1, writers: 2);
+        var connect = fleet.Connect;
+        fleet.Connect = writer =>
+        [
+            connect(writer)[0] with
+            {
+                Timeout = TimeSpan.FromSeconds(timeout),
+                Lookup = canBeAsked ? new EndpointLookup(new ScriptedLogQuery(() => []), true, false, fleet.Time)
+                    : null,
+            },
+        ];
         _pushSeconds = 1;
 
         fleet.Play(async () =>
@@ -62,7 +104,7 @@ public sealed class OfferTests
 
             var waited = await fleet.UntilAsync(() => _pushes.Count == 2);
 
-            Assert.InRange(waited.TotalSeconds, 5 + 10 + 2 - 0.5, 5 + 10 + 2 + 0.5);
+            Assert.InRange(waited.TotalSeconds, 5 + push + 2 - 0.5, 5 + push + 2 + (canBeAsked ? 3 : 0.5));
             await fleet.DeliveredAsync();
         });
     }

@@ -11,6 +11,7 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 {
     private readonly Dictionary<(string From, string To), DateTimeOffset> _cuts = [];
     private readonly List<(string Caller, string Writer, Action Reset)> _open = [];
+    private int _begun;
 
     public TimeSpan LatencyMax { get; set; } = TimeSpan.FromMilliseconds(5);
 
@@ -19,6 +20,9 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 
     /// <summary>Loses a message of a writer, and the call with it.</summary>
     public Func<WriterMessage, bool> Loses { get; set; } = _ => false;
+
+    /// <summary>How many have been begun, and how many of them a caller has not ended.</summary>
+    public (int Begun, int Open) CallCount => (_begun, _open.Count);
 
     /// <summary>One way only.</summary>
     public void Cut(string from, string to, TimeSpan length) => _cuts[(from, to)] = fleet.Time.GetUtcNow() + length;
@@ -59,6 +63,7 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
             End();
         }
 
+        _begun++;
         _open.Add(call = (caller.Id, name, Reset));
         if (!writer.IsAlive) Reset();
         else writer.Serve(new Side<WriterMessage, HostMessage>(Send, up, () => down.Close()), caller, broken.Token);
