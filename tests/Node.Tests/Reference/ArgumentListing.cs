@@ -41,7 +41,9 @@ internal sealed partial class ArgumentListing
         var inAll = inFile.Concat(file.Rigs.SelectMany(rig => Read(rig).Names)).ToHashSet();
         foreach (var source in file.Members.Concat(file.Rigs))
         {
-            foreach (var setting in Read(source).Settings)
+            // Rigs and tests with real processes set durations to be quick, not to see what they do.
+            var tunes = file.Name.StartsWith("Cluster.", StringComparison.Ordinal) || !file.Members.Contains(source);
+            foreach (var setting in Read(source).Settings.Where(one => !tunes || !Duration().IsMatch(one.Value)))
             {
                 var places = ByName[setting.Name].Where(place => Fits(setting, place, inAll)).ToList();
                 // A piece that fits several components belongs to those that are named nearest to it.
@@ -91,4 +93,7 @@ internal sealed partial class ArgumentListing
 
     [GeneratedRegex(@"\b[A-Z]\w+Options\b")]
     private static partial Regex RecordName();
+
+    [GeneratedRegex("""^"\d+(ms|s|m|h)"$""")]
+    private static partial Regex Duration();
 }

@@ -55,11 +55,12 @@ internal sealed partial record TestFile(string Name, IReadOnlyList<string> Membe
             .Where(file => !file.Split('/').Any(part => part is "obj" or "bin"))
             .ToDictionary(file => file, file => File.ReadAllText(Path.Combine(Repository.Root, file)));
 
-    /// <summary>Folders and classes whose tests load, bind, format, convert or show a configuration.</summary>
+    /// <summary>Folders and classes whose tests load, bind, format, convert or show a configuration, or take
+    /// any outcome.</summary>
     [GeneratedRegex(
         @"Routing\.Tests/Configuration/|/(Doctor|Reference|Tidiness|Deployment)/"
         + @"|/(Command|Secrets|SavedText|HelmChart|XRayRoutes|ClusterOptions|ConfigurationState|DryRun)Tests\.cs"
-        + @"|/(Validate|Convert|Doctor|BrokenConfiguration)\w*\.cs")]
+        + @"|/(Validate|Convert|Doctor|BrokenConfiguration|Support|DashboardQuery)\w*\.cs|FuzzTests\.cs")]
     private static partial Regex OnlyLoads();
 
     [GeneratedRegex(@"\b\w*(Diagnostic|Mistake|OptionProblems|Warnings)|_at_load|_not_load|_be_are_refused")]
