@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# At a release: builds COMMIT, lets it write a storage folder, and lists what it has. Later builds must keep both.
+#   tests/Cluster.Tests/Releases/renew.sh COMMIT
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+commit=$(git rev-parse --short=7 "${1:?usage: renew.sh COMMIT}")
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+git archive "$commit" | tar -C "$work" -x
+dotnet publish "$work/src/Node" -c Release -v q -o "$work/program"
+echo "$commit" > tests/Cluster.Tests/Releases/last/commit
+WEIR_WRITE_RELEASE=$work/program dotnet test tests/Cluster.Tests -c Release --filter FullyQualifiedName~Tests.Releases.
