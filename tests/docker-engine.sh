@@ -2,7 +2,7 @@
 # A Docker engine of the tests' own: its data, socket and processes live under one folder and nowhere else.
 #   docker-engine.sh start DIR   starts it (again), with the image weir-test:busybox; prints the socket's path
 #   docker-engine.sh stop DIR    stops it and its containers, and removes DIR
-# Needs root. Installs Debian's docker.io and busybox-static where they are absent.
+# Needs root, and Debian's docker.io, busybox-static and curl.
 set -euo pipefail
 
 command=${1:?start or stop}
@@ -24,24 +24,15 @@ running() {
   engine http://docker/_ping >/dev/null 2>&1
 }
 
-install_packages() {
-  local missing=()
-  command -v dockerd >/dev/null || missing+=(docker.io)
-  command -v busybox >/dev/null || missing+=(busybox-static)
-  command -v curl >/dev/null || missing+=(curl)
-  [ "${#missing[@]}" -eq 0 ] && return
-  export DEBIAN_FRONTEND=noninteractive
-  { apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}"; } >/dev/null \
-    || fail "cannot install ${missing[*]}: install them by hand and run again"
-}
-
 launch() {
   local driver=$1
   # After a kill -9 the next engine refuses to start over the stale files of the last.
   rm -f "$pidfile" "$dir/exec/containerd/containerd.pid"
+  # Otherwise the engine writes a key into /etc/docker.
+  echo "{\"deprecated-key-path\": \"$dir/key.json\"}" > "$dir/daemon.json"
   # No bridge and no iptables: containers get the network "none", and the host's network is left as it is.
   setsid dockerd --data-root "$dir/data" --exec-root "$dir/exec" --pidfile "$pidfile" --host "unix://$socket" \
-    --bridge=none --iptables=false --ip6tables=false ${driver:+--storage-driver="$driver"} \
+    --config-file "$dir/daemon.json" --bridge=none --iptables=false --ip6tables=false ${driver:+--storage-driver="$driver"} \
     >>"$dir/dockerd.log" 2>&1 </dev/null &
   local child=$!
   for _ in $(seq 1 300); do
@@ -70,7 +61,6 @@ import_image() {
 case $command in
   start)
     [ "$(id -u)" -eq 0 ] || fail "an engine needs root: run the tests as root"
-    install_packages
     mkdir -p "$dir"
     # The kernel or a surrounding container may have no overlay file system: vfs works everywhere, only slower.
     running || launch "" || launch vfs \

@@ -8,18 +8,21 @@ namespace Weir.Support;
 /// server is not there. None is given twice: its server may not listen yet.</remarks>
 public static class LoopbackPort
 {
-    private const int First = 20_000;
-    private const int Last = 32_000;
+    private const int PortsOfLane = 6000;
+
+    // test.sh runs two lanes side by side, and each has its half of the ports.
+    private static readonly int First =
+        20_000 + (Environment.GetEnvironmentVariable("WEIR_LANE") == "1" ? PortsOfLane : 0);
 
     // Another run of tests beside this one begins elsewhere.
-    private static int _count = Random.Shared.Next(Last - First);
+    private static int _count = Random.Shared.Next(PortsOfLane);
 
     /// <summary>A port that nobody listens on.</summary>
     public static int Pick()
     {
         while (true)
         {
-            var port = First + (int)((uint)Interlocked.Increment(ref _count) % (Last - First));
+            var port = First + (int)((uint)Interlocked.Increment(ref _count) % PortsOfLane);
             using var listener = new TcpListener(IPAddress.Loopback, port);
             try
             {

@@ -22,9 +22,15 @@ public sealed class BrokerFixture : IAsyncLifetime
 
     public RabbitMqServer Server { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Server = await RabbitMqServer.StartAsync();
+    public async Task InitializeAsync()
+    {
+        if (NeedsAttribute.Has(Need.RabbitMq)) Server = await RabbitMqServer.StartAsync();
+    }
 
-    public async Task DisposeAsync() => await Server.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        if (NeedsAttribute.Has(Need.RabbitMq)) await Server.DisposeAsync();
+    }
 
     /// <summary>A name that no other test uses.</summary>
     public string NewQueue() => $"test.{Interlocked.Increment(ref _queues)}";

@@ -4,6 +4,7 @@ using Weir.Node.RabbitMq;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;
 
@@ -18,12 +19,13 @@ public sealed class LimitedBrokerFixture : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await Broker.InitializeAsync();
-        await Broker.Server.LimitDeliveriesAsync(Limit);
+        if (NeedsAttribute.Has(Need.RabbitMq)) await Broker.Server.LimitDeliveriesAsync(Limit);
     }
 
     public Task DisposeAsync() => Broker.DisposeAsync();
 }
 
+[Needs(Need.RabbitMq)]
 public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFixture<LimitedBrokerFixture>
 {
     private const int Messages = 30;

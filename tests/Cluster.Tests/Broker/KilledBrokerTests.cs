@@ -1,9 +1,11 @@
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;
 
 /// <summary>A broker that is killed and comes back: what it confirmed is there.</summary>
 [Collection(BrokerCollection.Name)]
+[Needs(Need.RabbitMq)]
 public sealed class KilledBrokerTests(BrokerFixture fixture)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

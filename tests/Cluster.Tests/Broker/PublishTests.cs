@@ -2,11 +2,13 @@ using Weir.Node.RabbitMq;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;
 
 /// <summary>What a real broker makes of messages that are handed to it.</summary>
 [Collection(BrokerCollection.Name)]
+[Needs(Need.RabbitMq)]
 public sealed class PublishTests(BrokerFixture fixture)
 {
     private const int Kibibyte = 1024;

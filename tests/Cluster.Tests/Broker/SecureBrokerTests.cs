@@ -1,10 +1,12 @@
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;
 
 /// <summary>Brokers over TLS, and with users of their own.</summary>
 [Collection(BrokerCollection.Name)]
+[Needs(Need.RabbitMq)]
 public sealed class SecureBrokerTests(BrokerFixture fixture)
 {
     [Fact]

@@ -1,9 +1,11 @@
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Broker;
 
 /// <summary>What a real broker gives to those who consume.</summary>
 [Collection(BrokerCollection.Name)]
+[Needs(Need.RabbitMq)]
 public sealed class SessionTests(BrokerFixture fixture)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

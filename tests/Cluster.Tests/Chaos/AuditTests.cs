@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Chaos;
 
@@ -51,6 +52,7 @@ public sealed class AuditTests : IAsyncLifetime
     }
 
     [Fact]
+    [Needs(Need.RabbitMq)]
     public async Task In_a_cluster_a_writer_answers_for_what_agents_have_read()
     {
         await using var broker = await RabbitMqServer.StartAsync();

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Chaos;
 
 /// <summary>A node whose disk is full, for real: its storage is a tmpfs of some mebibytes.</summary>
+[Needs(Need.Root)]
 public sealed class FullDiskTests(ITestOutputHelper output) : NumberedTrial(output)
 {
     private const string DiskIsFull = "its disk is full";

@@ -8,11 +8,13 @@ namespace Weir.Cluster.Tests.Commands;
 
 /// <summary>Ten faults that every operator meets, at real nodes: the page, <c>weir status</c> and <c>weir top</c> name
 /// cause and remedy of each, so that nobody has to read the log.</summary>
+[Needs(Need.Chromium, Need.Tmux)]
 public sealed class OperatorFaultTests : SinkTrial
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     [Fact]
+    [Needs(Need.Faketime)]
     public async Task A_node_names_all_that_is_wrong_with_it_at_once()
     {
         Sink.Refusals = new Dictionary<string, (int, string)>
@@ -53,6 +55,7 @@ public sealed class OperatorFaultTests : SinkTrial
     }
 
     [Fact]
+    [Needs(Need.Root, Need.RabbitMq)]
     public async Task A_node_of_a_cluster_names_what_is_wrong_around_it()
     {
         using var disk = new TinyDisk(mebibytes: 48);

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Commands;
 
+[Needs(Need.Root)]
 public sealed class StorageOwnerTests : SinkTrial
 {
     /// <summary>As after a first try as root.</summary>

@@ -1,8 +1,10 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Commands;
 
 /// <summary><c>weir top</c> in a real terminal.</summary>
+[Needs(Need.Tmux)]
 public sealed class TopTests : SinkTrial
 {
     [Theory]

@@ -1,4 +1,5 @@
 using Weir.Cluster.Tests.Exporters;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Docker;
@@ -6,6 +7,7 @@ namespace Weir.Cluster.Tests.Docker;
 /// <summary><c>prometheus.exporter.cadvisor</c> on a real engine; what cAdvisor writes is taken from its
 /// documentation.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker)]
 public sealed class ContainerExporterTests(EngineFixture engine, ITestOutputHelper output)
 {
     private const string Cpu = "container_cpu_usage_seconds_total";

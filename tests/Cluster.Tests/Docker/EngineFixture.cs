@@ -158,14 +158,14 @@ public sealed class EngineFixture : IAsyncLifetime, IDisposable
 
     private async Task RunAsync(string command)
     {
+        if (!NeedsAttribute.Has(Need.Docker)) return;
         // The engine outlives the script and would keep a redirected output open: only errors are read.
         using var script = Process.Start(new ProcessStartInfo("bash", [Script, command, _folder])
         {
             RedirectStandardOutput = true,
         })!;
         await script.WaitForExitAsync();
-        Assert.True(script.ExitCode == 0, $"docker-engine.sh {command} {_folder} failed; its errors are above: "
-            + "run the tests as root, with docker.io and busybox-static installed");
+        Assert.True(script.ExitCode == 0, $"docker-engine.sh {command} {_folder} failed; its errors are above");
     }
 }
 

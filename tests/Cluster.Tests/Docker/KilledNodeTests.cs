@@ -1,10 +1,12 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Docker;
 
 /// <summary>A node that is killed again and again while containers of a real engine come, write and go.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker)]
 public sealed class KilledNodeTests(EngineFixture engine, ITestOutputHelper output) : SinkTrial
 {
     private const int Kills = 20;

@@ -1,6 +1,9 @@
+using Weir.Support;
+
 namespace Weir.Cluster.Tests.Docker;
 
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker)]
 public sealed class RealEngineTests(EngineFixture engine)
 {
     [Fact]

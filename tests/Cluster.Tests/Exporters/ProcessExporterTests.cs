@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Exporters;
 
 /// <summary>Debian's prometheus-process-exporter beside ours, on the same processes.</summary>
+[Needs(Need.ProcessExporter)]
 public sealed class ProcessExporterTests(ITestOutputHelper output)
 {
     private const string Prefix = "namedprocess_";

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Exporters;
 
 /// <summary>Our page of this host beside that of the original exporter.</summary>
+[Needs(Need.NodeExporter)]
 public sealed class UnixExporterTests(ITestOutputHelper output)
 {
     private const double AgreementMin = 0.95;
@@ -74,6 +75,7 @@ public sealed class UnixExporterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Needs(Need.Prometheus)]
     public async Task Promtool_says_nothing_that_it_does_not_say_of_the_original()
     {
         using var original = await NodeExporter.StartAsync("--no-collector.systemd");

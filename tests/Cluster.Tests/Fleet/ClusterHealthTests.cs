@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>What real nodes say when something is wrong between them.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class ClusterHealthTests
 {
     private const int Lines = 100;

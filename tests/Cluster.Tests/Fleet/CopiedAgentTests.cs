@@ -1,8 +1,10 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Agents whose storage was copied: set back to a snapshot, or cloned.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class CopiedAgentTests
 {
     private const int Lines = 200;

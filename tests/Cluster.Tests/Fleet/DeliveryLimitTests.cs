@@ -1,9 +1,11 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Real nodes over a broker that gives up what was delivered too often.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class DeliveryLimitTests(ITestOutputHelper output)
 {
     private const int Lines = 500;

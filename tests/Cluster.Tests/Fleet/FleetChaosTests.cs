@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Several real nodes over a real broker, of which any may be killed, stand still or be away.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class FleetChaosTests(ITestOutputHelper output)
 {
     private static readonly string[] Tenants = ["t0", "t1"];
@@ -65,6 +67,7 @@ public sealed class FleetChaosTests(ITestOutputHelper output)
         await ArrivedAsync(fleet, lines: Hosts.Length * Tenants.Length);
 
         var faults = new FleetFaults(fleet, writers, agents, Tenants, random, output);
+        await faults.KillWritersInPushAsync(asked);
         foreach (var fault in choose(random))
         {
             await Task.Delay(random.Next(200, 1500));
@@ -85,7 +88,7 @@ public sealed class FleetChaosTests(ITestOutputHelper output)
 
         Assert.Equal(0, Audit("asked", asked, load, seed).Replays);
         Audit("silent", silent, load, seed);
-        if (IsLong) Assert.True(asked.Queries > 0, "nothing was looked up");
+        Assert.True(asked.Queries > 0, "nothing was looked up");
     }
 
     /// <summary>A writer stands still while other things than the broker go wrong.</summary>

@@ -47,6 +47,19 @@ internal sealed class FleetFaults(
         });
     }
 
+    /// <summary>At the worst moment: the endpoint has stored a push, and not yet answered. Whoever goes on has to ask.
+    /// </summary>
+    public async Task KillWritersInPushAsync(LokiSink sink)
+    {
+        TaskCompletionSource stored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answersAfter = sink.AnswersAfter;
+        sink.AnswersAfter = () => stored.TrySetResult() ? Patience : answersAfter();
+        await stored.Task.WaitAsync(Patience);
+        Say("kill all writers in a push");
+        await Task.WhenAll(writers.Values.Select(writer => writer.KillAsync()));
+        foreach (var name in writers.Keys.ToList()) writers[name] = fleet.StartWriter(name);
+    }
+
     /// <summary>Waits until no writer stands still.</summary>
     public Task ThawedAsync() => Task.WhenAll(_thaws);
 

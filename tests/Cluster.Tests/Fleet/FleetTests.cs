@@ -1,8 +1,10 @@
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Several real nodes over a real broker, undisturbed.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class FleetTests(ITestOutputHelper output)
 {
     private static readonly string[] Tenants = ["t0", "t1", "t2"];

@@ -1,4 +1,5 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
@@ -25,6 +26,7 @@ public sealed class FleetUnderLoad : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        if (!NeedsAttribute.Has(Need.RabbitMq)) return;
         _fleet = await FleetFixture.StartAsync(endpoints: 1);
         Sink.AnswersAfter = () => TimeSpan.FromMilliseconds(Random.Shared.Next(150));
         Load = new FleetLoad(_fleet, ["h0", "h1"], Tenants, new Random(1));
@@ -44,6 +46,7 @@ public sealed class FleetUnderLoad : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
+        if (!NeedsAttribute.Has(Need.RabbitMq)) return;
         await Load.DisposeAsync();
         await _fleet.DisposeAsync();
     }

@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Several real nodes over a real broker while lines keep coming: a tenant that may not go on, nodes that are
 /// restarted.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class FleetUnderLoadTests(FleetUnderLoad fleet, ITestOutputHelper output) : IClassFixture<FleetUnderLoad>
 {
     // Some full fragments, beside those that each second seals.
@@ -13,7 +15,9 @@ public sealed class FleetUnderLoadTests(FleetUnderLoad fleet, ITestOutputHelper 
 
     private static readonly bool IsLong = Environment.GetEnvironmentVariable("WEIR_LONG") == "1";
     private static readonly TimeSpan ThrottledFor = TimeSpan.FromSeconds(IsLong ? 300 : 8);
-    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(2);
+
+    // The short run shares the machine with other tests. A line behind the throttled ones would wait without end.
+    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(IsLong ? 2 : 30);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     [Fact]
@@ -43,7 +47,8 @@ public sealed class FleetUnderLoadTests(FleetUnderLoad fleet, ITestOutputHelper 
         Assert.InRange(census.LinesOf(throttled), 0, LinesOf(throttled) - Burst);
         var others = lags.Without(throttled);
         foreach (var (file, lag) in others) output.WriteLine($"{file}: {lag}");
-        if (IsLong) Assert.All(others.Values, lag => Assert.InRange(lag.Worst, TimeSpan.Zero, LagMax));
+        Assert.Equal(FleetUnderLoad.Tenants[1..], others.Keys.Select(file => file.Tenant).Distinct().Order());
+        Assert.All(others.Values, lag => Assert.InRange(lag.Worst, TimeSpan.Zero, LagMax));
 
         var parked = await ParkedAsync() - parkedBefore;
         Assert.True(parked > 0, "the throttled tenant's lines were never in anybody's way");

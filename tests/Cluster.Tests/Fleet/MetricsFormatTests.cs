@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>What real nodes show at <c>/metrics</c>, read by Prometheus' own tool.</summary>
+[Needs(Need.RabbitMq, Need.Prometheus)]
 public sealed partial class MetricsFormatTests : IDisposable
 {
     private static readonly string[] Tenants = ["t0", "t1"];

@@ -1,9 +1,11 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
-/// <summary>A cluster while it is upgraded, node by node. WEIR_OLD names the program of the version before; without it
-/// there is nothing to mix.</summary>
+/// <summary>A cluster while it is upgraded, node by node. WEIR_OLD names the program of the version before.
+/// </summary>
+[Needs(Need.RabbitMq, Need.FormerRelease)]
 public sealed class MixedVersionsTests
 {
     private const int Lines = 2000;
@@ -14,7 +16,6 @@ public sealed class MixedVersionsTests
     [Fact]
     public async Task Nodes_of_two_versions_lose_no_line_and_double_none()
     {
-        if (Environment.GetEnvironmentVariable("WEIR_OLD") is not { Length: > 0 } old) return;
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
         string[] hosts = ["h0", "h1"];
         var written = 0;
@@ -25,7 +26,7 @@ public sealed class MixedVersionsTests
             await fleet.DeliveredAsync(written * hosts.Length * Tenants.Length, Patience);
         }
 
-        fleet.Program = old;
+        fleet.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
         var oldWriter = fleet.StartWriter("w0");
         var oldAgent = fleet.StartAgent("h0", Tenants);
         fleet.Program = WeirProcess.Binary;

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>What operators see and do, asked of any of several real nodes.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class OperatorTests
 {
     // A change is to be seen within five seconds; the rest is for a machine that is busy.

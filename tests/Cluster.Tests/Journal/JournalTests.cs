@@ -1,10 +1,12 @@
 using System.Globalization;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Journal;
 
 /// <summary>A node that reads a real systemd-journald.</summary>
+[Needs(Need.Journald, Need.JournalRemote)]
 public sealed class JournalTests(JournaldFixture journald, ITestOutputHelper output)
     : SinkTrial, IClassFixture<JournaldFixture>
 {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Journal;
 
@@ -19,17 +20,18 @@ public sealed class JournaldFixture : IAsyncLifetime
     /// <summary>Where the journal's files are.</summary>
     public string Folder => $"/run/log/journal/{File.ReadAllText("/etc/machine-id").Trim()}.{_name}";
 
-    private string Settings => $"/etc/systemd/journald@{_name}.conf";
+    private string Settings => $"/run/systemd/journald@{_name}.conf.d";
 
     private string Sockets => $"/run/systemd/journal.{_name}";
 
     public async Task InitializeAsync()
     {
+        if (!NeedsAttribute.Has(Need.Journald)) return;
         var program = new[] { "/lib/systemd/systemd-journald", "/usr/lib/systemd/systemd-journald" }
             .FirstOrDefault(File.Exists);
         Assert.True(program is not null && File.Exists("/etc/machine-id"),
             "these tests need systemd-journald and /etc/machine-id: install the package systemd");
-        await File.WriteAllTextAsync(Settings, """
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Settings).FullName, "tests.conf"), """
             [Journal]
             Storage=volatile
             RateLimitIntervalSec=0
@@ -46,6 +48,7 @@ public sealed class JournaldFixture : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
+        if (!NeedsAttribute.Has(Need.Journald)) return;
         _socket?.Dispose();
         _client?.Dispose();
         if (_daemon is not null)
@@ -55,8 +58,7 @@ public sealed class JournaldFixture : IAsyncLifetime
             _daemon.Dispose();
         }
 
-        File.Delete(Settings);
-        foreach (var folder in new[] { Folder, Sockets })
+        foreach (var folder in new[] { Folder, Sockets, Settings })
             if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
     }
 

@@ -2,10 +2,12 @@ using System.Text;
 using Weir.Node.Sources.Journal;
 using Weir.Node.Sources.Journal.Native;
 using Weir.Protocol.Batches;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Journal;
 
 /// <summary>Real journal files that come and go while libsystemd is in the middle of one.</summary>
+[Needs(Need.JournalRemote)]
 public sealed class LaggingReaderTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weir-lagging-").FullName;

@@ -130,7 +130,7 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var process = new Process
         {
-            StartInfo = new ProcessStartInfo(KubernetesFactAttribute.Find(program)!, arguments)
+            StartInfo = new ProcessStartInfo(NeedsAttribute.FindProgram(program)!, arguments)
             {
                 RedirectStandardError = true, RedirectStandardOutput = true,
             },

@@ -1,13 +1,15 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Kubernetes;
 
 /// <summary>A node that reads the logs of pods through a real API server.</summary>
+[Needs(Need.Kubernetes)]
 public sealed class KubernetesTests : SinkTrial
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    [KubernetesFact]
+    [Fact]
     public async Task Pods_that_come_and_go_are_read_line_by_line_also_over_a_restart_of_the_api_server()
     {
         await using var server = await ApiServer.StartAsync();
@@ -36,7 +38,7 @@ public sealed class KubernetesTests : SinkTrial
         Assert.Equal((400, 400), await weir.BalanceAsync());
     }
 
-    [KubernetesFact]
+    [Fact]
     public async Task Objects_of_the_kind_PodLogs_say_whose_lines_are_read()
     {
         await using var server = await ApiServer.StartAsync();

@@ -1,8 +1,10 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Otlp;
 
 /// <summary>Telemetry from an agent over the broker to a writer, which has the endpoints.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class OtlpFleetTests : OtlpTrial
 {
     [Fact]

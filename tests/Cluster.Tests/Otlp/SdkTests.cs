@@ -2,11 +2,13 @@ using System.Text.Json;
 using OpenTelemetry.Exporter;
 using Weir.Cluster.Tests.Prometheus;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Otlp;
 
 /// <summary>What applications send with the SDKs of OpenTelemetry, through a node to everything that takes
 /// it.</summary>
+[Needs(Need.Npm, Need.Prometheus)]
 public sealed class SdkTests : OtlpTrial
 {
     private const int Records = 20;

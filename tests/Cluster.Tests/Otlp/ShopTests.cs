@@ -8,6 +8,7 @@ namespace Weir.Cluster.Tests.Otlp;
 /// <summary>An application in a container, with OpenTelemetry's SDK for traces and metrics and a log on
 /// stdout.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker, Need.Npm, Need.Prometheus)]
 public sealed partial class ShopTests(EngineFixture engine) : OtlpTrial
 {
     [Fact]

@@ -1,11 +1,13 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
 namespace Weir.Cluster.Tests.Page;
 
 /// <summary>What an operator does on the page comes to pass.</summary>
+[Needs(Need.Chromium)]
 public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAsyncLifetime
 {
     private IPage _page = null!;

@@ -1,10 +1,12 @@
 using Microsoft.Playwright;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
 namespace Weir.Cluster.Tests.Page;
 
 /// <summary>Three nodes on a broker, seen and steered from one of them.</summary>
+[Needs(Need.Chromium, Need.RabbitMq)]
 public sealed class ClusterScreenTests(PageTrial trial) : IClassFixture<PageTrial>
 {
     [Fact]

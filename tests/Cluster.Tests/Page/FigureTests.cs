@@ -1,11 +1,13 @@
 using System.Text.Json;
 using Microsoft.Playwright;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
 namespace Weir.Cluster.Tests.Page;
 
 /// <summary>What the page shows and saves is what there is.</summary>
+[Needs(Need.Chromium)]
 public sealed class FigureTests : SinkTrial
 {
     [Fact]

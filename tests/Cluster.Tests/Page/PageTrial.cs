@@ -23,6 +23,7 @@ public sealed class PageTrial : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        if (!NeedsAttribute.Has(Need.Chromium)) return;
         Sink = await LokiSink.StartAsync();
         Sink.MoodOf = tenant => tenant == "billing" ? SinkMood.Refuse : SinkMood.Accept;
         await File.WriteAllTextAsync(Configuration, Text());
@@ -33,9 +34,13 @@ public sealed class PageTrial : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Browser.DisposeAsync();
-        foreach (var node in _nodes) await node.DisposeAsync();
-        await Sink.DisposeAsync();
+        if (NeedsAttribute.Has(Need.Chromium))
+        {
+            await Browser.DisposeAsync();
+            foreach (var node in _nodes) await node.DisposeAsync();
+            await Sink.DisposeAsync();
+        }
+
         Directory.Delete(_folder, recursive: true);
     }
 

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
+using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
 namespace Weir.Cluster.Tests.Page;
 
 /// <summary>Every screen as an operator uses it, on a node with a dead endpoint and one that refuses.</summary>
+[Needs(Need.Chromium)]
 public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAsyncLifetime
 {
     private const string Token = "0123456789abcdef-token";

@@ -9,6 +9,7 @@ namespace Weir.Cluster.Tests.Prometheus;
 
 /// <summary>Whether dashboards show something: their queries, asked of a real Prometheus with the metrics of real
 /// nodes.</summary>
+[Needs(Need.Prometheus)]
 public sealed class DashboardQueryTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -20,6 +21,7 @@ public sealed class DashboardQueryTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Needs(Need.RabbitMq)]
     public async Task Every_query_of_our_dashboards_and_of_Alloy_s_has_an_answer()
     {
         var starting = RabbitMqServer.StartAsync();

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Prometheus;
 
 /// <summary>Samples from a sender through a real node to a real Prometheus.</summary>
+[Needs(Need.Prometheus)]
 public sealed class RemoteWriteTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Series = 20;

@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Cluster.Tests.Prometheus;
 
 /// <summary>Samples from an agent over the broker to a writer, which has the endpoint.</summary>
+[Needs(Need.Prometheus, Need.RabbitMq)]
 public sealed class SampleFleetTests : IAsyncLifetime
 {
     private const int Series = 20;

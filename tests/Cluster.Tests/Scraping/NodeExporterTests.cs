@@ -6,6 +6,7 @@ using Weir.Support;
 namespace Weir.Cluster.Tests.Scraping;
 
 /// <summary>A real node scrapes a real node_exporter.</summary>
+[Needs(Need.NodeExporter)]
 public sealed class NodeExporterTests : IAsyncLifetime
 {
     /// <summary>What other programs may add or remove between two scrapes.</summary>

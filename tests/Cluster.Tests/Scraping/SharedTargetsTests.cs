@@ -4,6 +4,7 @@ using Weir.Support;
 namespace Weir.Cluster.Tests.Scraping;
 
 /// <summary>Targets that two real nodes with the same configuration share.</summary>
+[Needs(Need.RabbitMq)]
 public sealed class SharedTargetsTests : IDisposable
 {
     private const int Targets = 20;

@@ -4,11 +4,13 @@ using Weir.Cluster.Tests.Docker;
 using Weir.Cluster.Tests.Journal;
 using Weir.Cluster.Tests.Prometheus;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Setups;
 
 /// <summary>All that a host has, in one file: its lines go to Loki and its metrics to a real Prometheus.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker, Need.Journald, Need.JournalRemote, Need.Prometheus, Need.RabbitMq)]
 public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
     : SetupTrial(engine), IClassFixture<JournaldFixture>
 {

@@ -1,11 +1,13 @@
 using Weir.Cluster.Tests.Docker;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Setups;
 
 /// <summary>Whole set-ups as people run them: their files, a real engine, and exactly the labels that they are there
 /// for.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Docker)]
 public sealed class SetupTests(EngineFixture engine) : SetupTrial(engine)
 {
     [Fact]

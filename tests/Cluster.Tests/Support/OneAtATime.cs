@@ -1,2 +1,3 @@
-// Real processes, engines and kills: side by side on two cores they would only time each other out.
+// Real processes, engines and kills: side by side on two cores they would only time each other out. test.sh says which
+// namespaces get a second lane.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -10,6 +10,7 @@ namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>What users get wrong in a fleet. Both sides say cause and remedy, and count it; no other host notices, and
 /// nothing is lost.</summary>
+[Needs(Need.Namespaces, Need.Faketime)]
 public sealed class BadInputTests(ITestOutputHelper output)
 {
     [Fact]

@@ -12,6 +12,7 @@ namespace Weir.Cluster.Tests.Writers;
 /// <summary>Three writers and four hosts under faults: 10 of them, or 50 with WEIR_LONG. The hosts have files, a
 /// container, samples and telemetry.</summary>
 [Collection(EngineCollection.Name)]
+[Needs(Need.Namespaces, Need.Docker, Need.Prometheus)]
 public sealed class WriterChaosTests(EngineFixture engine, ITestOutputHelper output)
 {
     private const int Series = 20;

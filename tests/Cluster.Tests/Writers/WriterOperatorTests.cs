@@ -1,10 +1,12 @@
 using System.Text;
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>What operators do with a fleet of writers: see and steer it, and move nodes into it.</summary>
+[Needs(Need.Namespaces, Need.RabbitMq)]
 public sealed class WriterOperatorTests(ITestOutputHelper output)
 {
     private const string ReadLines = "loki_source_file_read_lines_total";
@@ -178,7 +180,7 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
     private static async Task HandOverAsync(TrialFleet fleet, FleetNode writer)
     {
         var native = Path.GetDirectoryName(WeirProcess.Binary)!;
-        if (File.Exists(Path.Combine(native, "weir.dll"))) return;
+        if (File.Exists(Path.Combine(native, "weir.dll"))) return; // test.sh counts that as a skip
         (await Machine.RunAsync("cp", "-r", native, Path.Combine(fleet.Folder, "weir"))).Expect(0);
         writer.Program = Path.Combine(fleet.Folder, "weir", "weir");
 

@@ -1,10 +1,12 @@
 using System.Diagnostics;
+using Weir.Support;
 using Xunit.Abstractions;
 
 namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>Writers that die, are restarted, or do not see each other. The times are in the output; with WEIR_LONG they
 /// are those of an endpoint's default timeout.</summary>
+[Needs(Need.Namespaces, Need.Postgres)]
 public sealed class WriterRecoveryTests(ITestOutputHelper output)
 {
     private const string Left = "a writer has left the cluster";

@@ -8,6 +8,7 @@ using Weir.Support;
 namespace Weir.Node.Tests.Spool;
 
 /// <summary>The spool on a disk that is full, for real: a tmpfs of some mebibytes.</summary>
+[Needs(Need.Root)]
 public sealed class FullDiskTests : IDisposable
 {
     private const int FragmentBytes = 100_000;

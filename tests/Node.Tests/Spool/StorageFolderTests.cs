@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Spool;
 
@@ -74,6 +75,7 @@ public sealed class StorageFolderTests : IDisposable
     [Theory]
     [InlineData(false, "")]
     [InlineData(true, "belongs to user 12345")]
+    [Needs(Need.Root)]
     public void A_folder_of_another_user_is_taken_over_by_root_unless_it_holds_other_things(bool isShared, string error)
     {
         Make(isShared ? "notes.txt" : "store.db");
@@ -87,6 +89,7 @@ public sealed class StorageFolderTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public void A_folder_that_a_running_node_of_another_user_has_is_left_to_it()
     {
         Make("store.db", "spool/lock");
@@ -100,6 +103,7 @@ public sealed class StorageFolderTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public void No_remedy_leaves_a_spool_behind()
     {
         Make("notes.txt", "spool/spool.db");

@@ -80,6 +80,7 @@ public sealed class LogStoreTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public void On_a_full_disk_the_newest_pushes_are_kept_and_the_oldest_make_room()
     {
         using var disk = new TinyDisk(mebibytes: 24);

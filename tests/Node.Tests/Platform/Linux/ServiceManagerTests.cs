@@ -43,12 +43,19 @@ public sealed class ServiceManagerTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_systemd_nothing_is_sent_and_nothing_waits()
+    public void Without_systemd_nothing_is_sent_and_nothing_waits()
     {
-        var manager = new ServiceManager(_ => null, TimeProvider.System);
+        // All is there but the variable that names the socket.
+        var manager = new ServiceManager(
+            name => name switch { "NOTIFY_SOCKET" => null, "WATCHDOG_USEC" => "60000000", _ => $"@{_path}" },
+            new ManualTime());
 
         manager.Ready();
-        await manager.KeepAliveAsync(CancellationToken.None);
+        var alive = manager.KeepAliveAsync(CancellationToken.None);
+        manager.Stopping();
+
+        Assert.True(alive.IsCompletedSuccessfully);
+        Assert.Equal(0, _systemd.Available);
     }
 
     private string Hear()

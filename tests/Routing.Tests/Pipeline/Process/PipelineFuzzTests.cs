@@ -15,6 +15,9 @@ namespace Weir.Routing.Tests.Pipeline.Process;
 /// batched.</summary>
 public sealed class PipelineFuzzTests
 {
+    // A stage takes milliseconds for a long line; with quadratic work it would take minutes.
+    private static readonly TimeSpan StageTimeMax = TimeSpan.FromSeconds(30);
+
     // Each line's way through them depends on nothing but the line.
     private static readonly string[] Stateless =
     [
@@ -104,13 +107,21 @@ public sealed class PipelineFuzzTests
     [InlineData("{\"a\":1},")]
     [InlineData("drop")]
     [InlineData(" ")]
-    public void A_hostile_line_stalls_no_stage(string piece)
+    public async Task A_hostile_line_stalls_no_stage(string piece)
     {
         var line = string.Concat(Enumerable.Repeat(piece, 256 * 1024 / piece.Length));
 
-        // With quadratic work a stage would take minutes: coming back is the assertion.
         foreach (var stage in Stateless.Concat(Stateful))
-            Run("stage.regex { expression = `(?P<msg>(?s:.*))` }\n" + stage, [[line], ["[" + line + "]"]]);
+        {
+            // On a thread of its own: those of the pool may all be busy with other tests.
+            var run = Task.Factory.StartNew(
+                () => Run("stage.regex { expression = `(?P<msg>(?s:.*))` }\n" + stage, [[line], ["[" + line + "]"]]),
+                CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            await Task.WhenAny(run, Task.Delay(StageTimeMax));
+
+            Assert.True(run.IsCompleted, $"this stalls: {stage}");
+            await run;
+        }
     }
 
     private static string Stages(Random random, string[] known) => string.Join('\n',

@@ -1,0 +1,22 @@
+namespace Weir.Support;
+
+/// <summary>What a test needs of the machine. <see cref="NeedsAttribute"/> says what each is.</summary>
+public enum Need
+{
+    Root,
+    Chromium,
+    Docker,
+    Faketime,
+    FormerRelease,
+    Journald,
+    JournalRemote,
+    Kubernetes,
+    Namespaces,
+    NodeExporter,
+    Npm,
+    Postgres,
+    ProcessExporter,
+    Prometheus,
+    RabbitMq,
+    Tmux,
+}

@@ -1,0 +1,53 @@
+namespace Weir.Support;
+
+/// <summary>Skips a test, or all tests of a class, on a machine that lacks one of these. The skip says what lacks.
+/// </summary>
+/// <remarks>xunit makes the fixtures of skipped tests too: a fixture that starts a server asks <see cref="Has"/>.
+/// </remarks>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+public sealed class NeedsAttribute(params Need[] needs) : Attribute
+{
+    /// <summary>All of them must be met.</summary>
+    public IReadOnlyList<Need> Needs { get; } = needs;
+
+    /// <summary>The reason for a skip, as in "needs root"; null when the test can run.</summary>
+    public string? SkipReason =>
+        Needs.Select(FindLacking).FirstOrDefault(lacking => lacking is not null) is { } first ? $"needs {first}" : null;
+
+    /// <summary>Whether this machine and this user meet a need.</summary>
+    public static bool Has(Need need) => FindLacking(need) is null;
+
+    /// <summary>Looks in PATH, and in the folder that WEIR_KUBERNETES names.</summary>
+    /// <returns>Null: there is no such program.</returns>
+    public static string? FindProgram(string program) =>
+        $"{Environment.GetEnvironmentVariable("WEIR_KUBERNETES")}:{Environment.GetEnvironmentVariable("PATH")}"
+            .Split(':', StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => Path.Combine(folder, program)).FirstOrDefault(Path.Exists);
+
+    private static string? FindLacking(Need need) => need switch
+    {
+        Need.Root => Environment.IsPrivilegedProcess ? null : "root",
+        Need.Chromium => Package("chromium", "/usr/bin/chromium"),
+        Need.Docker => FindLacking(Need.Root) ?? Package("docker.io", "dockerd") ?? Package("busybox-static", "busybox")
+            ?? Package("curl", "curl"),
+        Need.Faketime => Package("faketime", "faketime"),
+        Need.FormerRelease => Environment.GetEnvironmentVariable("WEIR_OLD") is { Length: > 0 }
+            ? null : "the former release: WEIR_OLD names its program, and WEIR_LONG=1 ./test.sh builds it",
+        Need.Journald => FindLacking(Need.Root) ?? Package("systemd", "/lib/systemd/systemd-journald"),
+        Need.JournalRemote => Package("systemd-journal-remote", "/lib/systemd/systemd-journal-remote"),
+        Need.Kubernetes => FindProgram("kube-apiserver") is not null && FindProgram("etcd") is not null
+            ? null : "kube-apiserver and etcd: ./test.sh installs them where micromamba is",
+        Need.Namespaces => FindLacking(Need.Root) ?? Package("iproute2", "ip") ?? Package("nftables", "nft"),
+        Need.NodeExporter => Package("prometheus-node-exporter", "prometheus-node-exporter"),
+        Need.Npm => Package("npm", "npm"),
+        Need.Postgres => FindLacking(Need.Root) ?? Package("postgresql", "pg_ctlcluster"),
+        Need.ProcessExporter => Package("prometheus-process-exporter", "prometheus-process-exporter"),
+        Need.Prometheus => Package("prometheus", "promtool"),
+        Need.RabbitMq => Package("rabbitmq-server", "/usr/lib/rabbitmq/lib"),
+        Need.Tmux => Package("tmux", "tmux"),
+        _ => throw new ArgumentOutOfRangeException(nameof(need)),
+    };
+
+    private static string? Package(string package, string programOrPath) =>
+        FindProgram(programOrPath) is null ? $"the package {package}" : null;
+}
