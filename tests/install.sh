@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# Installs the programs that the tests start, where they are absent. test.sh calls it.
+#   tests/install.sh all|fast
+# No service of these packages is started or stays enabled: the tests start servers of their own.
+# A user who may not install is told what is missing, and the tests that need it are skipped.
+set -uo pipefail
+export PATH=$PATH:/usr/sbin:/sbin
+
+missing=()
+# need PROGRAM_OR_PATH PACKAGE
+need() { [[ $1 = /* && -e $1 ]] || command -v "$1" > /dev/null || missing+=("$2"); }
+
+need /usr/share/zoneinfo tzdata
+if [ "${1:-all}" = all ]; then
+  need dockerd docker.io
+  need busybox busybox-static
+  need curl curl
+  need iptables iptables
+  need ip iproute2
+  need nft nftables
+  need pg_ctlcluster postgresql
+  need /lib/systemd/systemd-journald systemd
+  need /lib/systemd/systemd-journal-remote systemd-journal-remote
+  need rabbitmq-server rabbitmq-server
+  need prometheus-process-exporter prometheus-process-exporter
+  need prometheus-node-exporter prometheus-node-exporter
+  need promtool prometheus
+  need tmux tmux
+  need faketime faketime
+  need chromium chromium
+  need npm npm
+  need shellcheck shellcheck
+  need gcc gcc
+  need /usr/include/zlib.h zlib1g-dev
+
+  # An API server of Kubernetes is in no Debian package.
+  kubernetes=${XDG_CACHE_HOME:-$HOME/.cache}/weir/kubernetes
+  if ! command -v kube-apiserver > /dev/null && [ ! -x "$kubernetes/bin/kube-apiserver" ] && command -v micromamba > /dev/null; then
+    echo "installing from conda-forge into $kubernetes: kubernetes-server etcd"
+    micromamba create -y -q -p "$kubernetes" --override-channels -c conda-forge kubernetes-server etcd > /dev/null
+  fi
+fi
+[ "${#missing[@]}" -gt 0 ] || exit 0
+
+as_root=()
+if [ "$(id -u)" != 0 ]; then
+  as_root=(sudo)
+  # Only a member of the group is asked for a password.
+  if ! sudo -n true 2> /dev/null && ! { [ -t 0 ] && [[ " $(id -Gn) " = *" sudo "* ]] && sudo -v; }; then as_root=(false); fi
+fi
+if [ "${as_root[*]}" = false ] || ! command -v apt-get > /dev/null; then
+  echo "These packages of Debian are missing, and this user cannot install them: ${missing[*]}"
+  echo "The tests that need them are skipped."
+  exit 0
+fi
+
+# The links that make systemd or init start a service.
+enabled() { find /etc/systemd /etc/rc?.d -type l \( -path '*.wants/*' -o -path '/etc/rc?.d/S*' \) 2> /dev/null | sort; }
+packages() { dpkg-query -W -f '${Package}\n' | sort; }
+links_before=$(enabled)
+packages_before=$(packages)
+
+# While this file says 101, Debian starts no service. One that is there is the administrator's.
+policy=/usr/sbin/policy-rc.d
+[ ! -e "$policy" ] || policy=""
+clean_up() {
+  [ -z "$policy" ] || "${as_root[@]}" rm -f "$policy"
+  comm -13 <(echo "$links_before") <(enabled) | xargs -r -d '\n' "${as_root[@]}" rm -f
+}
+trap clean_up EXIT
+[ -z "$policy" ] || printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" sh -c "cat > $policy && chmod 755 $policy" || exit
+
+echo "installing, without starting or enabling a service: ${missing[*]}"
+apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq)
+if ! { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends "${missing[@]}" > /dev/null; }; then
+  echo "could not install ${missing[*]}: install them by hand and run again"
+  exit 1
+fi
+
+record=$(cd "$(dirname "$0")/.." && pwd)/artifacts/installed-packages.txt
+mkdir -p "$(dirname "$record")"
+comm -13 <(echo "$packages_before") <(packages) >> "$record"
+echo "To remove them again, with their settings in /etc: xargs -o -a $record sudo apt-get purge"
