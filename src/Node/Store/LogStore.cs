@@ -2,6 +2,7 @@ using System.Globalization;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
@@ -11,6 +12,9 @@ internal sealed record StreamRow(long Id, string Tenant, LabelSet Labels);
 /// <summary>One push as it was stored.</summary>
 /// <param name="Body">A Snappy block of a <c>PushRequest</c>.</param>
 internal readonly record struct StoredPush(long Id, byte[] Body);
+
+/// <summary>A push with the times of its oldest and newest entry.</summary>
+internal readonly record struct PushTimes(long Id, long Oldest, long Newest);
 
 /// <summary>The most recent logs of the node, compressed as they came, in one SQLite file.</summary>
 /// <remarks>
@@ -80,6 +84,23 @@ internal sealed class LogStore : IDisposable
         _deleteStream = _database.Prepare("DELETE FROM streams WHERE id = ?");
         _read = _database.Prepare("SELECT body FROM pushes WHERE id = ?");
         Recall();
+    }
+
+    public IReadOnlyList<string> Tenants
+    {
+        get
+        {
+            lock (_gate) return [.. _streams.Values.Select(stream => stream.Tenant).Distinct()];
+        }
+    }
+
+    /// <summary>The time of the oldest entry; <see cref="long.MaxValue"/> when there is none.</summary>
+    public long Oldest
+    {
+        get
+        {
+            lock (_gate) return _database.Number($"SELECT COALESCE(MIN(oldest), {long.MaxValue}) FROM pushes");
+        }
     }
 
     /// <summary>Stores a push that <see cref="PushDecoder"/> has checked.</summary>
@@ -158,39 +179,57 @@ internal sealed class LogStore : IDisposable
     public IEnumerable<StoredPush> Find(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
     {
         // Ids first, bodies one by one: memory holds one push at a time, and the lock is never held for long.
-        foreach (var id in Ids(tenant, streams, from, to))
+        foreach (var push in List(tenant, streams, from, to))
+            if (Read(push.Id) is { } body) yield return new StoredPush(push.Id, body);
+    }
+
+    /// <inheritdoc cref="Find"/>
+    public List<PushTimes> List(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
+    {
+        var pushes = new List<PushTimes>();
+        if (streams.Count == 0) return pushes;
+        lock (_gate)
         {
-            byte[]? body = null;
+            using var query = _database.Query($"SELECT id, oldest, newest {Condition(streams)} ORDER BY newest, id");
+            query.Bind(1, tenant).Bind(2, from).Bind(3, to);
+            while (query.Step()) pushes.Add(new PushTimes(query.Long(0), query.Long(1), query.Long(2)));
+        }
+
+        return pushes;
+    }
+
+    /// <returns>Null when it has made room for newer ones.</returns>
+    public byte[]? Read(long push)
+    {
+        lock (_gate)
+        {
+            if (!_read.Bind(1, push).Step()) return null;
+            var body = _read.Blob(0);
+            _read.Reset();
+            return body;
+        }
+    }
+
+    /// <summary>Removes the pushes whose entries are all older than a time, ns since the epoch.</summary>
+    /// <exception cref="DatabaseException">The disk failed.</exception>
+    public void Expire(long before)
+    {
+        foreach (var tenant in Tenants)
+        {
+            var old = new List<(long Id, long Bytes)>();
             lock (_gate)
             {
-                if (_read.Bind(1, id).Step())
-                {
-                    body = _read.Blob(0);
-                    _read.Reset();
-                }
+                using var query = _database.Query("SELECT id, bytes FROM pushes WHERE tenant = ? AND newest < ?");
+                query.Bind(1, tenant).Bind(2, before);
+                while (query.Step()) old.Add((query.Long(0), query.Long(1)));
+                if (old.Count > 0) Change(() => old.ForEach(push => Remove(push.Id, push.Bytes)));
             }
-
-            if (body is not null) yield return new StoredPush(id, body);
         }
     }
 
     public void Dispose()
     {
         lock (_gate) _database.Dispose();
-    }
-
-    private List<long> Ids(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
-    {
-        var ids = new List<long>();
-        if (streams.Count == 0) return ids;
-        lock (_gate)
-        {
-            using var query = _database.Query($"SELECT id {Condition(streams)} ORDER BY newest, id");
-            query.Bind(1, tenant).Bind(2, from).Bind(3, to);
-            while (query.Step()) ids.Add(query.Long(0));
-        }
-
-        return ids;
     }
 
     private static string Condition(IReadOnlyCollection<StreamRow> streams)
@@ -223,14 +262,19 @@ internal sealed class LogStore : IDisposable
         {
             var (id, bytes) = (_oldest.Long(0), _oldest.Long(1));
             _oldest.Reset();
-            var streams = new List<long>();
-            _streamsOfPush.Bind(1, id);
-            while (_streamsOfPush.Step()) streams.Add(_streamsOfPush.Long(0));
-            _deletePush.Bind(1, id).Run();
-            _deleteOccurrences.Bind(1, id).Run();
-            _bytes -= bytes;
-            foreach (var stream in streams) ForgetIfUnused(stream);
+            Remove(id, bytes);
         }
+    }
+
+    private void Remove(long push, long bytes)
+    {
+        var streams = new List<long>();
+        _streamsOfPush.Bind(1, push);
+        while (_streamsOfPush.Step()) streams.Add(_streamsOfPush.Long(0));
+        _deletePush.Bind(1, push).Run();
+        _deleteOccurrences.Bind(1, push).Run();
+        _bytes -= bytes;
+        foreach (var stream in streams) ForgetIfUnused(stream);
     }
 
     /// <summary>A stream without a push is in no answer, and must not fill memory for ever.</summary>

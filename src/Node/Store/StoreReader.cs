@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;

@@ -1,0 +1,29 @@
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>Which lines are searched.</summary>
+/// <param name="From">Inclusive, ns since the epoch.</param>
+/// <param name="To">Exclusive.</param>
+/// <param name="Tenant">Null: all.</param>
+internal sealed record LineQuery(LogFilter Filter, long From, long To, string? Tenant = null)
+{
+    public bool Overlaps(long oldest, long newest) => newest >= From && oldest < To;
+}
+
+/// <summary>The store as a search reads it. Any thread; calls block.</summary>
+/// <remarks>A search that is cancelled shows what it has by then, so results go to the caller as they are found. The
+/// lines around a line are a search for its labels, before and behind its time.</remarks>
+internal interface ILineStore
+{
+    /// <summary>The time of its oldest line; <see cref="long.MaxValue"/> when it has none.</summary>
+    long Oldest { get; }
+
+    /// <summary>Adds the lines that match, the nearest blocks first, and skips those that are not wanted.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    void Find(LineQuery query, NearestLines lines, CancellationToken cancel);
+
+    /// <summary>Counts the lines that match.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    void Count(LineQuery query, LineCounts counts, CancellationToken cancel);
+}

@@ -1,0 +1,64 @@
+using System.Runtime.InteropServices;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>Lines, and those of them at the level error or above.</summary>
+internal readonly record struct LineTally(long Lines, long Errors)
+{
+    public static LineTally operator +(LineTally one, LineTally other) =>
+        new(one.Lines + other.Lines, one.Errors + other.Errors);
+}
+
+/// <summary>Counts lines by level and bucket of time, and by label. Not thread-safe.</summary>
+/// <param name="from">Where the first bucket begins, ns since the epoch.</param>
+/// <param name="step">The length of a bucket, ns.</param>
+internal sealed class LineCounts(long from, long step, int buckets)
+{
+    /// <summary>Values of labels that are counted; further ones are left out.</summary>
+    private const int ValuesMax = 50_000;
+
+    private readonly long[] _counts = new long[LineLevels.Count * buckets];
+    private readonly Dictionary<Label, LineTally> _labels = [];
+    private LabelSet? _stream;
+    private LineTally _ofStream;
+
+    /// <summary>Each label of the counted lines.</summary>
+    public IReadOnlyDictionary<Label, LineTally> Labels
+    {
+        get
+        {
+            EndStream();
+            return _labels;
+        }
+    }
+
+    /// <summary>Lines whose times have one bucket can be added at once.</summary>
+    public int BucketOf(long timestamp) => (int)Math.Clamp((timestamp - from) / step, 0, buckets - 1);
+
+    /// <summary>The lines of a level, by bucket.</summary>
+    public Span<long> Of(LineLevel level) => _counts.AsSpan((int)level * buckets, buckets);
+
+    /// <param name="stream">With its <see cref="ServiceName"/>.</param>
+    public void Add(LabelSet stream, LineLevel level, long timestamp, long lines = 1)
+    {
+        if (!ReferenceEquals(stream, _stream)) EndStream();
+        _stream = stream;
+        _ofStream += new LineTally(lines, level >= LineLevel.Error ? lines : 0);
+        Of(level)[BucketOf(timestamp)] += lines;
+    }
+
+    public void Add(Label label, LineTally tally)
+    {
+        if (_labels.Count < ValuesMax || _labels.ContainsKey(label))
+            CollectionsMarshal.GetValueRefOrAddDefault(_labels, label, out _) += tally;
+    }
+
+    private void EndStream()
+    {
+        if (_stream is null) return;
+        foreach (var label in _stream.Labels) Add(label, _ofStream);
+        (_stream, _ofStream) = (null, default);
+    }
+}

@@ -1,0 +1,87 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>The newest, or oldest, of the lines that it is given, each once. Not thread-safe.</summary>
+/// <remarks>Lines that are the same in stream, time and text are one, as in Loki's answers.</remarks>
+internal sealed class NearestLines(int limit, bool isForward)
+{
+    /// <summary>Bytes of one line; the rest is cut off.</summary>
+    public const int LineBytesMax = 64 << 10;
+
+    /// <summary>Bytes of all lines as JSON, at worst: they fit into one message between nodes.</summary>
+    public const int BytesMax = 6 << 20;
+
+    // Names, time and node of a line in an answer, and the same for a label.
+    private const int LineCost = 320;
+    private const int LabelCost = 16;
+
+    private readonly Dictionary<(long, LabelSet, string), Kept> _known = [];
+    private readonly SortedSet<Kept> _kept = new(Comparer<Kept>.Create((one, other) => one.Rank.CompareTo(other.Rank)));
+    private readonly int _sign = isForward ? 1 : -1;
+    private long _edge = long.MaxValue; // the farthest time that is wanted, with the sign
+    private long _arrivals;
+    private long _bytes;
+
+    public bool IsForward => isForward;
+
+    /// <summary>There may be more lines beyond the last one.</summary>
+    public bool IsFull => _edge != long.MaxValue;
+
+    /// <summary>The nearest first.</summary>
+    public IEnumerable<FoundLine> Lines => _kept.Select(kept => kept.Line);
+
+    /// <summary>Whether a line of these times could still be among them.</summary>
+    public bool Wants(long oldest, long newest) => (isForward ? oldest : -newest) <= _edge;
+
+    public void Add(FoundLine line)
+    {
+        if (!Wants(line.Timestamp, line.Timestamp)) return;
+        if (_known.TryGetValue(KeyOf(line), out var same))
+        {
+            if (Weigh(line.Origin) <= Weigh(same.Line.Origin)) return;
+            Remove(same);
+        }
+
+        var rank = (_sign * line.Timestamp, _sign * line.Origin.Block, _sign * line.Index, _arrivals++);
+        var kept = _known[KeyOf(line)] = new Kept(line, rank, CostOf(line));
+        _kept.Add(kept);
+        _bytes += kept.Bytes;
+        var isFull = _kept.Count >= limit || _bytes > BytesMax;
+        while (_kept.Count > limit || (_bytes > BytesMax && _kept.Count > 1)) Remove(_kept.Max!);
+        if (isFull) _edge = _kept.Max!.Rank.Time;
+    }
+
+    /// <summary>Somebody has left out lines beyond this time: those of others would hide the gap.</summary>
+    public void EndAt(long timestamp)
+    {
+        _edge = Math.Min(_edge, _sign * timestamp);
+        while (_kept.Max is { } last && last.Rank.Time > _edge) Remove(last);
+    }
+
+    private void Remove(Kept kept)
+    {
+        _kept.Remove(kept);
+        _known.Remove(KeyOf(kept.Line));
+        _bytes -= kept.Bytes;
+    }
+
+    private static (long, LabelSet, string) KeyOf(FoundLine line) => (line.Timestamp, line.Stream, line.Text);
+
+    private static int Weigh(in LineOrigin origin) => 2 * (int)origin.State + (origin.IsSecondHand ? 0 : 1);
+
+    private static int CostOf(FoundLine line)
+    {
+        var bytes = LineCost + CostOf(line.Text);
+        foreach (var (name, value) in line.Stream.Labels) bytes += LabelCost + CostOf(name) + CostOf(value);
+        foreach (var (name, value) in line.Fields) bytes += LabelCost + CostOf(name) + CostOf(value);
+        return bytes;
+    }
+
+    /// <summary>JSON takes up to six bytes for a character.</summary>
+    private static int CostOf(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? text.Sum(unit => unit is < ' ' or > '~' or '"' or '\\' ? 6 : 1)
+        : text.Length + text.AsSpan().Count('"') + text.AsSpan().Count('\\');
+
+    private sealed record Kept(FoundLine Line, (long Time, long Block, int Index, long Arrival) Rank, int Bytes);
+}

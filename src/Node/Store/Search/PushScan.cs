@@ -1,0 +1,100 @@
+using System.Buffers;
+using System.Text;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>Reads pushes line by line for one query. Not thread-safe.</summary>
+internal sealed class PushScan(LineQuery query, LabelSets labelSets, CancellationToken cancel)
+{
+    /// <summary>Streams whose answer is remembered.</summary>
+    private const int KnownMax = 10_000;
+
+    /// <summary>Metadata and extracted labels that are shown with a line.</summary>
+    private const int FieldsMax = 200;
+
+    private readonly FilterMatcher _matcher = new(query.Filter);
+    private readonly Dictionary<string, LabelSet?> _known = new(StringComparer.Ordinal);
+
+    /// <summary>Says of each line that matches whether it is counted; null: all are.</summary>
+    public Func<LabelSet, long, ReadOnlySpan<byte>, bool>? IsCounted { get; init; }
+
+    /// <param name="body">A Snappy block of a <c>PushRequest</c>.</param>
+    public void Find(ReadOnlySpan<byte> body, in LineOrigin origin, NearestLines lines) =>
+        Read(body, origin, lines, null);
+
+    /// <inheritdoc cref="Find"/>
+    public void Count(ReadOnlySpan<byte> body, LineCounts counts) => Read(body, default, null, counts);
+
+    private void Read(ReadOnlySpan<byte> body, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
+    {
+        if (!SnappyDecoder.TryGetUncompressedLength(body, out var length)) return;
+        var request = ArrayPool<byte>.Shared.Rent(length);
+        try
+        {
+            if (SnappyDecoder.TryDecompress(body, request, out var written))
+                Walk(request.AsSpan(0, written), origin, lines, counts);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(request);
+        }
+    }
+
+    private void Walk(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
+    {
+        var reader = new PushRequestReader(request);
+        LabelSet? stream = null;
+        for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (token == PushToken.Stream)
+            {
+                stream = Select(reader.Labels);
+                continue;
+            }
+
+            var time = reader.Timestamp;
+            if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false
+                || !_matcher.IsMatch(stream, reader.EntryContent, reader.Line)
+                || IsCounted?.Invoke(stream, time, reader.Line) == false) continue;
+            var level = _matcher.LevelOf(reader.EntryContent, reader.Line);
+            counts?.Add(stream, level, time);
+            if (lines is null) continue;
+            var text = _matcher.TextOf(reader.Line);
+            var kept = text[..Math.Min(text.Length, NearestLines.LineBytesMax)];
+            lines.Add(new FoundLine(time, stream, Encoding.UTF8.GetString(kept), level, origin, index)
+            {
+                Fields = FieldsOf(stream, reader.Metadata), CutBytes = text.Length - kept.Length,
+            });
+        }
+    }
+
+    /// <returns>Null when no line of it matches.</returns>
+    private LabelSet? Select(ReadOnlySpan<byte> labels)
+    {
+        var text = Encoding.UTF8.GetString(labels);
+        if (_known.TryGetValue(text, out var known)) return known;
+        if (_known.Count >= KnownMax) _known.Clear();
+        return _known[text] = PushDecoder.ParseLabels(text, labelSets) is { } stream && query.Filter.Selects(stream)
+            ? ServiceName.AddTo(stream, labelSets) : null;
+    }
+
+    private List<Label> FieldsOf(LabelSet stream, MetadataReader metadata)
+    {
+        if (_matcher.Labels is { } labels)
+        {
+            return [.. labels.Where(label => !stream.TryGet(label.Key, out var own) || own != label.Value)
+                .Take(FieldsMax).Select(label => new Label(label.Key, label.Value))];
+        }
+
+        var fields = new List<Label>();
+        while (fields.Count < FieldsMax && metadata.Read())
+            fields.Add(new Label(Encoding.UTF8.GetString(metadata.Name), Encoding.UTF8.GetString(metadata.Value)));
+        return fields;
+    }
+}

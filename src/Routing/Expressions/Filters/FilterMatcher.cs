@@ -1,0 +1,70 @@
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>Tries a filter on lines. Not thread-safe; what it keeps of a line is valid until the next one.</summary>
+/// <remarks>Terms and line filters allocate nothing for a line; other stages of LogQL do.</remarks>
+internal sealed class FilterMatcher(LogFilter filter)
+{
+    private readonly TextTerm[] _texts = [.. filter.Texts];
+    private readonly List<FieldTerm> _undecided = [];
+    private readonly List<Label> _metadata = [];
+
+    // Those before the first other stage spare most lines the pipeline.
+    private readonly LineFilter[] _leading =
+        [.. (filter.Query?.Stages ?? []).TakeWhile(stage => stage is LineFilterStage)
+            .Select(stage => ((LineFilterStage)stage).Filter)];
+
+    private readonly LogPipeline? _pipeline =
+        filter.Query is { } query && !query.Stages.All(stage => stage is LineFilterStage) ? new(query) : null;
+
+    private LabelSet? _stream;
+    private LineLevel? _streamLevel;
+
+    /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
+    public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
+
+    /// <param name="stream">One that the filter selects.</param>
+    /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
+    public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        if (!ReferenceEquals(stream, _stream)) Enter(stream);
+        foreach (var text in _texts)
+            if (!text.IsMatch(line)) return false;
+        foreach (var leading in _leading)
+            if (!leading.IsMatch(line)) return false;
+        foreach (var field in _undecided)
+            if (!field.IsMatch(metadata, line)) return false;
+        if (filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line))) return false;
+        return _pipeline is null || _pipeline.Run(stream, Collect(stream, metadata, line), line);
+    }
+
+    /// <summary>Of a line of the stream that was tried last.</summary>
+    public LineLevel LevelOf(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
+        LineLevels.Of(_streamLevel, metadata, line);
+
+    /// <summary>The line that matched, as the stages have left it.</summary>
+    public ReadOnlySpan<byte> TextOf(ReadOnlySpan<byte> line) => _pipeline is null ? line : _pipeline.LineOf(line);
+
+    private void Enter(LabelSet stream)
+    {
+        (_stream, _streamLevel) = (stream, LineLevels.OfStream(stream));
+        _undecided.Clear();
+        for (var i = 0; i < filter.Fields.Count; i++)
+            if (filter.Fields[i].Decide(stream) is null) _undecided.Add(filter.Fields[i]);
+    }
+
+    private List<Label> Collect(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        _metadata.Clear();
+        if (!stream.TryGet(ServiceName.Name, out _)) _metadata.Add(new Label(ServiceName.Name, ServiceName.Of(stream)));
+        if (filter.DetectsLevel)
+            _metadata.Add(new Label(LineLevels.Detected, LineLevels.NameOf(LevelOf(metadata, line))));
+        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+            _metadata.Add(new Label(Encoding.UTF8.GetString(pairs.Name), Encoding.UTF8.GetString(pairs.Value)));
+        return _metadata;
+    }
+}

@@ -1,0 +1,63 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>Which lines somebody wants: terms that all hold, or a query of LogQL. Immutable.</summary>
+/// <remarks>Ask <see cref="Selects"/> once a stream, and a <see cref="FilterMatcher"/> for its lines. Streams may come
+/// with or without <see cref="ServiceName"/>.</remarks>
+internal sealed record LogFilter
+{
+    /// <summary>Characters of its text.</summary>
+    public const int LengthMax = 4096;
+
+    public const int AllLevels = (1 << LineLevels.Count) - 1;
+
+    public static LogFilter All { get; } = new();
+
+    public IReadOnlyList<TextTerm> Texts { get; init; } = [];
+
+    public IReadOnlyList<FieldTerm> Fields { get; init; } = [];
+
+    /// <summary>Bit n is set where lines of <see cref="LineLevel"/> n are wanted.</summary>
+    public int Levels { get; init; } = AllLevels;
+
+    /// <summary>Null unless it is written in LogQL; then it has no terms.</summary>
+    public LogQuery? Query { get; init; }
+
+    /// <summary>The query names <see cref="LineLevels.Detected"/>.</summary>
+    public bool DetectsLevel { get; init; }
+
+    /// <summary>It has words, phrases or stages.</summary>
+    public bool ReadsText => Texts.Count > 0 || Query?.Stages.Count > 0;
+
+    /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
+    public static LogFilter Parse(string text) => new LogFilterParser(text).Parse();
+
+    public bool Wants(LineLevel level) => (Levels & (1 << (int)level)) != 0;
+
+    /// <returns>False when no line of the stream matches.</returns>
+    public bool Selects(LabelSet stream)
+    {
+        foreach (var field in Fields)
+            if (field.Decide(stream) == false) return false;
+        foreach (var matcher in Query?.Selector.Matchers ?? [])
+        {
+            var isMissing = !stream.TryGet(matcher.Name, out var value);
+            if (!matcher.IsMatch(isMissing && matcher.Name == ServiceName.Name ? ServiceName.Of(stream) : value))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Whether the level alone says which lines of a selected stream match: counts by level answer
+    /// then.</summary>
+    public bool IsDecidedByLevel(LabelSet stream) =>
+        !ReadsText && Fields.All(field => field.Decide(stream) is not null);
+
+    /// <summary>Whether the labels match, for who has no lines to look at.</summary>
+    public bool MatchesLabels(LabelSet stream) =>
+        Selects(stream) && Wants(LineLevels.OfStream(stream) ?? LineLevel.Unknown)
+        && Fields.All(field => field.Decide(stream) ?? field.IsMatch([], []));
+}

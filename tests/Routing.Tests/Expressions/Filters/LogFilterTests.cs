@@ -1,0 +1,123 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Routing.Tests.Expressions.Filters;
+
+public sealed class LogFilterTests
+{
+    private static readonly LabelSet Stream = new LabelSets().Of([new Label("app", "api"), new Label("env", "prod")]);
+
+    [Theory]
+    [InlineData("", "anything", true)]
+    [InlineData("timeout", "a TimeOut.", true)]
+    [InlineData("timeout", "timeouts, read_timeout", false)]
+    [InlineData("10.0.0.1", "from 10.0.0.1:80", true)]
+    [InlineData("10.0.0.1", "from 10.0.0.12", false)]
+    [InlineData("/cart", "GET /api/cart?id=1", true)]
+    [InlineData("ärger", "„ÄRGER“", true)]
+    [InlineData("rger", "Ärger", false)]
+    [InlineData("ärger", "verärgert", false)]
+    [InlineData("b a", "a b", true)]
+    [InlineData("a c", "a b", false)]
+    [InlineData("\"med OU\"", "timed out", true)]
+    [InlineData("\"out timed\"", "timed out", false)]
+    [InlineData("`\"id\":7`", "{\"id\":7}", true)]
+    [InlineData("\"say \\\"hi\\\"\"", "say \"hi\"", true)]
+    [InlineData("-health", "GET /health", false)]
+    [InlineData("-health", "healthy", true)]
+    [InlineData("-\"health\"", "healthy", false)]
+    [InlineData("env=prod", "env=dev", true)]
+    [InlineData("env!=prod", "x", false)]
+    [InlineData("-env=prod", "x", false)]
+    [InlineData("env=~pr.*", "x", true)]
+    [InlineData("env!~pr", "x", true)]
+    [InlineData("service=api service_name=api", "x", true)]
+    [InlineData("service=web", "service=web", false)]
+    [InlineData("status=500", "{\"http\": {\"status\": 500}}", true)]
+    [InlineData("status=500", "old_status=500 status=5000", false)]
+    [InlineData("user=\"a b\"", "user=\"a b\" n=1", true)]
+    [InlineData("user=\"\"", "n=1", true)]
+    [InlineData("level=error", "{\"level\":\"ERR\"}", true)]
+    [InlineData("level=WARNING", "[warn] disk", true)]
+    [InlineData("level=error", "level=info msg=error", false)]
+    [InlineData("level=~error|fatal", "panic: nil", true)]
+    [InlineData("level!=unknown", "plain", false)]
+    [InlineData("level=audit", "level=audit", true)]
+    [InlineData("{app=\"api\"} |= \"Time\"", "timeout", false)]
+    [InlineData("# mine\n {service_name=\"api\"} |= \"time\"", "timeout", true)]
+    [InlineData("{} | json | took > 5", "{\"took\":7}", true)]
+    [InlineData("{} | json | took > 5", "{\"took\":3}", false)]
+    [InlineData("{} | detected_level=\"warn\"", "lvl=warn", true)]
+    public void A_filter_takes_the_lines_that_it_names(string filter, string line, bool isTaken) =>
+        Assert.Equal(isTaken, Takes(filter, line));
+
+    [Theory]
+    [InlineData("a \"b", "col 3: a closing \" is expected")]
+    [InlineData("a - b", "a word is expected behind -")]
+    [InlineData("service= api", "a value is expected behind service=")]
+    [InlineData("service = api", "name=value without spaces is expected")]
+    [InlineData("error |= \"x\"", "begins with a selector")]
+    [InlineData("\"id\":7", "a space is expected")]
+    [InlineData("{\"id\":7}", "piece of JSON")]
+    [InlineData("\"\"", "a text is expected")]
+    [InlineData("a=~(", "col 4")]
+    [InlineData("rate({a=\"b\"}[1m])", "not a function")]
+    [InlineData("{a=", "a quoted string stands here")]
+    public void A_mistake_says_what_was_expected(string filter, string message) => Assert.Contains(
+        message, Assert.Throws<LogQlException>(() => LogFilter.Parse(filter)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Length_and_terms_are_limited()
+    {
+        Assert.Throws<LogQlException>(() => LogFilter.Parse(new string('a', LogFilter.LengthMax + 1)));
+        Assert.Throws<LogQlException>(() => LogFilter.Parse(string.Join(' ', Enumerable.Repeat("a", 65))));
+    }
+
+    [Theory]
+    [InlineData("{\"msg\":\"no error\",\"level\": \"info\"}", "info")]
+    [InlineData("{\"level\":50}", "error")]
+    [InlineData("ts=1 Severity=Critical", "critical")]
+    [InlineData("12:00 WARNING then an error", "warn")]
+    [InlineData("the level is high: errors", "unknown")]
+    public void The_text_tells_a_level(string line, string level) =>
+        Assert.Equal(level, LineLevels.NameOf(LineLevels.OfText(Encoding.UTF8.GetBytes(line))));
+
+    [Fact]
+    public void Random_words_are_found_where_a_regular_expression_finds_them()
+    {
+        var random = new Random(24);
+        string Make(int most) => new(random.GetItems<char>("aAbäÄ1_. ", random.Next(1, most)));
+        for (var i = 0; i < 5000; i++)
+        {
+            var (word, line) = (Make(4).Replace(' ', '.'), Make(30));
+            var pattern = $@"{(word[0] == '.' ? "" : @"\b")}{Regex.Escape(word)}{(word[^1] == '.' ? "" : @"\b")}";
+
+            var expected = Regex.IsMatch(line, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant);
+
+            Assert.True(expected == Takes(word, line), $"{word} in {line}");
+        }
+    }
+
+    [Fact]
+    public void Random_filters_are_understood_or_refused()
+    {
+        var random = new Random(24);
+        for (var i = 0; i < 20_000; i++)
+        {
+            var filter = new string(random.GetItems<char>("a1 -=!~\"`\\{}|(#\n\ud800", random.Next(9)));
+
+            var failure = Record.Exception(() => Takes(filter, "a=\"1\\ \"a\": ä"));
+
+            Assert.True(failure is null or LogQlException, $"{filter}: {failure}");
+        }
+    }
+
+    private static bool Takes(string text, string line)
+    {
+        var filter = LogFilter.Parse(text);
+        return filter.Selects(Stream) && new FilterMatcher(filter).IsMatch(Stream, [], Encoding.UTF8.GetBytes(line));
+    }
+}
