@@ -36,8 +36,10 @@ internal sealed partial class MetricTexts
     {
         if (!component.Contains('.') || component.StartsWith("stage.", StringComparison.Ordinal)) return [];
         var name = component.Replace('.', '_');
-        string[] prefixes =
-            [$"{name}_", $"weir{name[name.IndexOf('_')..]}_", .. OtherPrefixes.GetValueOrDefault(component, [])];
+
+        // weir_process_… is of loki.process, so a discovery keeps its whole name.
+        var own = name.StartsWith("discovery_", StringComparison.Ordinal) ? name : name[(name.IndexOf('_') + 1)..];
+        string[] prefixes = [$"{name}_", $"weir_{own}_", .. OtherPrefixes.GetValueOrDefault(component, [])];
         return _texts.Where(metric => prefixes.Any(prefix => metric.Key.StartsWith(prefix, StringComparison.Ordinal)));
     }
 
