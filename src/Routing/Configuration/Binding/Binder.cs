@@ -85,6 +85,9 @@ public sealed class Binder
         if (slot.Range is { } range && converted is not null && value is not NullValue
             && RangeCheck.Problem(range, Nullable.GetUnderlyingType(slot.Type) ?? slot.Type, converted) is { } problem)
             _diagnostics.Error(attribute.Value.Place, $"\"{slot.Name}\" {problem}");
+        else if (converted is TimeSpan wait && wait > WaitAttribute.Max
+            && Attribute.IsDefined(slot.Property, typeof(WaitAttribute)))
+            slot.Set(record, WaitAttribute.Max);
         else
             slot.Set(record, converted);
     }

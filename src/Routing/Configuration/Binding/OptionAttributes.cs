@@ -61,6 +61,15 @@ public sealed class RangeAttribute : Attribute
     public string? Max { get; init; }
 }
 
+/// <summary>Marks a duration that a timer waits for. A longer one than <see cref="Max"/> is bound as that: people write
+/// a year for "never", and timers throw at such a time.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class WaitAttribute : Attribute
+{
+    /// <summary>Its milliseconds fit an <see cref="int"/>.</summary>
+    public static readonly TimeSpan Max = TimeSpan.FromDays(24);
+}
+
 /// <summary>How the configuration writes an enum's value; without it, <c>TailFromEnd</c> is
 /// <c>tail_from_end</c>.</summary>
 [AttributeUsage(AttributeTargets.Field)]
@@ -69,6 +78,10 @@ public sealed class SpellingAttribute(string text) : Attribute
     /// <summary>As the configuration writes it.</summary>
     public string Text => text;
 }
+
+/// <summary>The configuration may write the values of this enum in capitals too, as Alloy allows.</summary>
+[AttributeUsage(AttributeTargets.Enum)]
+internal sealed class AnyCaseAttribute : Attribute;
 
 /// <summary>The property of an exports record that other components reach under this name.</summary>
 [AttributeUsage(AttributeTargets.Property)]

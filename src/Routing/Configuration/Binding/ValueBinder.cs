@@ -124,7 +124,8 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
         if (value is BoolValue truth && spellings.TryGetValue(truth.Value ? "true" : "false", out var position))
             return Done(position, out result);
         if (value is not StringValue text) return Mismatch(value, type, syntax, out result);
-        if (spellings.TryGetValue(text.Text, out var known)) return Done(known, out result);
+        var word = type.IsDefined(typeof(AnyCaseAttribute), inherit: false) ? text.Text.ToLowerInvariant() : text.Text;
+        if (spellings.TryGetValue(word, out var known)) return Done(known, out result);
         return Fail(syntax, out result, $"expected one of {Quoted(spellings.Keys)}",
             Suggestion.DidYouMean(text.Text, spellings.Keys));
     }
