@@ -18,6 +18,15 @@ internal static class BodyEncoding
     /// unpacks to, which a sender could make as large as it likes.</summary>
     public static bool IsBlock(string encoding) => encoding is Snappy or "x-snappy-framed" or Zstd;
 
+    /// <summary>The same for all names of an encoding.</summary>
+    public static string NameOf(string encoding) => encoding switch
+    {
+        "identity" or "none" => "",
+        "zlib" => "deflate",
+        "x-snappy-framed" => Snappy,
+        _ => encoding,
+    };
+
     /// <summary>Unpacks while it reads, except for blocks.</summary>
     /// <param name="encoding">As the request names it; "" for none.</param>
     /// <exception cref="UnknownEncodingException">It is none of these.</exception>

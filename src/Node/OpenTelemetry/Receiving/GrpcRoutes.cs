@@ -1,12 +1,11 @@
 using System.Globalization;
 using Weir.Node.Platform.Http.Server;
-using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
 /// <summary>What the gRPC listener answers: one message in, one out, the status in the trailers.</summary>
-internal sealed class GrpcRoutes(ExportIntake intake, PushBudget budget, PushAccess access, long bytesMax)
+internal sealed class GrpcRoutes(ExportIntake intake, PushBudget budget, ListenerAccess access, long bytesMax)
 {
     private const string ContentType = "application/grpc";
 

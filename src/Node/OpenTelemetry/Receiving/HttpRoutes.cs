@@ -1,16 +1,16 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Connections.Features;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
-using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
 /// <summary>What the HTTP listener answers.</summary>
 internal sealed class HttpRoutes(
-    ExportIntake intake, PushBudget budget, PushAccess access, HttpListenerOptions options, TimeProvider time)
+    ExportIntake intake, PushBudget budget, ListenerAccess access, HttpListenerOptions options, TimeProvider time)
 {
     private const string Protobuf = "application/x-protobuf";
     private const string Json = "application/json";
@@ -44,12 +44,19 @@ internal sealed class HttpRoutes(
 
     private Task AnswerAsync(HttpContext context, OtlpSignal signal)
     {
+        if (!options.KeepsAlive) CloseAfter(context);
         var method = context.Request.Method;
         if (options.Cors is not null && HttpMethods.IsOptions(method)) return _cors.AnswerAsync(context);
         if (HttpMethods.IsPost(method)) return CountAsync(context, AnswerPostAsync(context, signal));
         context.Response.Headers.Allow = HttpMethods.Post;
         return CountAsync(context, AdminServer.TextAsync(
             context, StatusCodes.Status405MethodNotAllowed, "405 method not allowed, supported: [POST]"));
+    }
+
+    private static void CloseAfter(HttpContext context)
+    {
+        if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
+        else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
     }
 
     private async Task CountAsync(HttpContext context, Task answering)
@@ -97,13 +104,20 @@ internal sealed class HttpRoutes(
                 options.ReadTimeout > TimeSpan.Zero ? options.ReadTimeout : ReadTimeoutDefault, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, late.Token);
             var encoding = context.Request.Headers.ContentEncoding.ToString();
+            if (!options.Takes(encoding))
+            {
+                return new RpcStatus(
+                    RpcCode.Unimplemented, $"the encoding \"{encoding}\" is not among compression_algorithms");
+            }
+
             await body.ReadAsync(
-                context.Request.Body, context.Request.ContentLength, encoding, options.MessageSizeMax.Bytes,
+                context.Request.Body, context.Request.ContentLength, encoding, options.BytesMax,
                 either.Token);
             if (isJson) body = Convert(signal, body);
             isTaken = true;
+            var timeout = options.WriteTimeout > TimeSpan.Zero ? options.WriteTimeout : (TimeSpan?)null;
             return await intake.TakeAsync(
-                signal, body, null, context.Connection.RemoteIpAddress, context.RequestAborted);
+                signal, body, timeout, context.Connection.RemoteIpAddress, context.RequestAborted);
         }
         catch (Exception refused) when (refused is PushException or BodyTooLargeException)
         {
@@ -138,7 +152,7 @@ internal sealed class HttpRoutes(
         return request;
     }
 
-    private static async Task RefuseAsync(HttpContext context, string type, RpcStatus status)
+    private async Task RefuseAsync(HttpContext context, string type, RpcStatus status)
     {
         var response = context.Response;
         response.StatusCode = status.Code switch
@@ -148,7 +162,9 @@ internal sealed class HttpRoutes(
             RpcCode.Unimplemented => StatusCodes.Status415UnsupportedMediaType,
             _ => StatusCodes.Status503ServiceUnavailable,
         };
-        if (status.Code == RpcCode.Unimplemented) response.Headers.AcceptEncoding = BodyEncoding.Supported;
+        if (status.Code == RpcCode.Unimplemented)
+            response.Headers.AcceptEncoding =
+                string.Join(", ", BodyEncoding.Supported.Split(", ").Where(options.Takes));
         if (status.RetryAfter is { } delay)
             response.Headers.RetryAfter = Math.Ceiling(delay.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         response.ContentType = type;

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Pipeline.Telemetry;
 
@@ -41,41 +42,51 @@ public sealed record OtlpReceiverOptions : IValidated
 /// <summary>Block <c>grpc</c>.</summary>
 public sealed record GrpcListenerOptions
 {
+    private const int BytesDefault = 4 * 1024 * 1024;
+
+    /// <summary>Address and port.</summary>
     [Argument("endpoint")]
     public string Endpoint { get; init; } = "0.0.0.0:4317";
 
+    /// <summary>The <c>handler</c> of <c>otelcol.auth.basic</c> or <c>otelcol.auth.bearer</c>.</summary>
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
-    /// <summary>Largest request, unpacked.</summary>
+    /// <summary>Largest request, unpacked; 0 stands for the default.</summary>
     [Argument("max_recv_msg_size")]
-    [Range(Min = "1KiB", Max = "256MiB")]
-    public ByteSize MessageSizeMax { get; init; } = new(4 * 1024 * 1024);
+    [Range(Min = "0B", Max = "256MiB")]
+    public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
 
     [Block("tls")]
     public ListenerTlsOptions? Tls { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow.</summary>
+    /// <summary>Has no effect: the listener speaks TCP, and <c>endpoint</c> says which version of IP.</summary>
     [Argument("transport")]
     public string Transport { get; init; } = "tcp";
 
+    /// <summary>Requests at once on one connection; 0 stands for 100.</summary>
     [Argument("max_concurrent_streams")]
     public int StreamsMax { get; init; }
 
+    /// <summary>Has no effect: all connections share a bounded pool of buffers.</summary>
     [Argument("read_buffer_size")]
     public ByteSize ReadBufferSize { get; init; }
 
+    /// <summary>Has no effect: answers are a few bytes.</summary>
     [Argument("write_buffer_size")]
     public ByteSize WriteBufferSize { get; init; }
 
+    /// <summary>Has no effect: requests are stored without their headers.</summary>
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
     [Block("keepalive")]
     public ListenerKeepAliveOptions? KeepAlive { get; init; }
+
+    internal long BytesMax => MessageSizeMax.Bytes > 0 ? MessageSizeMax.Bytes : BytesDefault;
 }
 
-/// <summary>Block <c>keepalive</c>: taken as Alloy has it, without effect.</summary>
+/// <summary><c>keepalive</c> says how long connections are kept.</summary>
 public sealed record ListenerKeepAliveOptions
 {
     [Block("server_parameters")]
@@ -85,70 +96,98 @@ public sealed record ListenerKeepAliveOptions
     public KeepAlivePolicyOptions? Policy { get; init; }
 }
 
-/// <summary>Block <c>server_parameters</c>, likewise.</summary>
+/// <summary><c>server_parameters</c> ends idle, old and dead connections.</summary>
 public sealed record KeepAliveParameterOptions
 {
+    /// <summary>A connection without a request for this long is closed; 0 stands for 2 minutes.</summary>
     [Argument("max_connection_idle")]
+    [Wait]
     public TimeSpan ConnectionIdleMax { get; init; }
 
+    /// <summary>A connection of this age takes no more requests, so its client connects anew; 0 for never.</summary>
     [Argument("max_connection_age")]
+    [Wait]
     public TimeSpan ConnectionAgeMax { get; init; }
 
+    /// <summary>How long its last requests may take then; 0 for no limit.</summary>
     [Argument("max_connection_age_grace")]
+    [Wait]
     public TimeSpan ConnectionAgeGrace { get; init; }
 
+    /// <summary>Silence after which a client is pinged, at least 1 s; 0 for never.</summary>
     [Argument("time")]
+    [Wait]
     public TimeSpan Time { get; init; }
 
+    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 20 s. Then the connection is closed.</summary>
     [Argument("timeout")]
+    [Wait]
     public TimeSpan Timeout { get; init; }
 }
 
-/// <summary>Block <c>enforcement_policy</c>, likewise.</summary>
-public sealed record KeepAlivePolicyOptions
+/// <summary>The block has no effect, and is warned of: Weir answers every ping and sends no client away for
+/// it.</summary>
+public sealed record KeepAlivePolicyOptions : IValidated
 {
     [Argument("min_time")]
     public TimeSpan TimeMin { get; init; }
 
     [Argument("permit_without_stream")]
     public bool PermitWithoutStream { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (TimeMin > TimeSpan.Zero)
+            problems.Warn("min_time", "it has no effect: Weir answers every ping", "remove enforcement_policy");
+    }
 }
 
 /// <summary>Block <c>http</c>.</summary>
 public sealed record HttpListenerOptions : IValidated
 {
+    private const int BytesDefault = 20 * 1024 * 1024;
+
+    /// <summary>Address and port.</summary>
     [Argument("endpoint")]
     public string Endpoint { get; init; } = "0.0.0.0:4318";
 
+    /// <summary>The <c>handler</c> of <c>otelcol.auth.basic</c> or <c>otelcol.auth.bearer</c>.</summary>
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
+    /// <summary>Where logs are taken.</summary>
     [Argument("logs_url_path")]
     public string LogsPath { get; init; } = "/v1/logs";
 
+    /// <summary>Where metrics are taken.</summary>
     [Argument("metrics_url_path")]
     public string MetricsPath { get; init; } = "/v1/metrics";
 
+    /// <summary>Where traces are taken.</summary>
     [Argument("traces_url_path")]
     public string TracesPath { get; init; } = "/v1/traces";
 
-    /// <summary>Largest request, unpacked.</summary>
+    /// <summary>Largest request, unpacked; 0 stands for the default.</summary>
     [Argument("max_request_body_size")]
-    [Range(Min = "1KiB", Max = "256MiB")]
-    public ByteSize MessageSizeMax { get; init; } = new(20 * 1024 * 1024);
+    [Range(Min = "0B", Max = "256MiB")]
+    public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
 
-    /// <summary>Longest time for the head of a request.</summary>
+    /// <summary>Longest time for the head of a request; 0 stands for 30 s.</summary>
     [Argument("read_header_timeout")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Longest time for a whole request; 0 stands for a minute.</summary>
     [Argument("read_timeout")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan ReadTimeout { get; init; }
 
-    /// <summary>A connection without a request for this long is closed; 0 stands for a minute.</summary>
+    /// <summary>A connection without a request for this long is closed; 0 stands for 2 minutes.</summary>
     [Argument("idle_timeout")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -158,18 +197,23 @@ public sealed record HttpListenerOptions : IValidated
     [Block("tls")]
     public ListenerTlsOptions? Tls { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow.</summary>
+    /// <summary>Longest wait for the spool before the sender is put off. It is 8 s at the most, and with 0.</summary>
     [Argument("write_timeout")]
     public TimeSpan WriteTimeout { get; init; }
 
+    /// <summary>Has no effect: requests are stored without their headers.</summary>
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
+    /// <summary>With <c>false</c>, a connection is closed after its request.</summary>
     [Argument("keep_alives_enabled")]
     public bool KeepsAlive { get; init; } = true;
 
+    /// <summary>Encodings that are taken; "" stands for none. When it is empty, all that Weir knows.</summary>
     [Argument("compression_algorithms")]
     public IReadOnlyList<string> Compressions { get; init; } = [];
+
+    internal long BytesMax => MessageSizeMax.Bytes > 0 ? MessageSizeMax.Bytes : BytesDefault;
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
@@ -177,10 +221,15 @@ public sealed record HttpListenerOptions : IValidated
         foreach (var (name, path) in ((string, string)[])
             [("logs_url_path", LogsPath), ("metrics_url_path", MetricsPath), ("traces_url_path", TracesPath)])
         {
-            if (path.Length == 0 || path.AsSpan().ContainsAny('{', '}', '?'))
+            if (path.Length == 0 || path.AsSpan().ContainsAny('{', '}', '?')
+                || path.Contains("//", StringComparison.Ordinal))
                 problems.Add(name, $"\"{path}\" is no path", "write /v1/logs, for example");
         }
     }
+
+    /// <param name="encoding">As a request names it; "" for none.</param>
+    internal bool Takes(string encoding) => Compressions.Count == 0
+        || Compressions.Any(allowed => BodyEncoding.NameOf(allowed) == BodyEncoding.NameOf(encoding));
 }
 
 /// <summary>Block <c>cors</c>: which pages of browsers may send.</summary>
@@ -190,11 +239,15 @@ public sealed record CorsOptions
     [Argument("allowed_origins")]
     public IReadOnlyList<string> Origins { get; init; } = [];
 
-    /// <summary>Beside those that every page may send.</summary>
+    /// <summary>Beside those that the SDKs for browsers send; <c>*</c> for all.</summary>
     [Argument("allowed_headers")]
     public IReadOnlyList<string> Headers { get; init; } = [];
 
-    /// <summary>Seconds that a browser remembers the answer.</summary>
+    /// <summary>Headers of the answer that a page may read, such as <c>Retry-After</c>.</summary>
+    [Argument("exposed_headers")]
+    public IReadOnlyList<string> ExposedHeaders { get; init; } = [];
+
+    /// <summary>Seconds that a browser remembers the answer; 0 leaves it to the browser.</summary>
     [Argument("max_age")]
     public int AgeMax { get; init; }
 }
@@ -202,15 +255,19 @@ public sealed record CorsOptions
 /// <summary>Block <c>tls</c> of a listener.</summary>
 public sealed record ListenerTlsOptions : IValidated
 {
+    /// <summary>File with the certificate.</summary>
     [Argument("cert_file")]
     public string CertificateFile { get; init; } = "";
 
+    /// <summary>The same in PEM format.</summary>
     [Argument("cert_pem")]
     public string CertificatePem { get; init; } = "";
 
+    /// <summary>File with the key.</summary>
     [Argument("key_file")]
     public string KeyFile { get; init; } = "";
 
+    /// <summary>The same in PEM format.</summary>
     [Argument("key_pem")]
     public Secret KeyPem { get; init; } = new("");
 
@@ -218,30 +275,47 @@ public sealed record ListenerTlsOptions : IValidated
     [Argument("client_ca_file")]
     public string ClientAuthoritiesFile { get; init; } = "";
 
-    /// <summary>Accepted for compatibility, as all that follow: TLS 1.2 and 1.3 are spoken.</summary>
+    /// <summary>Oldest TLS version, <c>1.0</c> to <c>1.3</c>. When it is empty, 1.2.</summary>
     [Argument("min_version")]
     public string VersionMin { get; init; } = "";
 
+    /// <summary>Newest TLS version.</summary>
     [Argument("max_version")]
     public string VersionMax { get; init; } = "";
 
+    /// <summary>Has no effect on a listener, as in Alloy: use <c>client_ca_file</c>.</summary>
     [Argument("ca_file")]
     public string AuthoritiesFile { get; init; } = "";
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("ca_pem")]
     public string AuthoritiesPem { get; init; } = "";
 
+    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the cipher
+    /// suites.</summary>
     [Argument("cipher_suites")]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
+    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the curves.</summary>
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 
+    /// <summary>Has no effect: files are read again when they change.</summary>
     [Argument("reload_interval")]
     public TimeSpan ReloadInterval { get; init; }
 
     /// <inheritdoc/>
-    public void Validate(OptionProblems problems) => ToOptions().Validate(problems);
+    public void Validate(OptionProblems problems)
+    {
+        ToOptions().Validate(problems);
+        TlsArguments.WarnOfVersions(problems, VersionMin, VersionMax);
+        TlsArguments.WarnOfAlgorithms(problems, CipherSuites, CurvePreferences);
+        if (ClientAuthoritiesFile.Length == 0 && AuthoritiesFile.Length + AuthoritiesPem.Length > 0)
+        {
+            problems.Warn(AuthoritiesFile.Length > 0 ? "ca_file" : "ca_pem",
+                "it has no effect on a listener: clients are not asked for a certificate", "use client_ca_file");
+        }
+    }
 
     internal HttpTlsOptions ToOptions() => new()
     {
@@ -251,5 +325,10 @@ public sealed record ListenerTlsOptions : IValidated
         KeyPem = KeyPem,
         ClientCaFile = ClientAuthoritiesFile,
         ClientAuthType = ClientAuthoritiesFile.Length > 0 ? HttpTlsOptions.VerifiedClients : "NoClientCert",
+        MinVersion = NameOf(TlsArguments.ParseVersions(VersionMin, VersionMax).Min),
+        MaxVersion = NameOf(TlsArguments.ParseVersions(VersionMin, VersionMax).Max),
     };
+
+    private static string NameOf(TlsVersion version) =>
+        version == TlsVersion.Default ? "" : version.ToString().ToUpperInvariant();
 }

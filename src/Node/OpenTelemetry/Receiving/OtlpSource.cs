@@ -7,7 +7,6 @@ using Weir.Node.Sources.Push;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
-using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
@@ -80,10 +79,14 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
         GrpcListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
     {
         if (options is null) return Task.FromResult<ApiServer?>(null);
-        var routes = new GrpcRoutes(exports, _budget, AccessOf(options.Authentication), options.MessageSizeMax.Bytes);
+        var routes = new GrpcRoutes(exports, _budget, new ListenerAccess(options.Authentication), options.BytesMax);
+        var connections = new GrpcConnections(options, Time);
         var settings = new ListenerSettings
         {
             Tls = options.Tls?.ToOptions(), Protocols = HttpProtocols.Http2, ConnectionsMax = ConnectionsMax,
+            IdleTimeout = connections.IdleTimeout ?? new ListenerSettings().IdleTimeout,
+            SetHttp2 = connections.SetLimits,
+            AroundConnection = connections.LimitAge,
         };
         var asksWho = AsksWho(options.Authentication, options.Tls);
         return ListenAsync(options.Endpoint, settings, to => routes.Map(to, signals), asksWho, cancel);
@@ -93,7 +96,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
         HttpListenerOptions? options, OtlpSignal[] signals, ExportIntake exports, CancellationToken cancel)
     {
         if (options is null) return Task.FromResult<ApiServer?>(null);
-        var routes = new HttpRoutes(exports, _budget, AccessOf(options.Authentication), options, Time);
+        var routes = new HttpRoutes(exports, _budget, new ListenerAccess(options.Authentication), options, Time);
         var defaults = new ListenerSettings();
         var settings = new ListenerSettings
         {
@@ -136,20 +139,6 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
 
     private static bool AsksWho(IAuthenticationHandler? handler, ListenerTlsOptions? tls) =>
         handler?.Server is not null || tls?.ClientAuthoritiesFile.Length > 0;
-
-    private static PushAccess AccessOf(IAuthenticationHandler? handler)
-    {
-        if (handler is null) return new PushAccess(null);
-        var server = handler.Server
-            ?? throw new IOException("auth names a handler that only clients can use: name one of otelcol.auth.basic "
-                + "or otelcol.auth.bearer");
-        return new PushAccess(new ApiAuthOptions
-        {
-            BearerToken = server.Token,
-            Basic = server.Username.Length > 0
-                ? new HttpBasicOptions { Username = server.Username, Password = server.Password } : null,
-        });
-    }
 
     /// <summary>The consumers of the source.</summary>
     private sealed class TelemetryTarget(Func<TelemetryOutputOptions> output) : IPushTarget

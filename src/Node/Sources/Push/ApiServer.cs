@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Weir.Node.Platform.Http.Server;
 
@@ -24,6 +25,12 @@ internal sealed record ListenerSettings
     public HttpTlsOptions? Tls { get; init; }
 
     public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
+
+    /// <summary>Sets streams and pings of HTTP/2; null: they are the server's own.</summary>
+    public Action<Http2Limits>? SetHttp2 { get; init; }
+
+    /// <summary>Stands around each connection; null: nothing does.</summary>
+    public Func<ConnectionDelegate, ConnectionDelegate>? AroundConnection { get; init; }
 
     public static ListenerSettings Of(IPushListenerOptions options) => new()
     {
@@ -63,9 +70,11 @@ internal sealed class ApiServer : IAsyncDisposable
             kestrel.Limits.MaxConcurrentConnections = settings.ConnectionsMax;
             kestrel.Limits.RequestHeadersTimeout = settings.HeadTimeout;
             kestrel.Limits.KeepAliveTimeout = settings.IdleTimeout;
+            settings.SetHttp2?.Invoke(kestrel.Limits.Http2);
             kestrel.Listen(address, listen =>
             {
                 listen.Protocols = settings.Protocols;
+                if (settings.AroundConnection is { } around) listen.Use(around);
                 if (tls is not null) listen.UseHttps(tls);
                 else if (settings.Protocols == HttpProtocols.Http1AndHttp2)
                     listen.Use(next => connection => PriorKnowledge.ServeAsync(connection, next, settings.IdleTimeout));

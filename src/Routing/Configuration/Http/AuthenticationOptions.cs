@@ -18,6 +18,9 @@ public sealed record BasicAuthOptions : IValidated
     [Argument("password_file")]
     public string PasswordFile { get; init; } = "";
 
+    /// <summary>File with the name of the user, for the components that have an argument for it.</summary>
+    public string UsernameFile { get; init; } = "";
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
@@ -86,10 +89,19 @@ public sealed record OAuth2Options : IValidated
     [Block("tls_config")]
     public TlsOptions? Tls { get; init; }
 
+    /// <summary>File with the id, for the components that have an argument for it, as the next two.</summary>
+    public string ClientIdFile { get; init; } = "";
+
+    /// <summary>Longest wait for a token; zero for the usual time.</summary>
+    public TimeSpan Timeout { get; init; }
+
+    /// <summary>Parameters of the token request whose names may come several times.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> RepeatedParameters { get; init; } = [];
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (ClientId.Length == 0) problems.Add("client_id", "it must not be empty");
+        if (ClientId.Length == 0 && ClientIdFile.Length == 0) problems.Add("client_id", "it must not be empty");
         if (ClientSecret is null or { IsEmpty: true } && ClientSecretFile.Length == 0)
             problems.Add("client_secret", "client_secret or client_secret_file must be given");
         if (ClientSecret is { IsEmpty: false } && ClientSecretFile.Length > 0)

@@ -49,6 +49,9 @@ public sealed record HttpClientOptions : IValidated
     /// <summary>Tokens of Azure, likewise.</summary>
     public AzureAdOptions? AzureAd { get; init; }
 
+    /// <summary>How connections are kept; null for the usual way.</summary>
+    public ConnectionOptions? Connections { get; init; }
+
     /// <summary>The proxy that requests go through.</summary>
     [Inline]
     public ProxyOptions Proxy { get; init; } = new();

@@ -62,6 +62,12 @@ public sealed record TlsOptions : IValidated
     [Argument("min_version")]
     public TlsVersion VersionMin { get; init; }
 
+    /// <summary>Newest TLS version, for the components that have an argument for it, as the next.</summary>
+    public TlsVersion VersionMax { get; init; }
+
+    /// <summary>Whether the authorities of the system count beside the given ones.</summary>
+    public bool TrustsSystemToo { get; init; }
+
     /// <summary>Whether the client shows a certificate.</summary>
     public bool HasCertificate => CertificatePem.Length > 0 || CertificateFile.Length > 0;
 

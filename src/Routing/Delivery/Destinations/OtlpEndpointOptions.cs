@@ -59,6 +59,11 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     [Block("http")]
     public HttpClientOptions Http { get; init; } = new();
 
+    /// <summary>The block that this was made of. A reload compares only the arguments of <see cref="Http"/>, and the
+    /// block sets more than these.</summary>
+    [Argument("client")]
+    public object? Client { get; init; }
+
     [Block("retry_on_failure")]
     public OtlpRetryOptions Retry { get; init; } = new();
 }
@@ -73,6 +78,7 @@ public sealed record OtlpRetryOptions : IValidated
 
     /// <summary>Wait after the first failure. Default 500 ms, for the spool costs nothing meanwhile.</summary>
     [Argument("initial_interval")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan InitialInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
@@ -86,6 +92,7 @@ public sealed record OtlpRetryOptions : IValidated
 
     /// <summary>Longest wait.</summary>
     [Argument("max_interval")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -100,8 +107,8 @@ public sealed record OtlpRetryOptions : IValidated
     }
 }
 
-/// <summary>Block <c>sending_queue</c>: taken as Alloy has it, without effect. The spool is the queue, on disk, and
-/// joins requests.</summary>
+/// <summary>The block has no effect: the spool is the queue. It is on disk, has a limit in bytes, and joins
+/// requests.</summary>
 public sealed record SendingQueueOptions
 {
     [Argument("enabled")]
@@ -129,7 +136,8 @@ public sealed record SendingQueueOptions
     public SendingBatchOptions? Batch { get; init; }
 }
 
-/// <summary>Block <c>batch</c> of <c>sending_queue</c>, likewise.</summary>
+/// <summary>The block has no effect: requests are joined up to 1 MiB, and split when an endpoint calls them too
+/// large.</summary>
 public sealed record SendingBatchOptions
 {
     [Argument("flush_timeout")]

@@ -16,6 +16,7 @@ public sealed record OtlpGrpcOptions : IOtlpExporterOptions
 
     /// <summary>Longest wait for an answer; 0: without end.</summary>
     [Argument("timeout")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -36,8 +37,9 @@ public sealed record OtlpGrpcOptions : IOtlpExporterOptions
         IsGrpc = true,
         Compression = Client.Compression,
         Timeout = Timeout > TimeSpan.Zero ? Timeout : System.Threading.Timeout.InfiniteTimeSpan,
-        Headers = Client.Headers,
+        Headers = Client.ToHeaders(),
         Http = Client.ToHttp(),
+        Client = Client,
         Retry = Retry,
     };
 }
@@ -51,31 +53,39 @@ public sealed record OtlpGrpcClientOptions : IValidated
     [Argument("endpoint", Required = true)]
     public string Endpoint { get; init; } = "";
 
+    /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
+    /// <summary>How requests are packed.</summary>
     [Argument("compression")]
     public OtlpCompression Compression { get; init; }
 
+    /// <summary>Sent with each request.</summary>
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     [Block("tls")]
     public ClientTlsOptions? Tls { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow: a lane has one connection.</summary>
+    /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. When it is empty, the
+    /// endpoint.</summary>
     [Argument("authority")]
     public string Authority { get; init; } = "";
 
+    /// <summary>Has no effect: a lane has one connection, and asks DNS again every 15 minutes.</summary>
     [Argument("balancer_name")]
     public string BalancerName { get; init; } = "round_robin";
 
+    /// <summary>Has no effect: requests wait in the spool until the endpoint is ready.</summary>
     [Argument("wait_for_ready")]
     public bool WaitForReady { get; init; }
 
+    /// <summary>Has no effect: buffers size themselves.</summary>
     [Argument("read_buffer_size")]
     public ByteSize ReadBufferSize { get; init; }
 
+    /// <summary>Has no effect: buffers size themselves.</summary>
     [Argument("write_buffer_size")]
     public ByteSize WriteBufferSize { get; init; }
 
@@ -104,24 +114,56 @@ public sealed record OtlpGrpcClientOptions : IValidated
         }
         else if (!HttpAddress.TryParse(Url, out _, out var problem))
             problems.Add("endpoint", $"\"{Endpoint}\" is no endpoint: {problem}", "write HOST:4317");
+        if (Authority.Length > 0 && !Uri.TryCreate($"http://{Authority}", UriKind.Absolute, out _))
+            problems.Add("authority", $"\"{Authority}\" is no host", "write HOST or HOST:PORT");
+        if (Tls is { IsInsecure: true } && Tls.CaFile.Length + Tls.CaPem.Length > 0
+            && Url.StartsWith("http://", StringComparison.Ordinal))
+        {
+            problems.Warn("tls", "with insecure = true nothing is encrypted, although an authority is given; "
+                + "Alloy speaks TLS then", "remove insecure, or the authority");
+        }
+    }
+
+    internal IReadOnlyDictionary<string, string> ToHeaders()
+    {
+        var headers = Authentication?.Client?.LeftOf(Headers) ?? Headers;
+        if (Authority.Length == 0) return headers;
+        // HTTP/2 sends this header as :authority, and TLS asks for its name.
+        return new Dictionary<string, string>(headers) { ["Host"] = Authority };
     }
 
     internal HttpClientOptions ToHttp()
     {
-        var http = new HttpClientOptions { Tls = Tls?.ToOptions(), FollowRedirects = false };
-        return Authentication?.Client?.AddTo(http) ?? http;
+        var http = new HttpClientOptions
+        {
+            Tls = Tls?.ToOptions(),
+            FollowRedirects = false,
+            Connections = KeepAlive is null ? null : new ConnectionOptions
+            {
+                PingDelay = KeepAlive.PingWait,
+                PingTimeout = KeepAlive.PingResponseTimeout,
+                PingsIdle = KeepAlive.PingWithoutStream,
+            },
+        };
+        return Authentication?.Client?.AddTo(http, Headers) ?? http;
     }
 }
 
-/// <summary>Block <c>keepalive</c>: taken as Alloy has it, without effect.</summary>
+/// <summary><c>keepalive</c> finds a dead connection by pings. Many servers send a client away that pings more often
+/// than every five minutes.</summary>
 public sealed record GrpcKeepAliveOptions
 {
+    /// <summary>Silence after which the server is pinged, at least 1 s; 0 for never.</summary>
     [Argument("ping_wait")]
+    [Wait]
     public TimeSpan PingWait { get; init; }
 
+    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 15 s. Then the connection is closed.</summary>
     [Argument("ping_response_timeout")]
+    [Wait]
     public TimeSpan PingResponseTimeout { get; init; }
 
+    /// <summary>Whether a connection without a request is pinged too.</summary>
     [Argument("ping_without_stream")]
     public bool PingWithoutStream { get; init; }
 }

@@ -55,15 +55,16 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
             OtlpSignal.Metrics => (MetricsEndpoint, "/v1/metrics"),
             _ => (TracesEndpoint, "/v1/traces"),
         };
-        if (Client is null || (own.Length == 0 && Client.Endpoint is null)) return null;
+        if (Client is null || (own.Length == 0 && !Client.HasAddress)) return null;
         return new OtlpEndpointOptions
         {
             Url = own.Length > 0 ? own : Client.Endpoint!.TrimEnd('/') + path,
             Signal = signal,
             Compression = Client.Compression,
             Timeout = Client.Timeout > TimeSpan.Zero ? Client.Timeout : System.Threading.Timeout.InfiniteTimeSpan,
-            Headers = Client.Headers,
+            Headers = Client.Authentication?.Client?.LeftOf(Client.Headers) ?? Client.Headers,
             Http = Client.ToHttp(),
+            Client = Client,
             Retry = Retry,
         };
     }
@@ -74,6 +75,7 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
         Check("logs_endpoint", LogsEndpoint);
         Check("metrics_endpoint", MetricsEndpoint);
         Check("traces_endpoint", TracesEndpoint);
+        if (Client is { Endpoint: { } endpoint, HasAddress: false }) CheckUnusable(endpoint, problems);
 
         void Check(string name, string url)
         {
@@ -81,64 +83,96 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
                 problems.Add(name, problem, "write a whole URL, such as http://HOST:4318/v1/traces");
         }
     }
+
+    /// <summary>Alloy requires the client's endpoint, so files have a word there when no signal needs it.</summary>
+    private void CheckUnusable(string endpoint, OptionProblems problems)
+    {
+        string[] own = [LogsEndpoint, MetricsEndpoint, TracesEndpoint];
+        if (Array.TrueForAll(own, url => url.Length > 0)) return;
+
+        _ = HttpAddress.TryParse(endpoint, out _, out var problem);
+        var (message, hint) = endpoint.Length == 0
+            ? ("endpoint: it is empty",
+                "write http://HOST:4318; where it comes from the environment: is the variable set?")
+            : ($"endpoint: {problem}", "write http://HOST:4318");
+        if (Array.TrueForAll(own, url => url.Length == 0)) problems.Add("client", message, hint);
+        else problems.Warn("client", $"{message}; only signals with an endpoint of their own are sent", hint);
+    }
 }
 
 /// <summary>Block <c>client</c> of <c>otelcol.exporter.otlphttp</c>.</summary>
 public sealed record OtlpHttpClientOptions : IValidated
 {
-    /// <summary>Without the path of a signal. It may be left out where the signals have endpoints of their
-    /// own.</summary>
+    /// <summary>Without the path of a signal. Where the signals have endpoints of their own, it may be left out or be
+    /// any word.</summary>
     [Argument("endpoint")]
     public string? Endpoint { get; init; }
 
+    /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
+    /// <summary>How requests are packed.</summary>
     [Argument("compression")]
     public OtlpCompression Compression { get; init; }
 
+    /// <summary>Sent with each request.</summary>
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Longest wait for an answer; 0: without end.</summary>
     [Argument("timeout")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The proxy. When it is empty, that of the environment.</summary>
     [Argument("proxy_url")]
     public string ProxyUrl { get; init; } = "";
 
     [Block("tls")]
     public ClientTlsOptions? Tls { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow: a lane has one connection.</summary>
+    /// <summary>Has no effect: buffers size themselves.</summary>
     [Argument("read_buffer_size")]
     public ByteSize ReadBufferSize { get; init; }
 
+    /// <summary>Has no effect: buffers size themselves.</summary>
     [Argument("write_buffer_size")]
     public ByteSize WriteBufferSize { get; init; }
 
+    /// <summary>Has no effect: a lane has one request under way, so few connections are idle.</summary>
     [Argument("max_idle_conns")]
     public int IdleConnectionsMax { get; init; }
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("max_idle_conns_per_host")]
     public int IdleConnectionsPerHostMax { get; init; }
 
+    /// <summary>Connections of HTTP/1.1 for each signal; 0 for no limit.</summary>
     [Argument("max_conns_per_host")]
     public int ConnectionsPerHostMax { get; init; }
 
+    /// <summary>A connection without a request for this long is closed; 0 stands for 5 minutes.</summary>
     [Argument("idle_conn_timeout")]
+    [Wait]
     public TimeSpan IdleConnectionTimeout { get; init; }
 
+    /// <summary>Whether each request gets a new connection.</summary>
     [Argument("disable_keep_alives")]
     public bool DisableKeepAlives { get; init; }
 
+    /// <summary>Silence after which a connection of HTTP/2 is pinged, at least 1 s; 0 for never.</summary>
     [Argument("http2_read_idle_timeout")]
+    [Wait]
     public TimeSpan Http2ReadIdleTimeout { get; init; }
 
+    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 15 s. Then the connection is closed.</summary>
     [Argument("http2_ping_timeout")]
+    [Wait]
     public TimeSpan Http2PingTimeout { get; init; }
 
+    /// <summary>Whether HTTP/2 is offered over TLS.</summary>
     [Argument("force_attempt_http2")]
     public bool ForceAttemptHttp2 { get; init; } = true;
 
@@ -148,17 +182,10 @@ public sealed record OtlpHttpClientOptions : IValidated
     [Block("compression_params")]
     public CompressionLevelOptions? CompressionLevel { get; init; }
 
+    internal bool HasAddress => Endpoint is { Length: > 0 } && HttpAddress.TryParse(Endpoint, out _, out _);
+
     /// <inheritdoc/>
-    public void Validate(OptionProblems problems)
-    {
-        if (Endpoint?.Length == 0)
-        {
-            problems.Add("endpoint", "it is empty",
-                "write http://HOST:4318; where it comes from the environment: is the variable set?");
-        }
-        else if (Endpoint is not null && !HttpAddress.TryParse(Endpoint, out _, out var problem))
-            problems.Add("endpoint", problem, "write http://HOST:4318");
-    }
+    public void Validate(OptionProblems problems) => new ProxyOptions { Url = ProxyUrl }.Validate(problems);
 
     internal HttpClientOptions ToHttp()
     {
@@ -167,19 +194,31 @@ public sealed record OtlpHttpClientOptions : IValidated
             Tls = Tls?.ToOptions(),
             EnableHttp2 = ForceAttemptHttp2,
             Proxy = new ProxyOptions { Url = ProxyUrl, FromEnvironment = ProxyUrl.Length == 0 },
+            Connections = new ConnectionOptions
+            {
+                CountMax = ConnectionsPerHostMax,
+                IdleMax = IdleConnectionTimeout,
+                AreUsedOnce = DisableKeepAlives,
+                PingDelay = Http2ReadIdleTimeout,
+                PingTimeout = Http2PingTimeout,
+                PingsIdle = true,
+                KeepsCookies = Cookies?.IsEnabled == true,
+            },
         };
-        return Authentication?.Client?.AddTo(http) ?? http;
+        return Authentication?.Client?.AddTo(http, Headers) ?? http;
     }
 }
 
-/// <summary>Block <c>cookies</c>: taken as Alloy has it, without effect.</summary>
+/// <summary><c>cookies</c> keeps an exporter at one server behind a load balancer.</summary>
 public sealed record CookieOptions
 {
+    /// <summary>Whether cookies of answers are sent back.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 }
 
-/// <summary>Block <c>compression_params</c>, likewise.</summary>
+/// <summary>The block has no effect: the fastest level is used. The next one takes twice the time and saves a
+/// tenth.</summary>
 public sealed record CompressionLevelOptions
 {
     [Argument("level")]

@@ -49,7 +49,10 @@ public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
             ? new BasicAuthOptions { Username = Username, Password = Password }
             : new BasicAuthOptions
             {
-                Username = Client.Username, Password = Client.Password, PasswordFile = Client.PasswordFile,
+                Username = Client.Username,
+                UsernameFile = Client.UsernameFile,
+                Password = Client.Password,
+                PasswordFile = Client.PasswordFile,
             };
         var server = Username.Length > 0 ? new ServerAuthentication(Username, Password, new Secret("")) : null;
         return new AuthenticationHandler(new ClientAuthentication { Basic = client }, server);
@@ -62,6 +65,8 @@ public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
             problems.Add("htpasswd", "Weir does not read password files of Apache", "use username and password");
         else if (Username.Length == 0 && Client is null)
             problems.Add("username", "it is empty", "where it comes from the environment: is the variable set?");
+        else if (Username.Length > 0 && Password.IsEmpty)
+            problems.Warn("password", "it is empty", "where it comes from the environment: is the variable set?");
     }
 }
 
@@ -74,16 +79,16 @@ public sealed record BasicClientOptions
     [Argument("password")]
     public Secret Password { get; init; } = new("");
 
-    /// <summary>Accepted for compatibility: the name stands in <c>username</c>.</summary>
+    /// <summary>A file with the name, read for each request. It counts before <c>username</c>.</summary>
     [Argument("username_file")]
     public string UsernameFile { get; init; } = "";
 
-    /// <summary>A file with the password, read for each request.</summary>
+    /// <summary>A file with the password, read for each request. It counts before <c>password</c>.</summary>
     [Argument("password_file")]
     public string PasswordFile { get; init; } = "";
 }
 
-/// <summary>Block <c>htpasswd</c>: known, so that it is refused for what it is.</summary>
+/// <summary>The block has no effect: it is refused, because Weir does not read password files of Apache.</summary>
 public sealed record HtpasswdOptions
 {
     [Argument("file")]
@@ -95,17 +100,19 @@ public sealed record HtpasswdOptions
 
 /// <summary><c>otelcol.auth.bearer</c> holds a token for exporters and receivers.</summary>
 [Component("otelcol.auth.bearer", Exports = typeof(AuthenticationExports))]
-public sealed record BearerHandlerOptions : IAuthenticationOptions
+public sealed record BearerHandlerOptions : IAuthenticationOptions, IValidated
 {
     private const string AuthorizationHeader = "Authorization";
 
+    /// <summary>The token. With an empty one, a receiver does not listen.</summary>
     [Argument("token", Required = true)]
     public Secret Token { get; init; } = new("");
 
-    /// <summary>Before the token.</summary>
+    /// <summary>The word before the token; "" for none.</summary>
     [Argument("scheme")]
     public string Scheme { get; init; } = "Bearer";
 
+    /// <summary>The header that carries the token.</summary>
     [Argument("header")]
     public string Header { get; init; } = AuthorizationHeader;
 
@@ -120,8 +127,19 @@ public sealed record BearerHandlerOptions : IAuthenticationOptions
         {
             Headers = new Dictionary<string, IReadOnlyList<Secret>> { [Header] = [value] },
         };
-        var isUsual = Header == AuthorizationHeader && Scheme == "Bearer";
-        return new AuthenticationHandler(client, isUsual ? new ServerAuthentication("", new Secret(""), Token) : null);
+        var server = new ServerAuthentication("", new Secret(""), Token) { Header = Header, Scheme = Scheme };
+        return new AuthenticationHandler(client, server);
+    }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (!HeaderNames.IsValid(Header)) problems.Add("header", $"\"{Header}\" is no name of a header");
+        if (Token.IsEmpty)
+        {
+            problems.Warn("token", "it is empty, so a receiver with it does not listen",
+                "where it comes from the environment: is the variable set?");
+        }
     }
 }
 
@@ -137,12 +155,7 @@ public sealed record HeadersHandlerOptions : IAuthenticationOptions
 
     /// <inheritdoc/>
     public IAuthenticationHandler ToHandler() => new AuthenticationHandler(
-        new ClientAuthentication
-        {
-            Headers = Headers.Where(header => header.Action != HeaderAction.Delete)
-                .GroupBy(header => header.Key, StringComparer.OrdinalIgnoreCase)
-                .ToDictionary(group => group.Key, group => (IReadOnlyList<Secret>)[group.Last().Value!]),
-        }, null);
+        new ClientAuthentication { Headers = ClientAuthentication.Apply(Headers, []).Set, Actions = Headers }, null);
 }
 
 /// <summary>What is done with a header of a request.</summary>
@@ -163,13 +176,16 @@ public sealed record HeaderHandlerOptions : IValidated
     [Argument("value")]
     public Secret? Value { get; init; }
 
+    /// <summary>Has no effect: it is refused, because requests are stored without the headers they came with.</summary>
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
+    /// <summary>Has no effect: it is refused, because requests are stored without the headers they came with.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>Weir sends each header once, so that all but <c>delete</c> are the same.</summary>
+    /// <summary><c>insert</c> sets a header that <c>headers</c> of the client lacks, <c>update</c> one that it has,
+    /// <c>upsert</c> both.</summary>
     [Argument("action")]
     public HeaderAction Action { get; init; }
 
@@ -194,14 +210,14 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
-    /// <summary>Accepted for compatibility: the id stands in <c>client_id</c>.</summary>
+    /// <summary>A file with the id, read for each token. It counts before <c>client_id</c>.</summary>
     [Argument("client_id_file")]
     public string ClientIdFile { get; init; } = "";
 
     [Argument("client_secret")]
     public Secret ClientSecret { get; init; } = new("");
 
-    /// <summary>Read for each token.</summary>
+    /// <summary>A file with the secret, read for each token. It counts before <c>client_secret</c>.</summary>
     [Argument("client_secret_file")]
     public string ClientSecretFile { get; init; } = "";
 
@@ -215,8 +231,9 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<string>> EndpointParameters { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>Accepted for compatibility: a token is waited for 30 s.</summary>
+    /// <summary>Longest wait for a token; 0 stands for 30 s.</summary>
     [Argument("timeout")]
+    [Wait]
     public TimeSpan Timeout { get; init; }
 
     [Block("tls")]
@@ -235,11 +252,14 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     private OAuth2Options ToOptions() => new()
     {
         ClientId = ClientId,
-        ClientSecret = ClientSecret,
+        ClientIdFile = ClientIdFile,
+        ClientSecret = ClientSecretFile.Length > 0 ? null : ClientSecret,
         ClientSecretFile = ClientSecretFile,
         TokenUrl = TokenUrl,
         Scopes = Scopes,
-        EndpointParameters = EndpointParameters.ToDictionary(pair => pair.Key, pair => string.Join(',', pair.Value)),
+        RepeatedParameters =
+            [.. EndpointParameters.SelectMany(pair => pair.Value, (pair, one) => KeyValuePair.Create(pair.Key, one))],
+        Timeout = Timeout,
         Tls = Tls?.ToOptions(),
     };
 }

@@ -35,10 +35,46 @@ public sealed record ClientAuthentication
         HttpHeaders = new Dictionary<string, IReadOnlyList<Secret>>(
             http.HttpHeaders.Where(header => !Headers.ContainsKey(header.Key)).Concat(Headers)),
     };
+
+    /// <summary>Of <c>otelcol.auth.headers</c>: what they make depends on the headers of the client.</summary>
+    internal IReadOnlyList<HeaderHandlerOptions> Actions { get; init; } = [];
+
+    /// <param name="own">The headers of the client.</param>
+    internal HttpClientOptions AddTo(HttpClientOptions http, IReadOnlyDictionary<string, string> own) =>
+        (Actions.Count == 0 ? this : this with { Headers = Apply(Actions, own).Set }).AddTo(http);
+
+    /// <summary>The headers of a client that no action has replaced or deleted.</summary>
+    internal IReadOnlyDictionary<string, string> LeftOf(IReadOnlyDictionary<string, string> own) =>
+        Apply(Actions, own).Left;
+
+    internal static (Dictionary<string, string> Left, Dictionary<string, IReadOnlyList<Secret>> Set) Apply(
+        IReadOnlyList<HeaderHandlerOptions> actions, IEnumerable<KeyValuePair<string, string>> own)
+    {
+        var left = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var set = new Dictionary<string, IReadOnlyList<Secret>>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (name, value) in own) left.TryAdd(name, value);
+        foreach (var header in actions)
+        {
+            var isThere = left.ContainsKey(header.Key) || set.ContainsKey(header.Key);
+            if (header.Action == (isThere ? HeaderAction.Insert : HeaderAction.Update)) continue;
+            left.Remove(header.Key);
+            if (header.Action == HeaderAction.Delete) set.Remove(header.Key);
+            else set[header.Key] = [header.Value!];
+        }
+
+        return (left, set);
+    }
 }
 
 /// <summary>What a listener asks for: the password of a user, or a token.</summary>
-public sealed record ServerAuthentication(string Username, Secret Password, Secret Token);
+public sealed record ServerAuthentication(string Username, Secret Password, Secret Token)
+{
+    /// <summary>The header that carries the token.</summary>
+    public string Header { get; init; } = "Authorization";
+
+    /// <summary>The word before the token; "" for none.</summary>
+    public string Scheme { get; init; } = "Bearer";
+}
 
 /// <summary>What a component of <c>otelcol.auth</c> exports.</summary>
 public sealed record AuthenticationExports

@@ -7,21 +7,27 @@ namespace Weir.Routing.Pipeline.Telemetry;
 /// <summary>Block <c>tls</c> of a client of OpenTelemetry.</summary>
 public sealed record ClientTlsOptions : IValidated
 {
+    /// <summary>File with the trusted certificate authorities.</summary>
     [Argument("ca_file")]
     public string CaFile { get; init; } = "";
 
+    /// <summary>The same in PEM format.</summary>
     [Argument("ca_pem")]
     public string CaPem { get; init; } = "";
 
+    /// <summary>File with the certificate that the client shows.</summary>
     [Argument("cert_file")]
     public string CertificateFile { get; init; } = "";
 
+    /// <summary>The same in PEM format.</summary>
     [Argument("cert_pem")]
     public string CertificatePem { get; init; } = "";
 
+    /// <summary>File with its key.</summary>
     [Argument("key_file")]
     public string KeyFile { get; init; } = "";
 
+    /// <summary>The same in PEM format.</summary>
     [Argument("key_pem")]
     public Secret? KeyPem { get; init; }
 
@@ -29,33 +35,36 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("insecure")]
     public bool IsInsecure { get; init; }
 
+    /// <summary>Accepts any certificate of the server.</summary>
     [Argument("insecure_skip_verify")]
     public bool InsecureSkipVerify { get; init; }
 
+    /// <summary>Name that the server's certificate must have. When it is empty, the host of the endpoint.</summary>
     [Argument("server_name")]
     public string ServerName { get; init; } = "";
 
-    /// <summary><c>1.0</c> to <c>1.3</c>, with <c>TLS</c> before it or not; 1.2 unless it is given.</summary>
+    /// <summary>Oldest TLS version, <c>1.0</c> to <c>1.3</c>. When it is empty, 1.2.</summary>
     [Argument("min_version")]
     public string VersionMin { get; init; } = "";
 
-    /// <summary>Accepted for compatibility: client and server take the newest that both know.</summary>
+    /// <summary>Newest TLS version.</summary>
     [Argument("max_version")]
     public string VersionMax { get; init; } = "";
 
-    /// <summary>Accepted for compatibility: the system's OpenSSL configuration has the suites.</summary>
+    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the cipher
+    /// suites.</summary>
     [Argument("cipher_suites")]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
-    /// <summary>Accepted for compatibility, as <see cref="CipherSuites"/>.</summary>
+    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the curves.</summary>
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 
-    /// <summary>Accepted for compatibility: files are read again when they change.</summary>
+    /// <summary>Has no effect: files are read again when they change.</summary>
     [Argument("reload_interval")]
     public TimeSpan ReloadInterval { get; init; }
 
-    /// <summary>Accepted for compatibility: the system's authorities count where no others are given.</summary>
+    /// <summary>Whether the system's authorities count beside those of <c>ca_file</c> or <c>ca_pem</c>.</summary>
     [Argument("include_system_ca_certs_pool")]
     public bool IncludeSystemAuthorities { get; init; }
 
@@ -63,8 +72,10 @@ public sealed record ClientTlsOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         ToOptions().Validate(problems);
-        if (!TryParseVersion(VersionMin, out _))
+        if (!TlsArguments.TryParseVersion(VersionMin, out _))
             problems.Add("min_version", $"\"{VersionMin}\" is no version of TLS", "write \"1.2\" or \"1.3\"");
+        else TlsArguments.WarnOfVersions(problems, VersionMin, VersionMax);
+        TlsArguments.WarnOfAlgorithms(problems, CipherSuites, CurvePreferences);
     }
 
     public TlsOptions ToOptions() =>
@@ -78,20 +89,8 @@ public sealed record ClientTlsOptions : IValidated
             KeyPem = KeyPem,
             InsecureSkipVerify = InsecureSkipVerify,
             ServerName = ServerName,
-            VersionMin = TryParseVersion(VersionMin, out var version) ? version : TlsVersion.Default,
-        };
-
-    private static bool TryParseVersion(string text, out TlsVersion version)
-    {
-        (version, var isKnown) = text.Replace("TLS", "", StringComparison.OrdinalIgnoreCase).Trim() switch
-        {
-            "" => (TlsVersion.Default, true),
-            "1.0" or "10" => (TlsVersion.Tls10, true),
-            "1.1" or "11" => (TlsVersion.Tls11, true),
-            "1.2" or "12" => (TlsVersion.Tls12, true),
-            "1.3" or "13" => (TlsVersion.Tls13, true),
-            _ => (TlsVersion.Default, false),
-        };
-        return isKnown;
-    }
+            VersionMin = TlsArguments.ParseVersions(VersionMin, VersionMax).Min,
+        VersionMax = TlsArguments.ParseVersions(VersionMin, VersionMax).Max,
+        TrustsSystemToo = IncludeSystemAuthorities,
+    };
 }

@@ -25,7 +25,7 @@ public sealed record TelemetryOutputOptions
     };
 }
 
-/// <summary>Block <c>debug_metrics</c>: taken as Alloy has it, without effect.</summary>
+/// <summary>The block has no effect: the metrics of these components have few series.</summary>
 public sealed record DebugMetricsOptions
 {
     [Argument("disable_high_cardinality_metrics")]

@@ -31,6 +31,8 @@ public abstract class OtlpTrial : IAsyncLifetime
 
     private protected HttpClient Client { get; } = new();
 
+    private protected TimeProvider Time { get; set; } = TimeProvider.System;
+
     private protected OtlpReceiverOptions Options { get; set; } = new()
     {
         Grpc = new GrpcListenerOptions { Endpoint = "127.0.0.1:0" },
@@ -88,7 +90,14 @@ public abstract class OtlpTrial : IAsyncLifetime
 
     private protected async Task StartAsync(TelemetryOutputOptions? output = null)
     {
-        Host = new RecordingHost("otelcol.receiver.otlp.t");
+        await BeginAsync(output);
+        await Host.ReportedAsync(HealthState.Healthy, "listens on");
+    }
+
+    /// <summary>Does not wait until it listens.</summary>
+    private protected async Task BeginAsync(TelemetryOutputOptions? output = null)
+    {
+        Host = new RecordingHost("otelcol.receiver.otlp.t", Time);
         _source = new OtlpSource(Host, _positions);
         Options = Options with
         {
@@ -98,6 +107,5 @@ public abstract class OtlpTrial : IAsyncLifetime
         await _source.ApplyAsync((object)Options, default);
         _stop = new CancellationTokenSource();
         _running = _source.RunAsync(_stop.Token);
-        await Host.ReportedAsync(HealthState.Healthy, "listens on");
     }
 }

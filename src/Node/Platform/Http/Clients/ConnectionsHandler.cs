@@ -111,8 +111,8 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
             }
 
             var pool = _apart.ContainsKey(server)
-                ? _apart[server] ??= new Pool(CreateSockets(_material.ToClientOptions()))
-                : _shared ??= new Pool(CreateSockets(_material.ToClientOptions()));
+                ? _apart[server] ??= CreatePool(_material)
+                : _shared ??= CreatePool(_material);
             pool.Enter();
             return pool;
         }
@@ -137,6 +137,21 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         _apart.Clear();
         _shared?.Leave();
         _shared = null;
+    }
+
+    private Pool CreatePool(TlsMaterial material)
+    {
+        var sockets = CreateSockets(material.ToClientOptions());
+        if (_options.Connections is not { } own) return new Pool(sockets);
+
+        sockets.UseCookies = own.KeepsCookies;
+        if (own.CountMax > 0) sockets.MaxConnectionsPerServer = own.CountMax;
+        if (own.IdleMax > TimeSpan.Zero) sockets.PooledConnectionIdleTimeout = own.IdleMax;
+        if (own.AreUsedOnce) sockets.PooledConnectionLifetime = TimeSpan.Zero;
+        if (own.PingDelay > TimeSpan.Zero) sockets.KeepAlivePingDelay = PingTimes.Round(own.PingDelay);
+        if (own.PingTimeout > TimeSpan.Zero) sockets.KeepAlivePingTimeout = PingTimes.Round(own.PingTimeout);
+        if (own.PingsIdle) sockets.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always;
+        return new Pool(sockets);
     }
 
     private SocketsHttpHandler CreateSockets(SslClientAuthenticationOptions tls) => new()

@@ -52,10 +52,11 @@ internal abstract class Credentials : IDisposable
 
 internal sealed class BasicCredentials(BasicAuthOptions options) : Credentials
 {
+    private readonly SecretFile _user = new("username_file", new(options.Username), options.UsernameFile);
     private readonly SecretFile _password = new("password_file", options.Password, options.PasswordFile);
 
     public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel) =>
-        request.Headers.Authorization = Basic(options.Username, await _password.ReadAsync(cancel));
+        request.Headers.Authorization = Basic(await _user.ReadAsync(cancel), await _password.ReadAsync(cancel));
 }
 
 internal sealed class SchemeCredentials(string scheme, SecretFile secret) : Credentials

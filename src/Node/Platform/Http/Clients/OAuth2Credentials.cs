@@ -11,6 +11,7 @@ internal sealed class OAuth2Credentials : TokenCredentials
 
     private readonly OAuth2Options _options;
     private readonly TimeProvider _time;
+    private readonly SecretFile _id;
     private readonly SecretFile _secret;
     private bool _inForm;
 
@@ -20,12 +21,14 @@ internal sealed class OAuth2Credentials : TokenCredentials
     {
         _options = options;
         _time = time;
+        _id = new SecretFile("client_id_file", new(options.ClientId), options.ClientIdFile);
         _secret = new SecretFile("client_secret_file", options.ClientSecret, options.ClientSecretFile);
     }
 
     protected override async Task<Expiring<AuthenticationHeaderValue>> FetchAsync(CancellationToken cancel)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout, _time);
+        var longest = _options.Timeout > TimeSpan.Zero ? _options.Timeout : RequestTimeout;
+        using var timeout = new CancellationTokenSource(longest, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         try
         {
@@ -40,7 +43,7 @@ internal sealed class OAuth2Credentials : TokenCredentials
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new CredentialException($"oauth2: no token within {RequestTimeout.TotalSeconds} s");
+            throw new CredentialException($"oauth2: no token within {longest.TotalSeconds} s");
         }
         catch (HttpRequestException fault) when (fault is not CredentialException)
         {
@@ -50,18 +53,19 @@ internal sealed class OAuth2Credentials : TokenCredentials
 
     private async Task<HttpResponseMessage> AskAsync(bool inForm, CancellationToken cancel)
     {
-        var secret = await _secret.ReadAsync(cancel);
+        var (id, secret) = (await _id.ReadAsync(cancel), await _secret.ReadAsync(cancel));
         var form = new Dictionary<string, string>(_options.EndpointParameters)
         {
             ["grant_type"] = "client_credentials",
         };
         if (_options.Scopes.Count > 0) form["scope"] = string.Join(' ', _options.Scopes);
-        if (inForm) (form["client_id"], form["client_secret"]) = (_options.ClientId, secret);
+        if (inForm) (form["client_id"], form["client_secret"]) = (id, secret);
         using var request = new HttpRequestMessage(HttpMethod.Post, HttpAddress.Parse(_options.TokenUrl))
         {
-            Content = new FormUrlEncodedContent(form),
+            Content = new FormUrlEncodedContent(
+                form.Concat(_options.RepeatedParameters.Where(pair => !form.ContainsKey(pair.Key)))),
         };
-        var (user, password) = (WebUtility.UrlEncode(_options.ClientId), WebUtility.UrlEncode(secret));
+        var (user, password) = (WebUtility.UrlEncode(id), WebUtility.UrlEncode(secret));
         if (!inForm) request.Headers.Authorization = Basic(user, password);
         return await Http.SendAsync(request, cancel);
     }

@@ -32,7 +32,7 @@ internal sealed class TlsMaterial
     public SslClientAuthenticationOptions ToClientOptions() => new()
     {
         TargetHost = _options.ServerName.Length > 0 ? _options.ServerName : null,
-        EnabledSslProtocols = Protocols(_options.VersionMin),
+        EnabledSslProtocols = Protocols(_options.VersionMin) & ~NewerThan(_options.VersionMax),
         RemoteCertificateValidationCallback = IsTrusted,
         ClientCertificateContext = _own,
         // For the broker's client library, which takes a certificate and no chain.
@@ -63,6 +63,7 @@ internal sealed class TlsMaterial
         if (certificate is null) throw new AuthenticationException("the server shows no certificate");
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             throw new AuthenticationException($"the server's certificate is for other names: {NamesOf(certificate)}");
+        if (_options.TrustsSystemToo && errors == SslPolicyErrors.None) return true;
         var problem = _authorities is not null ? ProblemOf(certificate, chain, ServerPurpose)
             : errors == SslPolicyErrors.None ? null : TextOf(chain);
         return problem is null ? true
@@ -124,6 +125,9 @@ internal sealed class TlsMaterial
         return authorities.Count > 0
             ? authorities : throw new CryptographicException("the authorities' PEM holds no certificate");
     }
+
+    private static SslProtocols NewerThan(TlsVersion most) =>
+        most is TlsVersion.Default or TlsVersion.Tls13 ? SslProtocols.None : Protocols(most + 1);
 
     private static SslProtocols Protocols(TlsVersion least)
     {

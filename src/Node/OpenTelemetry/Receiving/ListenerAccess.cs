@@ -1,0 +1,42 @@
+using System.Security.Cryptography;
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Pipeline.Telemetry;
+
+namespace Weir.Node.OpenTelemetry.Receiving;
+
+/// <summary>Who may send to a listener, by the handler that its <c>auth</c> names.</summary>
+internal sealed class ListenerAccess
+{
+    private readonly ServerAuthentication? _server;
+    private readonly HttpBasicOptions? _basic;
+    private readonly byte[] _token = [];
+
+    /// <param name="handler">Null: everybody.</param>
+    /// <exception cref="IOException">A listener cannot use it.</exception>
+    public ListenerAccess(IAuthenticationHandler? handler)
+    {
+        if (handler is null) return;
+        _server = handler.Server ?? throw new IOException(
+            "auth names a handler that only clients can use: name one of otelcol.auth.basic or otelcol.auth.bearer");
+        if (_server.Username.Length > 0)
+            _basic = new HttpBasicOptions { Username = _server.Username, Password = _server.Password };
+        else if (_server.Token.IsEmpty)
+            throw new IOException("auth names a handler with an empty token: give it one");
+        else _token = RequestCredentials.HashOf(_server.Token.Reveal());
+    }
+
+    /// <summary>What is asked for, as a header of the answer says it.</summary>
+    public string Challenge => _basic is null ? "Bearer realm=\"weir\"" : "Basic realm=\"weir\"";
+
+    public bool Lets(HttpRequest request)
+    {
+        if (_server is null) return true;
+        if (_basic is not null) return RequestCredentials.IsPassword(request, _basic);
+
+        var given = request.Headers[_server.Header].ToString();
+        var before = _server.Scheme.Length > 0 ? $"{_server.Scheme} " : "";
+        return given.StartsWith(before, StringComparison.OrdinalIgnoreCase)
+            && CryptographicOperations.FixedTimeEquals(
+                RequestCredentials.HashOf(given[before.Length..].Trim()), _token);
+    }
+}
