@@ -40,6 +40,8 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
     [Block("debug_metrics")]
     public DebugMetricsOptions? DebugMetrics { get; init; }
 
+    internal HostNames Host { get; init; } = HostNames.OfSystem;
+
     public ITelemetryStep CreateStep()
     {
         var found = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -47,9 +49,9 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
         {
             var attributes = detector switch
             {
-                OfVariable => Read(Environment.GetEnvironmentVariable("OTEL_RESOURCE_ATTRIBUTES")),
+                OfVariable => Read(Host.GetVariable("OTEL_RESOURCE_ATTRIBUTES")),
                 OfHost => Describe(SystemDetector.Attributes, HostName()),
-                _ => Describe(DockerDetector.Attributes, Environment.MachineName),
+                _ => Describe(DockerDetector.Attributes, Host.GetName()),
             };
             foreach (var (name, value) in attributes) found.TryAdd(name, value);
         }
@@ -99,18 +101,31 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
     /// <summary>By the first source that knows it: name servers give the full name.</summary>
     private string HostName()
     {
-        var name = Environment.MachineName;
+        var name = Host.GetName();
         if (SystemDetector.HostNameSources is not [not "os", ..]) return name;
         try
         {
-            var asked = Dns.GetHostEntryAsync(name);
-            return asked.Wait(Timeout) ? asked.Result.HostName : name;
+            var asked = Host.ResolveAsync(name);
+            return asked.Wait(Timeout) ? asked.Result : name;
         }
         catch (AggregateException fault) when (fault.InnerException is SocketException)
         {
             return name;
         }
     }
+}
+
+/// <summary>Where the detectors ask.</summary>
+/// <param name="GetName">As the kernel has it, with its dots: the runtime's machine name ends at the first.</param>
+/// <param name="ResolveAsync">Asks name servers for the full name.</param>
+/// <param name="GetVariable">Of the environment; null where it is unset.</param>
+internal sealed record HostNames(
+    Func<string> GetName, Func<string, Task<string>> ResolveAsync, Func<string, string?> GetVariable)
+{
+    public static HostNames OfSystem { get; } = new(
+        Dns.GetHostName,
+        async name => (await Dns.GetHostEntryAsync(name)).HostName,
+        Environment.GetEnvironmentVariable);
 }
 
 /// <summary>Block <c>docker</c>.</summary>

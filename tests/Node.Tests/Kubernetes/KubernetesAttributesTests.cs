@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Attributes;
+using Weir.Node.Tests.OpenTelemetry;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
@@ -58,15 +59,16 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
     {
         _cluster.Put(Pods, Pod("a", "10.0.0.1"));
         _cluster.Put(Pods, Pod("b", "10.0.0.2"));
-        var processor = await StartAsync(new KubernetesAttributesOptions
-        {
-            Extract = new ExtractOptions { Metadata = ["k8s.node.name", "k8s.pod.uid"] },
-            Associations =
-            [
-                Rule(Attribute("k8s.pod.ip")), Rule(Attribute("k8s.pod.name"), Attribute("k8s.namespace.name")),
-                Rule(Attribute("container.id")), Rule(new PodSourceOptions { From = PodSourceKind.Connection }),
-            ],
-        }, pods: 2);
+        var processor = await StartAsync(Load("""
+            extract { metadata = ["k8s.node.name", "k8s.pod.uid"] }
+            pod_association { source { from = "resource_attribute"; name = "k8s.pod.ip" } }
+            pod_association {
+              source { from = "resource_attribute"; name = "k8s.pod.name" }
+              source { from = "resource_attribute"; name = "k8s.namespace.name" }
+            }
+            pod_association { source { from = "resource_attribute"; name = "container.id" } }
+            pod_association { source { from = "connection" } }
+            """), pods: 2);
 
         await SendAsync(processor, OtlpSignal.Logs, "10.0.0.1", ("k8s.pod.ip", "10.0.0.2"));
         await SendAsync(
@@ -109,20 +111,15 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
             {"metadata":{"name":"pay-1","namespace":"shop",
             "ownerReferences":[{"kind":"Deployment","name":"pay","uid":"d1","controller":true}]}}
             """);
-        var processor = await StartAsync(new KubernetesAttributesOptions
-        {
-            Extract = new ExtractOptions
-            {
-                Metadata = ["k8s.cluster.uid", "k8s.deployment.uid"],
-                TakesOtelAnnotations = true,
-                Labels =
-                [
-                    new ExtractFieldOptions { KeyPattern = "app.kubernetes.io/(.*)", AttributeName = "app.$1" },
-                    new ExtractFieldOptions { Key = "team", From = MetadataOwner.Namespace },
-                ],
-                Annotations = [new ExtractFieldOptions { Key = "owner", From = MetadataOwner.Deployment }],
-            },
-        }, pods: 1);
+        var processor = await StartAsync(Load("""
+            extract {
+              metadata = ["k8s.cluster.uid", "k8s.deployment.uid"]
+              otel_annotations = true
+              label { key_regex = "app.kubernetes.io/(.*)"; tag_name = "app.$1" }
+              label { key = "team"; from = "namespace" }
+              annotation { key = "owner"; from = "deployment" }
+            }
+            """), pods: 1);
 
         await SendAsync(processor, OtlpSignal.Traces, "10.0.0.1");
 
@@ -190,19 +187,14 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
     [Fact]
     public async Task Only_the_pods_of_the_filter_are_asked_for_and_watched()
     {
-        await StartAsync(new KubernetesAttributesOptions
-        {
-            Filter = new PodFilterOptions
-            {
-                Node = "n1",
-                Namespace = "shop",
-                Fields = [new FilterFieldOptions
-                {
-                    Key = "status.phase", Value = "Failed", Operation = FilterOperation.NotEqual,
-                }],
-                Labels = [new FilterFieldOptions { Key = "app", Operation = FilterOperation.Exists }],
-            },
-        }, pods: 0);
+        await StartAsync(Load("""
+            filter {
+              node = "n1"
+              namespace = "shop"
+              field { key = "status.phase"; value = "Failed"; op = "not-equals" }
+              label { key = "app"; op = "exists" }
+            }
+            """), pods: 0);
 
         Assert.All(_cluster.Asked, one => Assert.StartsWith("api/v1/namespaces/shop/pods?", one));
         Assert.All(_cluster.Asked, one => Assert.EndsWith(
@@ -213,7 +205,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
     [Fact]
     public async Task Passthrough_adds_the_address_alone_and_asks_no_cluster()
     {
-        var processor = await StartAsync(new KubernetesAttributesOptions { IsPassthrough = true }, pods: null);
+        var processor = await StartAsync(Load("passthrough = true"), pods: null);
 
         await SendAsync(processor, OtlpSignal.Metrics, "10.0.0.1");
         await SendAsync(processor, OtlpSignal.Metrics, "10.0.0.1", ("k8s.pod.ip", "10.0.0.9"));
@@ -228,10 +220,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
     {
         _cluster.Put(Pods, Pod("a", "10.0.0.1"));
         _cluster.Refusal = "pods is forbidden";
-        var options = new KubernetesAttributesOptions
-        {
-            WaitsForMetadata = true, MetadataTimeout = TimeSpan.FromMinutes(1),
-        };
+        var options = Load("wait_for_metadata = true; wait_for_metadata_timeout = '1m'");
         var processor = await StartAsync(options, pods: null);
         await _host.ReportedAsync(HealthState.Unhealthy, "what is known of 0 pods: GET /api/v1/pods: 403");
         var impatient = await StartAsync(options with { MetadataTimeout = TimeSpan.FromMilliseconds(1) }, pods: null);
@@ -243,6 +232,67 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
 
         Assert.Empty(AttributesOf(0));
         Assert.Equal("a", ValueOf(1, "k8s.pod.name"));
+    }
+
+    [Fact]
+    public async Task The_wait_for_the_pods_ends_with_its_timeout()
+    {
+        var time = new ManualTime();
+        var processor = new KubernetesAttributes(
+            new RecordingHost("otelcol.processor.k8sattributes.t", time), _ => throw new InvalidOperationException());
+        var options = Load("wait_for_metadata = true; wait_for_metadata_timeout = '3s'");
+        await processor.ApplyAsync((object)(options with { Output = TelemetryText.To(_receiver) }), default);
+
+        var waiting = SendAsync(processor, OtlpSignal.Logs, "10.0.0.1");
+        Assert.False(waiting.IsCompleted);
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        await waiting.WaitAsync(Signals.Patience);
+        Assert.Empty(AttributesOf(0));
+    }
+
+    [Fact]
+    public async Task Pods_are_left_out_by_name_and_forgotten_without_a_grace_period()
+    {
+        _cluster.Put(Pods, Pod("a", "10.0.0.1"));
+        _cluster.Put(Pods, Pod("job-1", "10.0.0.2"));
+        await StartAsync(Load("pod_delete_grace_period = '0s'; exclude { pod { name = '^job' } }"), pods: 1);
+
+        _cluster.Delete(Pods, Pod("a", "10.0.0.1"));
+
+        await _host.ReportedLastAsync("knows 0 pods");
+    }
+
+    [Fact]
+    public async Task The_cluster_of_a_kubeconfig_file_is_asked()
+    {
+        _cluster.Put(Pods, Pod("a", "10.0.0.1"));
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, $"""
+            current-context: c
+            contexts:
+            - name: c
+              context:
+                cluster: k
+                user: u
+            clusters:
+            - name: k
+              cluster:
+                server: {_cluster.Client.ApiServer}
+            users:
+            - name: u
+              user:
+                token: t
+            """);
+        var options = Load("auth_type = 'kubeConfig'");
+        var server = KubernetesServer.Of(options.ClientOf(name => name == "KUBECONFIG" ? file : null), _ => null);
+        File.Delete(file);
+        var processor = new KubernetesAttributes(_host, _ => new KubernetesApi(server, TimeProvider.System));
+        await processor.ApplyAsync((object)options, default);
+
+        _running.Add(processor.RunAsync(_stop.Token));
+
+        await _host.ReportedAsync(HealthState.Healthy, "knows 1 pods");
     }
 
     [Theory]
@@ -272,9 +322,8 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
         }
         """;
 
-    private static PodAssociationOptions Rule(params PodSourceOptions[] sources) => new() { Sources = sources };
-
-    private static PodSourceOptions Attribute(string name) => new() { Name = name };
+    private static KubernetesAttributesOptions Load(string body) =>
+        TelemetryText.Load<KubernetesAttributesOptions>(body);
 
     /// <param name="pods">How many are waited for; null: none.</param>
     private async Task<KubernetesAttributes> StartAsync(KubernetesAttributesOptions options, int? pods)

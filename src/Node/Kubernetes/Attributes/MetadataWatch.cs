@@ -67,7 +67,7 @@ internal sealed class MetadataWatch
         var now = _time.GetUtcNow();
         foreach (var (uid, gone) in before.Pods)
         {
-            if (pods.ContainsKey(uid) || now - (gone.GoneSince ??= now) > _options.DeletedFor) continue;
+            if (pods.ContainsKey(uid) || now - (gone.GoneSince ??= now) >= _options.DeletedFor) continue;
             pods.Add(uid, gone);
         }
 

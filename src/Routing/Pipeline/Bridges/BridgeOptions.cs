@@ -43,16 +43,19 @@ public sealed record PrometheusExporterOptions
     [Argument("keep_identifying_resource_attributes")]
     public bool KeepsIdentifying { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow.</summary>
+    /// <summary>Has no effect: nothing is remembered from request to request.</summary>
     [Argument("gc_frequency")]
     public TimeSpan CollectionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>Has no effect: type, unit and help always go with the samples.</summary>
     [Argument("honor_metadata")]
     public bool HonorsMetadata { get; init; }
 
+    /// <summary>Has no effect: buckets stay series of their own.</summary>
     [Argument("convert_classic_histograms_to_nhcb")]
     public bool ConvertsHistograms { get; init; }
 
+    /// <summary>Has no effect: no sample is made of a start time.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool IngestsStartTimes { get; init; }
 }

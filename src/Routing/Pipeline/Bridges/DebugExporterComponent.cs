@@ -7,6 +7,7 @@ using Weir.Routing.Pipeline.Telemetry;
 namespace Weir.Routing.Pipeline.Bridges;
 
 /// <summary>How much <c>otelcol.exporter.debug</c> says.</summary>
+[AnyCase]
 public enum DebugVerbosity
 {
     /// <summary>How many records a request has.</summary>
@@ -21,19 +22,23 @@ public enum DebugVerbosity
 [Component("otelcol.exporter.debug", Exports = typeof(TelemetryExports))]
 public sealed record DebugExporterOptions
 {
+    /// <summary><c>basic</c> counts the records of a request; the others show them.</summary>
     [Argument("verbosity")]
     public DebugVerbosity Verbosity { get; init; }
 
-    /// <summary>Accepted for compatibility, as all that follow: Weir's log says every request.</summary>
+    /// <summary>Requests that are shown in each second.</summary>
     [Argument("sampling_initial")]
     public int SamplingInitial { get; init; } = 2;
 
+    /// <summary>Of further ones in that second, one in so many is shown; 0 for none.</summary>
     [Argument("sampling_thereafter")]
     public int SamplingThereafter { get; init; } = 1;
 
+    /// <summary>Has no effect: all goes to the log of Weir.</summary>
     [Argument("use_internal_logger")]
     public bool UsesInternalLogger { get; init; } = true;
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("output_paths")]
     public IReadOnlyList<string> OutputPaths { get; init; } = [];
 
@@ -46,7 +51,10 @@ public sealed record DebugExporterOptions
 public sealed class DebugExporterComponent(IComponentHost host)
     : Component<DebugExporterOptions>(host), ITelemetryReceiver
 {
+    private readonly Lock _gate = new();
     private volatile DebugExporterOptions _options = new();
+    private long _secondBegan; // a time stamp of the clock
+    private long _inSecond; // requests since then
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);
 
@@ -57,9 +65,20 @@ public sealed class DebugExporterComponent(IComponentHost host)
         return ValueTask.CompletedTask;
     }
 
+    private bool IsShown(DebugExporterOptions options)
+    {
+        lock (_gate)
+        {
+            if (_inSecond == 0 || Time.GetElapsedTime(_secondBegan).TotalSeconds >= 1)
+                (_secondBegan, _inSecond) = (Time.GetTimestamp(), 0);
+            var beyond = ++_inSecond - options.SamplingInitial;
+            return beyond <= 0 || (options.SamplingThereafter > 0 && beyond % options.SamplingThereafter == 0);
+        }
+    }
+
     private void Print(TelemetryBatch batch)
     {
-        if (!Log.IsEnabled(LogSeverity.Info)) return;
+        if (!Log.IsEnabled(LogSeverity.Info) || !IsShown(_options)) return;
         Log.Print(Id, $"received {batch.Signal.ToString().ToLowerInvariant()}", new LogField("count", batch.Count));
         if (_options.Verbosity == DebugVerbosity.Basic) return;
         var reader = new ExportRecordReader(batch.Request);

@@ -20,6 +20,7 @@ public sealed record HostInfoOptions
 
     /// <summary>Time between two reports.</summary>
     [Argument("metrics_flush_interval")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(60);
 

@@ -18,6 +18,7 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
 
     /// <summary>Time between two reports; 0 for one after each request with traces, at most one a second.</summary>
     [Argument("metrics_flush_interval")]
+    [Wait]
     [Range(Min = "0s")]
     public TimeSpan FlushInterval { get; init; } = TimeSpan.FromSeconds(60);
 

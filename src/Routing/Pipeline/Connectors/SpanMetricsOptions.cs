@@ -27,6 +27,7 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
 
     /// <summary>Time between two reports.</summary>
     [Argument("metrics_flush_interval")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan FlushInterval { get; init; } = TimeSpan.FromSeconds(60);
 

@@ -30,6 +30,7 @@ public sealed record AttributesOptions : IProcessorOptions
 }
 
 /// <summary>What is done to an attribute.</summary>
+[AnyCase]
 public enum AttributeAction
 {
     Insert,
@@ -47,6 +48,7 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("key")]
     public string Key { get; init; } = "";
 
+    /// <summary>What is done. <c>hash</c> writes the SHA-256 of the value.</summary>
     [Argument("action", Required = true)]
     public AttributeAction Action { get; init; }
 
@@ -57,6 +59,7 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
+    /// <summary>Has no effect: it is refused, because Weir keeps only the telemetry of a request.</summary>
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
@@ -72,7 +75,8 @@ public sealed record AttributeActionOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         var writes = Action is AttributeAction.Insert or AttributeAction.Update or AttributeAction.Upsert;
-        if (Key.Length == 0 && (Pattern.Length == 0 || writes)) problems.Add("key", "it is missing");
+        var isByPattern = Pattern.Length > 0 && Action is AttributeAction.Delete or AttributeAction.Hash;
+        if (Key.Length == 0 && !isByPattern) problems.Add("key", "it is missing");
         if (FromContext.Length > 0)
             problems.Add("from_context", "Weir keeps nothing of a request beside its telemetry", "use value");
         else if (writes && Value is null or NullValue && FromAttribute.Length == 0)
@@ -133,11 +137,14 @@ public sealed record RecordMatchOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        foreach (var kind in SpanKinds.Where(kind => RecordMatch.KindOf(kind) is null))
+            problems.Add("span_kinds", $"\"{kind}\" is no kind of span", "write SPAN_KIND_SERVER, for example");
         if (Type != RecordMatchType.Regexp) return;
         string[] patterns =
         [
             .. Services, .. SpanNames, .. LogBodies, .. LogSeverityTexts, .. MetricNames,
             .. Libraries.Select(one => one.Name), .. Libraries.Select(one => one.Version ?? ""),
+            .. Attributes.Concat(Resources).Select(one => one.Value).OfType<StringValue>().Select(one => one.Text),
         ];
         foreach (var pattern in patterns)
             if (!GoRegex.TryCompile(pattern, out _, out var error)) problems.AddToBlock(error);
@@ -165,7 +172,7 @@ public sealed record MatchedLibraryOptions
     public string? Version { get; init; }
 }
 
-/// <summary>Block <c>regexp</c>. Accepted for compatibility: Weir keeps its own compiled patterns.</summary>
+/// <summary>The block has no effect: Weir keeps its own compiled patterns.</summary>
 public sealed record RegexpCacheOptions
 {
     [Argument("cache_enabled")]
@@ -176,7 +183,7 @@ public sealed record RegexpCacheOptions
 }
 
 /// <summary>Block <c>log_severity</c>.</summary>
-public sealed record MatchedSeverityOptions
+public sealed record MatchedSeverityOptions : IValidated
 {
     /// <summary><c>INFO</c>, <c>WARN2</c> and so on.</summary>
     [Argument("min", Required = true)]
@@ -185,4 +192,11 @@ public sealed record MatchedSeverityOptions
     /// <summary>Whether records without a severity match.</summary>
     [Argument("match_undefined")]
     public bool MatchesUndefined { get; init; }
+
+    /// <inheritdoc/>
+    public void Validate(OptionProblems problems)
+    {
+        if (RecordMatch.SeverityOf(Min) is null)
+            problems.Add("min", $"\"{Min}\" is no severity", "write TRACE, DEBUG, INFO, WARN, ERROR or FATAL");
+    }
 }

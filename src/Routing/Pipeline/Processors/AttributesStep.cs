@@ -81,25 +81,42 @@ internal sealed class AttributesStep(AttributesOptions options) : ITelemetryStep
         if (!pattern.TryMatch(bytes, bounds)) return;
         for (var group = 1; group < pattern.GroupNames.Count; group++)
         {
-            if (pattern.GroupNames[group].Length == 0 || bounds[group * 2] < 0) continue;
-            attributes.Set(pattern.GroupNames[group],
-                Encoding.UTF8.GetString(bytes.AsSpan(bounds[group * 2]..bounds[group * 2 + 1])));
+            if (pattern.GroupNames[group].Length == 0) continue;
+            var (start, end) = (bounds[group * 2], bounds[group * 2 + 1]);
+            var found = start < 0 ? "" : Encoding.UTF8.GetString(bytes, start, end - start);
+            attributes.Set(pattern.GroupNames[group], found);
         }
     }
 
-    private static string HashOf(object? value) => System.Convert.ToHexStringLower(
-        CryptographicOperations.HashData(HashAlgorithmName.SHA1, Encoding.UTF8.GetBytes(OttlText.Of(value))));
+    /// <summary>Of the bytes that the collector takes, so that both give the same. Numbers are little-endian.</summary>
+    private static string HashOf(object? value)
+    {
+        byte[]? bytes = value switch
+        {
+            string text => Encoding.UTF8.GetBytes(text),
+            bool truth => BitConverter.GetBytes(truth),
+            long number => BitConverter.GetBytes(number),
+            double number => BitConverter.GetBytes(number),
+            _ => null,
+        };
+        return bytes is null ? "" : System.Convert.ToHexStringLower(SHA256.HashData(bytes));
+    }
 
     /// <summary>What cannot be converted stays.</summary>
     private static object Convert(object value, string type)
     {
-        var text = OttlText.Of(value);
-        return type switch
+        const NumberStyles Whole = NumberStyles.AllowLeadingSign;
+        const NumberStyles Real = Whole | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
+        var culture = CultureInfo.InvariantCulture;
+        return (type, value) switch
         {
-            "string" => text,
-            "double" when double.TryParse(text, CultureInfo.InvariantCulture, out var number) => number,
-            "int" when value is double number => (long)number,
-            "int" when long.TryParse(text, CultureInfo.InvariantCulture, out var number) => number,
+            ("string", _) => OttlText.Of(value),
+            ("double", bool truth) => truth ? 1.0 : 0.0,
+            ("double", long number) => (double)number,
+            ("double", string text) when double.TryParse(text, Real, culture, out var real) => real,
+            ("int", bool truth) => truth ? 1L : 0L,
+            ("int", double number) => (long)number,
+            ("int", string text) when long.TryParse(text, Whole, culture, out var whole) => whole,
             _ => value,
         };
     }

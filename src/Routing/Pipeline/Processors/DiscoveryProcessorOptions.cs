@@ -1,3 +1,4 @@
+using System.Net;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Pipeline.Ottl;
@@ -16,8 +17,8 @@ public sealed record DiscoveryProcessorOptions : IProcessorOptions, IValidated
     [Argument("operation_type")]
     public AttributeAction Operation { get; init; } = AttributeAction.Upsert;
 
-    /// <summary>Attributes that may hold the address; <c>connection</c> finds nothing: what is received keeps
-    /// none.</summary>
+    /// <summary>Attributes that may hold the address. <c>hostname</c> is <c>host.name</c> where that is an address,
+    /// <c>connection</c> the address of the sender. The first that is there counts.</summary>
     [Argument("pod_associations")]
     public IReadOnlyList<string> Associations { get; init; } =
         ["ip", "net.host.ip", "k8s.pod.ip", "hostname", "connection"];
@@ -50,24 +51,34 @@ internal sealed class DiscoveryStep : ITelemetryStep
         {
             if (!target.TryGetValue("__address__", out var address)) continue;
             var colon = address.LastIndexOf(':');
-            _byAddress[colon > address.LastIndexOf(']') ? address[..colon] : address] = target;
+            _byAddress[(colon > address.LastIndexOf(']') ? address[..colon] : address).Trim('[', ']')] = target;
         }
     }
 
-    public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults)
+    public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults) => Apply(signal, request, sender: null);
+
+    public int Apply(TelemetryBatch batch, StepFaults faults) =>
+        Apply(batch.Signal, batch.Open(), batch.Sender?.ToString());
+
+    private static string? AddressOf(string association, OtlpAttributes resource, string? sender) => association switch
+    {
+        "connection" => sender,
+        "hostname" when resource.Get("host.name") is string name && IPAddress.TryParse(name, out _) => name,
+        _ => resource.Get(association) as string,
+    };
+
+    private int Apply(OtlpSignal signal, OtlpMessage request, string? sender)
     {
         if (signal != OtlpSignal.Traces) return 0;
         new OttlWalk(signal).ForEach(request, OttlContext.Resource, record =>
         {
             var attributes =
                 OttlField.Find(OttlContext.Resource, "attributes")!.AttributesOf(record, OttlContext.Resource);
-            foreach (var association in _options.Associations)
-            {
-                if (attributes.Get(association) is not string address
-                    || !_byAddress.TryGetValue(address, out var target)) continue;
-                foreach (var (name, value) in target) Write(attributes, name, value);
-                return;
-            }
+            // Only the first: behind a gateway, the connection would give an unknown pod the gateway's labels.
+            var address = _options.Associations.Select(association => AddressOf(association, attributes, sender))
+                .FirstOrDefault(found => !string.IsNullOrEmpty(found));
+            if (address is null || !_byAddress.TryGetValue(address, out var target)) return;
+            foreach (var (name, value) in target) Write(attributes, name, value);
         });
         return 0;
     }

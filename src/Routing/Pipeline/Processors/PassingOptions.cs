@@ -12,18 +12,24 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
 {
     private const long DefaultSizeMax = 3000;
 
+    /// <summary>Has no effect: the sender waits until its request is stored, so nothing is held back.</summary>
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Has no effect: exporters join requests up to 1 MiB, and split those that an endpoint calls too
+    /// large.</summary>
     [Argument("send_batch_size")]
     public long BatchSize { get; init; } = 2000;
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("send_batch_max_size")]
     public long BatchSizeMax { get; init; } = DefaultSizeMax;
 
+    /// <summary>Has no effect: requests are stored without their headers.</summary>
     [Argument("metadata_keys")]
     public IReadOnlyList<string> MetadataKeys { get; init; } = [];
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("metadata_cardinality_limit")]
     public long MetadataCardinalityMax { get; init; } = 1000;
 
@@ -50,18 +56,23 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
 [Component("otelcol.processor.memory_limiter", Exports = typeof(TelemetryExports))]
 public sealed record MemoryLimiterOptions : IProcessorOptions, IValidated
 {
+    /// <summary>Has no effect: every queue has a limit in bytes, and senders are put off at it.</summary>
     [Argument("check_interval", Required = true)]
     public TimeSpan CheckInterval { get; init; }
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("limit")]
     public ByteSize Limit { get; init; }
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("spike_limit")]
     public ByteSize SpikeLimit { get; init; }
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("limit_percentage")]
     public int LimitPercentage { get; init; }
 
+    /// <summary>Has no effect, for the same reason.</summary>
     [Argument("spike_limit_percentage")]
     public int SpikeLimitPercentage { get; init; }
 

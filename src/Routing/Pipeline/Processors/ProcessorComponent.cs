@@ -12,6 +12,9 @@ public interface ITelemetryStep
     /// <summary>Changes a request, or removes records from it.</summary>
     /// <returns>Records that it has removed.</returns>
     int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults);
+
+    /// <summary>The same, for a step that also wants to know where a request came from.</summary>
+    int Apply(TelemetryBatch batch, StepFaults faults) => Apply(batch.Signal, batch.Open(), faults);
 }
 
 /// <summary>Arguments of an <c>otelcol.processor</c>.</summary>
@@ -87,7 +90,7 @@ public sealed class ProcessorComponent<TOptions>(IComponentHost host) : Componen
         {
             if (owner._step is { } step)
             {
-                var removed = step.Apply(batch.Signal, batch.Open(), owner._faults);
+                var removed = step.Apply(batch, owner._faults);
                 owner.Events.Ledger.Dropped(batch, owner.Id, "", "processor", removed, 0);
                 if (removed > 0 && batch.Count == 0)
                 {

@@ -9,14 +9,19 @@ internal sealed class RecordMatch(RecordMatchOptions options)
 {
     private const string ServiceName = "service.name";
 
-    private readonly long _severityMin = options.LogSeverity is { } severity
-        ? OttlConstants.All.GetValueOrDefault($"SEVERITY_NUMBER_{severity.Min.ToUpperInvariant()}") : 0;
+    private readonly long _severityMin = SeverityOf(options.LogSeverity?.Min ?? "") ?? 0;
 
     private readonly (string Key, object? Value)[] _attributes =
         [.. options.Attributes.Select(one => (one.Key, ConfiguredValue.Of(one.Value)))];
 
     private readonly (string Key, object? Value)[] _resources =
         [.. options.Resources.Select(one => (one.Key, ConfiguredValue.Of(one.Value)))];
+
+    /// <returns>Null where no severity has that name.</returns>
+    public static long? SeverityOf(string name) => NumberOf("SEVERITY_NUMBER_", name);
+
+    /// <returns>Null where no kind of span has that name.</returns>
+    public static long? KindOf(string name) => NumberOf("SPAN_KIND_", name);
 
     public bool Matches(OtlpSignal signal, OttlRecord record, OtlpAttributes attributes)
     {
@@ -41,12 +46,14 @@ internal sealed class RecordMatch(RecordMatchOptions options)
     private static string Text(OttlRecord record, OttlContext context, string field) =>
         OttlText.Of(OttlField.Find(context, field)!.Get(record, context));
 
-    private static bool IsKind(OttlRecord record, string kind)
+    private static bool IsKind(OttlRecord record, string kind) =>
+        OttlField.Find(OttlContext.Span, "kind")!.Get(record, OttlContext.Span) is long own && own == KindOf(kind);
+
+    private static long? NumberOf(string prefix, string name)
     {
-        var name = kind.ToUpperInvariant();
-        if (!name.StartsWith("SPAN_KIND_", StringComparison.Ordinal)) name = $"SPAN_KIND_{name}";
-        return OttlConstants.All.TryGetValue(name, out var number)
-            && OttlField.Find(OttlContext.Span, "kind")!.Get(record, OttlContext.Span) is long own && own == number;
+        name = name.ToUpperInvariant();
+        if (!name.StartsWith(prefix, StringComparison.Ordinal)) name = prefix + name;
+        return OttlConstants.All.TryGetValue(name, out var number) ? number : null;
     }
 
     private bool MatchesLog(OttlRecord record)
@@ -69,8 +76,13 @@ internal sealed class RecordMatch(RecordMatchOptions options)
     private bool Has(OtlpAttributes attributes, string key, object? value)
     {
         if (attributes.Get(key) is not { } own) return false;
-        return value is null || (options.Type == RecordMatchType.Regexp && value is string pattern
-            ? IsMeant(pattern, OttlText.Of(own)) : value.Equals(own));
+        return value switch
+        {
+            null => true,
+            string pattern when options.Type == RecordMatchType.Regexp => IsMeant(pattern, OttlText.Of(own)),
+            List<object?> => own is not string && OttlText.Of(value) == OttlText.Of(own),
+            _ => value.Equals(own),
+        };
     }
 
     private bool IsMeant(string wanted, string own) =>

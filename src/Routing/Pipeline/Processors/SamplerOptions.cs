@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Pipeline.Ottl;
@@ -35,20 +37,25 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     [Range(Min = "0")]
     public double Percentage { get; init; }
 
-    /// <summary>Null: <c>proportional</c>, or <c>hash_seed</c> where that or an attribute is given.</summary>
+    /// <summary>When it is not set, <c>proportional</c>; <c>hash_seed</c> where a seed is given.</summary>
     [Argument("mode")]
     public SamplingMode? Mode { get; init; }
 
+    /// <summary>Nodes with the same seed keep the same traces.</summary>
     [Argument("hash_seed")]
     public uint HashSeed { get; init; }
 
+    /// <summary>What decides about a log record: its trace, or <c>from_attribute</c>.</summary>
     [Argument("attribute_source")]
     public SampledAttribute AttributeSource { get; init; }
 
+    /// <summary>An attribute of log records that is hashed where they have no trace, or always with
+    /// <c>record</c>.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>An attribute of log records that has a percentage of its own.</summary>
+    /// <summary>An attribute of log records that has a percentage of its own. Spans have <c>sampling.priority</c>: 0
+    /// drops them, more keeps them.</summary>
     [Argument("sampling_priority")]
     public string PriorityAttribute { get; init; } = "";
 
@@ -82,9 +89,7 @@ internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
     private const int RandomBytes = 7; // at the end of a trace's id
     private const double RandomValues = 1L << (RandomBytes * 8);
     private const int HashBuckets = 0x4000;
-
-    private readonly bool _isHashed = options.Mode == SamplingMode.HashSeed || (options.Mode is null
-        && (options.HashSeed != 0 || options.AttributeSource == SampledAttribute.Record));
+    private const string SpanPriority = "sampling.priority";
 
     public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults)
     {
@@ -94,35 +99,58 @@ internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
         return new OttlWalk(signal).RemoveAll(request, context, record =>
         {
             var own = attributes.AttributesOf(record, context);
-            var percentage = signal == OtlpSignal.Logs && options.PriorityAttribute.Length > 0
-                ? PriorityOf(own.Get(options.PriorityAttribute)) ?? options.Percentage : options.Percentage;
-            var isOfRecord = signal == OtlpSignal.Logs && options.AttributeSource == SampledAttribute.Record;
-            var source = isOfRecord ? own.Get(options.FromAttribute) is { } value ? BytesOf(value) : []
-                : id.Get(record, context) as byte[] ?? [];
-            return !IsKept(source, percentage);
+            var trace = id.Get(record, context) as byte[];
+            if (!trace.AsSpan().ContainsAnyExcept((byte)0)) trace = null;
+            return !(signal == OtlpSignal.Logs ? KeepsLog(trace, own) : KeepsSpan(trace, own));
         });
     }
 
-    private static double? PriorityOf(object? value) => value switch
+    private static double? NumberOf(object? value) => value switch
     {
         long number => number,
         double number => number,
         _ => null,
     };
 
-    private static byte[] BytesOf(object value) =>
-        value as byte[] ?? System.Text.Encoding.UTF8.GetBytes(OttlText.Of(value));
-
-    private bool IsKept(byte[] source, double percentage)
+    private bool KeepsSpan(byte[]? trace, OtlpAttributes attributes)
     {
-        if (percentage >= 100) return true;
-        if (source.Length == 0) return !options.FailsClosed;
-        if (_isHashed) return (HashOf(source) & (HashBuckets - 1)) < percentage / 100 * HashBuckets;
-        if (source.Length < sizeof(ulong)) return !options.FailsClosed;
-        var random = BinaryPrimitives.ReadUInt64BigEndian(source.AsSpan(source.Length - sizeof(ulong)))
+        var given = attributes.Get(SpanPriority);
+        var priority = given is string text
+            && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var parsed)
+            ? parsed
+            : NumberOf(given);
+        if (priority >= 0) return priority > 0;
+        return trace is null ? KeepsUnknown() : KeepsTrace(trace, options.Percentage);
+    }
+
+    private bool KeepsLog(byte[]? trace, OtlpAttributes attributes)
+    {
+        var priority =
+            options.PriorityAttribute.Length > 0 ? NumberOf(attributes.Get(options.PriorityAttribute)) : null;
+        var percentage = priority ?? options.Percentage;
+        if (trace is not null && options.AttributeSource == SampledAttribute.TraceId)
+            return KeepsTrace(trace, percentage);
+        if (options.FromAttribute.Length > 0 && attributes.Get(options.FromAttribute) is { } value)
+            return KeepsHashed(value as byte[] ?? Encoding.UTF8.GetBytes(OttlText.Of(value)), percentage);
+        return priority is null ? KeepsUnknown() : priority > 0;
+    }
+
+    /// <summary>For what has nothing to decide by.</summary>
+    private bool KeepsUnknown() => options.Percentage >= 100 || !options.FailsClosed;
+
+    private bool KeepsTrace(byte[] trace, double percentage)
+    {
+        if (options.Mode == SamplingMode.HashSeed || (options.Mode is null && options.HashSeed != 0))
+            return KeepsHashed(trace, percentage);
+        if (trace.Length < sizeof(ulong)) return KeepsUnknown();
+        var random = BinaryPrimitives.ReadUInt64BigEndian(trace.AsSpan(trace.Length - sizeof(ulong)))
             & ((1UL << (RandomBytes * 8)) - 1);
         return random >= (1 - percentage / 100) * RandomValues;
     }
+
+    // Whole buckets, as the collector counts them.
+    private bool KeepsHashed(byte[] source, double percentage) =>
+        (HashOf(source) & (HashBuckets - 1)) < Math.Floor(percentage / 100 * HashBuckets);
 
     /// <summary>FNV-1a of the seed and the source: what the collector takes, so that several of them agree.</summary>
     private uint HashOf(ReadOnlySpan<byte> source)

@@ -82,7 +82,7 @@ public sealed record StringAttributeOptions : IValidated
     [Argument("enabled_regex_matching")]
     public bool ArePatterns { get; init; }
 
-    /// <summary>Accepted for compatibility.</summary>
+    /// <summary>Has no effect: a trace is tested only until one of its spans fits.</summary>
     [Argument("cache_max_size")]
     public long CacheMax { get; init; }
 
@@ -154,7 +154,7 @@ public sealed record BooleanAttributeOptions
 /// <summary><c>ottl_condition</c> has conditions in OTTL. One that holds is enough.</summary>
 public sealed record OttlConditionOptions : IValidated
 {
-    /// <summary>What is done where a condition cannot be told: the span does not meet it, in any case.</summary>
+    /// <summary>Has no effect: a span for which a condition has no value does not meet it.</summary>
     [Argument("error_mode", Required = true)]
     public ErrorMode ErrorMode { get; init; }
 

@@ -24,7 +24,8 @@ public sealed class SamplingPlan
     public SamplingPlan(TailSamplingOptions options, TimeProvider time)
     {
         (Options, _time) = (options, time);
-        _policies = [.. options.Policies.Select(Compile)];
+        // Those that drop come first, so that sample_on_first_match does not pass them over.
+        _policies = [.. options.Policies.OrderBy(policy => policy.Kind != TracePolicyKind.Drop).Select(Compile)];
     }
 
     internal TailSamplingOptions Options { get; }
@@ -122,10 +123,12 @@ public sealed class SamplingPlan
     /// <summary>The first part that wants a trace decides, within its share of the rate.</summary>
     private TracePolicy OfParts(CompositePolicyOptions composite)
     {
-        (TracePolicy Policy, RateBudget Budget)[] parts = [.. composite.Order.Select(name =>
+        var names = composite.Order.Union(composite.Policies.Select(one => one.Name), StringComparer.Ordinal);
+        (TracePolicy Policy, RateBudget Budget)[] parts = [.. names.Select(name =>
         {
             var allocation = composite.Allocations.FirstOrDefault(one => one.Policy == name);
-            var rate = allocation is null ? composite.SpansPerSecond / Math.Max(composite.Policies.Count, 1)
+            var rate = allocation is null or { Percent: 0 }
+                ? composite.SpansPerSecond / Math.Max(composite.Policies.Count, 1)
                 : composite.SpansPerSecond * allocation.Percent / 100;
             return (Compile(composite.Policies.First(one => one.Name == name)), new RateBudget(rate, rate, _time));
         })];

@@ -29,11 +29,12 @@ public sealed record TailSamplingOptions : IValidated
     [Argument("block_on_overflow")]
     public bool BlocksOnOverflow { get; init; }
 
-    /// <summary>Accepted for compatibility.</summary>
+    /// <summary>Has no effect: the table of traces grows as it is needed.</summary>
     [Argument("expected_new_traces_per_sec")]
     public long TracesExpected { get; init; }
 
-    /// <summary>Whether the first policy that wants a trace decides, so that later ones cannot drop it.</summary>
+    /// <summary>Whether the first policy that wants a trace decides. Policies of the type <c>drop</c> are asked
+    /// before.</summary>
     [Argument("sample_on_first_match")]
     public bool TakesFirstMatch { get; init; }
 

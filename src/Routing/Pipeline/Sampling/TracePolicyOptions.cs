@@ -182,7 +182,8 @@ public sealed record CompositePolicyOptions : IValidated
     [Argument("max_total_spans_per_second", Required = true)]
     public long SpansPerSecond { get; init; }
 
-    /// <summary>Names of the policies in the order in which they are asked.</summary>
+    /// <summary>Names of the policies in the order in which they are asked. Those that it does not name come
+    /// last.</summary>
     [Argument("policy_order", Required = true)]
     public IReadOnlyList<string> Order { get; init; } = [];
 
@@ -212,7 +213,7 @@ public sealed record RateAllocationOptions
     [Argument("policy", Required = true)]
     public string Policy { get; init; } = "";
 
-    /// <summary>Of <c>max_total_spans_per_second</c>.</summary>
+    /// <summary>Of <c>max_total_spans_per_second</c>; 0 for an equal part.</summary>
     [Argument("percent", Required = true)]
     [Range(Min = "0", Max = "100")]
     public long Percent { get; init; }

@@ -38,7 +38,7 @@ public sealed class ProcessorTests
     [InlineData("b", AttributeAction.Update, null)]
     [InlineData("b", AttributeAction.Upsert, "new")]
     [InlineData("a", AttributeAction.Delete, null)]
-    [InlineData("a", AttributeAction.Hash, "356a192b7913b04c54574d18c28d46e6395428ab")]
+    [InlineData("a", AttributeAction.Hash, "6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b")]
     public async Task An_action_writes_what_its_name_says(string key, AttributeAction action, string? expected)
     {
         var options = new AttributesOptions

@@ -109,7 +109,7 @@ public sealed class TailSamplingTests
 
         var kept = sets.Select((policies, at) =>
             IsKept(new TailSamplingOptions { Policies = policies }, (ulong)at + 1)).ToList();
-        var first = IsKept(new TailSamplingOptions { Policies = [All, drop], TakesFirstMatch = true }, 99);
+        var first = IsKept(new TailSamplingOptions { Policies = [All, others], TakesFirstMatch = true }, 99);
 
         Assert.Equal([true, false, false, false, true, false], kept);
         Assert.True(first);

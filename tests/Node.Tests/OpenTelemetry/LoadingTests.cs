@@ -1,0 +1,52 @@
+using Weir.Routing.Configuration.Diagnostics;
+
+namespace Weir.Node.Tests.OpenTelemetry;
+
+/// <summary>What is said of components of OpenTelemetry when they load.</summary>
+public sealed class LoadingTests
+{
+    private const string Tls = "otelcol.receiver.otlp 't' { output { }; grpc { tls { cert_file = 'c'; key_file = 'k'; ";
+    private const string Grpc = "otelcol.exporter.otlp 't' { client { endpoint = 'a:1'; ";
+    private const string Http = "otelcol.exporter.otlphttp 't' { ";
+    private const string Attributes = "otelcol.processor.attributes 't' { output { }; ";
+
+    [Theory]
+    [InlineData(Tls + "ca_file = 'a' } } }", "ca_file: it has no effect on a listener")]
+    [InlineData(Tls + "min_version = '3' } } }", "min_version: \"3\" is no version")]
+    [InlineData(Tls + "min_version = '1.3'; max_version = '1.2' } } }", "max_version: \"1.2\" is no version")]
+    [InlineData(Tls + "curve_preferences = ['P256'] } } }", "curve_preferences: it has no effect")]
+    [InlineData(Grpc + "tls { cipher_suites = ['TLS_AES_128_GCM_SHA256'] } } }", "cipher_suites: it has no effect")]
+    [InlineData(Grpc + "tls { insecure = true; ca_file = 'a' } } }", "nothing is encrypted")]
+    [InlineData(
+        Http + "client { endpoint = 'unused' }; logs_endpoint = 'http://a/l' }", "only signals with an endpoint")]
+    [InlineData(
+        "otelcol.receiver.otlp 't' { output { }; grpc { keepalive { enforcement_policy { min_time = '1m' } } } }",
+        "min_time: it has no effect")]
+    [InlineData("otelcol.auth.bearer 't' { token = '' }", "token: it is empty")]
+    [InlineData("otelcol.auth.basic 't' { username = 'u' }", "password: it is empty")]
+    public void What_does_not_do_what_it_says_is_warned_of_at_load(string text, string message) =>
+        AssertFound(text, DiagnosticSeverity.Warning, message);
+
+    [Theory]
+    [InlineData(Http + "client { endpoint = 'unused' } }", "client: endpoint: ")]
+    [InlineData(Http + "client { endpoint = '' } }", "endpoint: it is empty")]
+    [InlineData(Http + "client { endpoint = 'http://a'; proxy_url = 'a b' } }", "proxy_url: it must be")]
+    [InlineData(Grpc + "authority = 'a b' } }", "is no host")]
+    [InlineData("otelcol.auth.bearer 't' { token = 't'; header = 'a b' }", "is no name of a header")]
+    [InlineData("otelcol.receiver.otlp 't' { output { }; http { logs_url_path = '/a//b' } }", "is no path")]
+    [InlineData(Attributes + "action { action = 'extract'; pattern = '(?P<a>.)' } }", "key: it is missing")]
+    [InlineData(Attributes + "include { match_type = 'strict'; span_kinds = ['sever'] } }", "is no kind of span")]
+    [InlineData(Attributes + "include { match_type = 'strict'; log_severity { min = 'WARNING' } } }", "is no severity")]
+    [InlineData(Attributes + "include { match_type = 'regexp'; attribute { key = 'a'; value = '(' } } }", "include: ")]
+    public void What_cannot_work_is_refused_at_load(string text, string message) =>
+        AssertFound(text, DiagnosticSeverity.Error, message);
+
+    private static void AssertFound(string text, DiagnosticSeverity severity, string message)
+    {
+        var read = TelemetryText.Read(text);
+
+        Assert.Contains(message,
+            string.Join('\n', read.Findings.Where(one => one.Severity == severity).Select(one => one.Message)));
+        Assert.Equal(severity == DiagnosticSeverity.Error, read.Plans is null);
+    }
+}
