@@ -1,65 +1,41 @@
 using System.CommandLine;
-using Weir.Node.Checking.Doctor;
-using Weir.Node.Checking.Trials;
+using Weir.Node.Checking;
 using Weir.Node.Cluster.Commands;
-using Weir.Node.Configuration;
 using Weir.Node.Hosting;
-using Weir.Node.Migration.Promtail;
-using Weir.Node.Migration.Shadow;
-using Weir.Node.Migration.Takeover;
-using Weir.Node.Operations.DeadLetters;
-using Weir.Node.Operations.Ledger;
-using Weir.Node.Operations.LiveTail;
-using Weir.Node.Operations.Monitoring;
-using Weir.Node.Operations.Nodes;
-using Weir.Node.Operations.Status;
-using Weir.Node.Operations.Top;
-using Weir.Node.RemoteConfig;
-using Weir.Node.RemoteConfig.Server;
+using Weir.Node.Migration;
 using Weir.Node.Terminal;
+using Weir.Node.Wiring;
 
 namespace Weir.Node;
 
-/// <summary>Every command of <c>weir</c>, one file each.</summary>
-/// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it is made of.</remarks>
+/// <summary>The commands of all features, as one program.</summary>
+/// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
+    /// <summary>Help lists these first, and in this order.</summary>
+    private static readonly string[] Order =
+    [
+        "run", "validate", "test", "fmt", "convert", "status", "doctor", "nodes", "cluster", "shards", "lanes",
+        "ledger", "audit", "tail", "drain", "deadletters", "health", "completion", "positions", "shadow", "takeover",
+        "giveback", "manual", "top", "reload", "support",
+    ];
+
     public static RootCommand Create()
     {
-        var answers = Console.IsInputRedirected ? null : Console.In; // of somebody who can be asked
-        return new RootCommand("Weir routes the logs of a host to Loki endpoints.")
-        {
+        Command[] commands =
+        [
             RunCommand.Create(),
-            ValidateCommand.Create(new HostInspection()),
-            TestCommand.Create(),
-            FormatCommand.Create(),
-            ConvertCommand.Create(),
-            StatusCommand.Create(),
-            DoctorCommand.Create(new HostInspection()),
-            NodesCommand.Create(),
             ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
-            ShardsCommand.Create(),
-            LanesCommand.Create(answers),
-            LedgerCommand.Create(),
-            AuditCommand.Create(),
-            TailCommand.Create(),
-            DrainCommand.Create(answers),
-            DeadLettersCommand.Create(),
-            HealthCommand.Create(),
-            CompletionCommand.Create(),
-            PositionsCommand.Create(),
-            ShadowCommand.Create(),
-            TakeoverCommand.CreateTakeover(),
-            TakeoverCommand.CreateGiveback(),
-            ManualCommand.Create(),
-            TopCommand.Create(),
-            ReloadCommand.Create(),
-            SupportCommand.Create(),
-            ServeConfigCommand.Create(),
-            RolloutCommand.Create(),
-            SignConfigCommand.Create(),
-            HelpCommand.Create(),
-            HelpCommand.CreateVersion(),
-        };
+            .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
+            .. CheckingFeature.CreateCommands(),
+            .. MigrationFeature.CreateCommands(),
+            CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
+        ];
+        var root = new RootCommand("Weir routes the logs of a host to Loki endpoints.");
+        foreach (var command in commands.OrderBy(PlaceOf)) root.Add(command);
+        return root;
     }
+
+    private static int PlaceOf(Command command) =>
+        Array.IndexOf(Order, command.Name) is >= 0 and var place ? place : Order.Length;
 }

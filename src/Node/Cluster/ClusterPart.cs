@@ -1,14 +1,9 @@
+using Weir.Node.Features;
 using Weir.Node.Operations;
-using Weir.Node.Operations.DeadLetters;
-using Weir.Node.Operations.Ledger;
-using Weir.Node.Operations.LiveTail;
-using Weir.Node.Operations.Nodes;
-using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
@@ -17,7 +12,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
 
-/// <summary>The node's part in the cluster, with what operators see and steer of it.</summary>
+/// <summary>The node's part in the cluster.</summary>
 internal sealed class ClusterPart
 {
     /// <summary>Between the answer to who asked for a drain and the end: the answer is to arrive.</summary>
@@ -30,7 +25,6 @@ internal sealed class ClusterPart
     private readonly NodeDelivery _delivery;
     private readonly TimeProvider _time;
     private readonly Action _stop;
-    private readonly ClusterDeadLetters? _letters;
     private readonly ClusterHealth _health;
     private readonly ClockWatch _clock;
 
@@ -40,7 +34,8 @@ internal sealed class ClusterPart
     /// <param name="stop">Ends the process as SIGTERM does.</param>
     public ClusterPart(
         NodeIdentity identity, ClusterLinks ties, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
-        ISpool spool, NodeEvents events, TimeProvider time, Func<Uri> address, Action stop)
+        ISpool spool, NodeEvents events, TimeProvider time, Func<Uri> address, Action stop,
+        IEnumerable<Feature> features)
     {
         _ties = ties;
         _delivery = delivery;
@@ -63,8 +58,10 @@ internal sealed class ClusterPart
         foreach (var part in ties.Supervisors) Participation.Supervisor.Adopt(part);
         _health = new ClusterHealth(
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);
-        _letters = ties.Letters?.Invoke(() => Participation.Members.All.Where(member => member.IsLive)
+        var letters = ties.Letters?.Invoke(() => Participation.Members.All.Where(member => member.IsLive)
             .SelectMany(member => member.State.Destinations.Select(one => one.Id)).Distinct());
+        var fleet = new FleetContext(Participation, delivery, letters, time);
+        Routes = [.. features.SelectMany(feature => feature.CreateFleetRoutes(fleet)), .. ties.Routes];
 
         Protocol.Cluster.NodeState Describe()
         {
@@ -76,22 +73,12 @@ internal sealed class ClusterPart
 
     public Participation Participation { get; }
 
+    /// <summary>Those that answer for all nodes.</summary>
+    public IReadOnlyList<IAdminRoutes> Routes { get; }
+
     /// <summary>How the node's tie to the others and its clock are: shown beside the components while something is
     /// wrong.</summary>
     public IReadOnlyList<ComponentState> Shown => [.. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
-
-    public IEnumerable<IAdminRoutes> Routes =>
-    [
-        new OverviewRoutes(Participation, _time),
-        new ClusterRoutes(Participation),
-        new DeadLetterRoutes(Participation, _letters),
-        new FileRoutes(Participation),
-        new LedgerRoutes(Participation, _time),
-        new ServiceRoutes(Participation, _time),
-        new AuditRoutes(Participation, _delivery, _time),
-        new LiveTailRoutes(Participation, _time),
-        .. _ties.Routes,
-    ];
 
     private void Drain()
     {

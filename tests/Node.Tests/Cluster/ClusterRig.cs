@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Weir.Node.Cluster;
 using Weir.Node.Tests.Platform.Http.Server;
+using Weir.Node.Wiring;
 using Weir.Protocol.Batches;
 using Weir.Routing.Cluster;
 using Weir.Routing.Delivery;
@@ -30,7 +31,8 @@ internal sealed class ClusterRig : IAsyncDisposable
         Graph = new Graph((_, _) => throw new NotSupportedException("no component is made"), _labels, events, time);
         Part = new ClusterPart(
             new NodeIdentity(id, time.GetUtcNow()), ties, () => [.. Graph.Components, .. Part!.Shown, .. Beside],
-            Delivery, Spool, events, time, () => new Uri("http://127.0.0.1:12345/"), () => Stopped.TrySetResult());
+            Delivery, Spool, events, time, () => new Uri("http://127.0.0.1:12345/"), () => Stopped.TrySetResult(),
+            FeatureList.Create(new NodeTies()));
         _run = Part.Participation.RunAsync(_stop.Token);
     }
 

@@ -136,7 +136,7 @@ public sealed class SecretsTests : IDisposable
         await using var graph = new Graph(factory.Make, labels, events, time);
         var cluster = new ClusterPart(
             new NodeIdentity("self", default), new ClusterLinks(), () => graph.Components, delivery, spool, events,
-            TimeProvider.System, () => new Uri("http://127.0.0.1:1/"), () => { });
+            TimeProvider.System, () => new Uri("http://127.0.0.1:1/"), () => { }, FeatureList.Create(new NodeTies()));
         using var stop = new CancellationTokenSource();
         await delivery.StartAsync(default);
         await using var rig = await AdminRig.StartAsync(

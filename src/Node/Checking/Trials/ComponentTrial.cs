@@ -2,12 +2,8 @@ using System.Globalization;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
-using Weir.Node.Spool;
 using Weir.Node.Wiring;
-using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Delivery;
-using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Trials;
@@ -30,37 +26,22 @@ internal static class ComponentTrial
     {
         // What an unset variable goes into is empty here, and need not be where it runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
-        var folder = Directory.CreateTempSubdirectory("weir-validate-");
-        try
-        {
-            var errors = await TryOutAsync(read.Plan, folder.FullName, cancel);
-            if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];
-            return errors.Count == 0 ? read : Refuse(read, errors);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        var builder = NodeBuilder.Bare(new ProcessLog(TextWriter.Null, TimeProvider.System));
+        var errors = await builder.TryOutAsync("validate", node => TryOutAsync(builder, node, read.Plan, cancel));
+        if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];
+        return errors.Count == 0 ? read : Refuse(read, errors);
     }
 
     private static async Task<IReadOnlyList<string>> TryOutAsync(
-        PlanGraph plan, string folder, CancellationToken cancel)
+        NodeBuilder builder, BuiltNode node, PlanGraph plan, CancellationToken cancel)
     {
-        var (time, metrics, labels) = (TimeProvider.System, new MetricRegistry(), new LabelSets());
-        var log = new ProcessLog(TextWriter.Null, time);
-        var events = new NodeEvents(log, metrics);
-        await using var spool = SqliteSpool.Open(
-            new SpoolOptions { Directory = folder }, new SpoolEvents(log, metrics), time, Random.Shared);
-        await using var delivery = new NodeDelivery(spool, labels, events, time, Random.Shared);
-        await delivery.StartAsync(cancel); // on an empty spool; what does not run would be waited for at the end
-        using var factory = new ComponentFactory(
-            log, new OwnLogSource(log, labels, time, metrics), new AdminAccess(new HttpBlockOptions()), delivery, time);
-        await using var graph = new Graph(Make, labels, events, time);
+        await node.Delivery.StartAsync(cancel); // on an empty spool; what does not run would be waited for at the end
+        await using var graph = new Graph(Make, builder.Labels, builder.Events, TimeProvider.System);
         var errors = await graph.TryOutAsync(plan, cancel);
         return [.. errors.Where(error => !error.EndsWith($": {NotAsked}", StringComparison.Ordinal))];
 
         IComponent Make(string name, IComponentHost host) =>
-            OfNetwork.Contains(name) ? throw new ComponentException(NotAsked) : factory.Make(name, host);
+            OfNetwork.Contains(name) ? throw new ComponentException(NotAsked) : node.Factory.Make(name, host);
     }
 
     /// <summary>The admin endpoint's certificate is read when it begins to listen.</summary>

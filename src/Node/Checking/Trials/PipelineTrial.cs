@@ -1,14 +1,9 @@
 using Weir.Node.Configuration;
-using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
-using Weir.Node.Spool;
 using Weir.Node.Wiring;
-using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
-using Weir.Routing.Delivery;
-using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.PipelineTests;
 
@@ -54,8 +49,14 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
         }
 
         var before = Failed;
-        await RunAsync(file, read, cancel);
-        return Failed == before;
+        var log = new ProcessLog(errors, TimeProvider.System) { Level = LogSeverity.Error };
+        // Components are made as a node makes them; they want a delivery path, which gets nothing.
+        return await NodeBuilder.Bare(log).TryOutAsync("test", async node =>
+        {
+            var bench = new PipelineBench(read.Plans, node.Factory.Make, log);
+            foreach (var test in file.Tests) await ReportAsync(test, await bench.RunAsync(test, cancel));
+            return Failed == before;
+        });
     }
 
     private static string ConfigurationOf(string path, PipelineTestFile file)
@@ -65,30 +66,6 @@ internal sealed class PipelineTrial(TextWriter output, TextWriter errors)
         var name = Path.GetFileName(path);
         if (name.EndsWith(TestExtension, StringComparison.Ordinal)) name = name[..^TestExtension.Length];
         return Path.Combine(folder, name + ConfigurationExtension);
-    }
-
-    /// <summary>Components are made as a node makes them; they want a delivery path, which gets nothing.</summary>
-    private async Task RunAsync(PipelineTestFile file, ReadConfiguration read, CancellationToken cancel)
-    {
-        var log = new ProcessLog(errors, TimeProvider.System) { Level = LogSeverity.Error };
-        var (metrics, labels, time) = (new MetricRegistry(), new LabelSets(), TimeProvider.System);
-        var folder = Directory.CreateTempSubdirectory("weir-test-");
-        try
-        {
-            await using var spool = SqliteSpool.Open(
-                new SpoolOptions { Directory = folder.FullName }, new SpoolEvents(log, metrics), time, Random.Shared);
-            await using var delivery = new NodeDelivery(
-                spool, labels, new NodeEvents(log, metrics), time, Random.Shared);
-            using var factory = new ComponentFactory(
-                log, new OwnLogSource(log, labels, time, metrics), new AdminAccess(new HttpBlockOptions()), delivery,
-                time);
-            var bench = new PipelineBench(read.Plans!, factory.Make, log);
-            foreach (var test in file.Tests) await ReportAsync(test, await bench.RunAsync(test, cancel));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
     }
 
     private async Task ReportAsync(PipelineTest test, TestOutcome outcome)

@@ -1,19 +1,14 @@
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Actors;
-using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
 using Weir.Node.Sources;
 using Weir.Node.Spool;
 using Weir.Node.Wiring;
-using Weir.Protocol.Batches;
-using Weir.Routing.Configuration.Http;
-using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Trials;
 
@@ -25,11 +20,9 @@ namespace Weir.Node.Checking.Trials;
 /// <param name="part">The name of the run in the log.</param>
 internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string part)
 {
-    private readonly TimeProvider _time = TimeProvider.System;
-
     /// <param name="open">Makes what takes the pushes to an endpoint of a component.</param>
     /// <returns>The exit code: 0 after a stop, 1 when the configuration cannot run.</returns>
-    public async Task<int> RunAsync(Func<string, IEndpointOptions, IPushClient> open, CancellationToken stop)
+    public async Task<int> RunAsync(Func<string, IEndpointOptions, IPushClient> open, CancellationToken cancel)
     {
         var reader = new ConfigurationReader(
             settings.Stability, settings.Format, new HostInspection(), isRunning: true);
@@ -37,47 +30,23 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
         if (read.Plans is null) return ReadConfiguration.Refuse(read.Errors);
         foreach (var warning in read.Warnings)
             log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
-        var folder = Directory.CreateTempSubdirectory("weir-dry-run-");
-        try
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await using var actors = new NodeActors(log, TimeProvider.System);
+        var builder = new NodeBuilder(
+            log, new NodeEvents(log, new MetricRegistry()) { Supervision = actors },
+            new SpoolOptions { Directory = "", BytesMax = settings.SpoolBytesMax })
         {
-            return await RunAsync(read.Plan, folder.FullName, open, stop);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
-    private async Task<int> RunAsync(
-        PlanGraph plan, string folder, Func<string, IEndpointOptions, IPushClient> open, CancellationToken cancel)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var stop = ending.Token;
-        var metrics = new MetricRegistry();
-        var labels = new LabelSets();
-        await using var actors = new NodeActors(log, _time);
-        var events = new NodeEvents(log, metrics) { Supervision = actors };
-        await using var spool = SqliteSpool.Open(
-            new SpoolOptions { Directory = folder, BytesMax = settings.SpoolBytesMax },
-            new SpoolEvents(log, metrics), _time, Random.Shared);
-        await using var delivery = new NodeDelivery(spool, labels, events, _time, Random.Shared);
-        var own = new OwnLogSource(log, labels, _time, metrics);
-        using var factory = new ComponentFactory(
-            log, own, new AdminAccess(new HttpBlockOptions()), delivery, _time, open)
-        {
-            Alloy = new AlloyStorage(settings.AlloyPath), InputEnded = ending.Cancel,
+            OpenEndpoint = open,
+            Ties = new NodeTies { Alloy = new AlloyStorage(settings.AlloyPath), Stop = stop.Cancel },
         };
-        await using var graph = new Graph(factory.Make, labels, events, _time);
-        await delivery.StartAsync(stop);
-        var errors = await graph.LoadAsync(plan, stop);
-        if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
-        log.Write(LogSeverity.Info, part, "nothing is delivered and no position is kept; it ends at Ctrl-C");
-        Task[] work =
-        [
-            graph.Supervisor.RunAsync(graph.RunAsync, RestartPolicy.Forever, stop),
-            new Supervisor("own log", "loop", events, _time).RunAsync(own.RunAsync, RestartPolicy.Forever, stop),
-        ];
-        foreach (var task in work) await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return 0;
+        return await builder.TryOutAsync("dry-run", async node =>
+        {
+            await node.Delivery.StartAsync(stop.Token);
+            var errors = await node.Graph.LoadAsync(read.Plan, stop.Token);
+            if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
+            log.Write(LogSeverity.Info, part, "nothing is delivered and no position is kept; it ends at Ctrl-C");
+            await node.RunAsync(stop.Token);
+            return 0;
+        });
     }
 }

@@ -1,8 +1,8 @@
 using Weir.Node.Checking.Trials;
+using Weir.Node.Destinations;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
-using Weir.Node.Wiring;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Destinations;
@@ -90,7 +90,7 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         foreach (var client in clients)
         {
             if (client.Endpoint is not { } endpoint || LookupAddress.Of(endpoint) is not { } address) continue;
-            using var query = ComponentFactory.OpenQuery(endpoint, address, _time);
+            using var query = DestinationsFeature.OpenQuery(endpoint, address, _time);
             foreach (var (tenant, streams) in client.Taken)
             {
                 var comparison = new ShadowComparison(query, tenant, from + lag, to - 2 * lag, lag);

@@ -26,6 +26,7 @@ public sealed class AdminServer : IAsyncDisposable
     private const int ConnectionsMax = 1024;
 
     private readonly WebApplication _application;
+    private readonly AdminAccess _access;
 
     /// <param name="lineMax">Bytes of a request's first line.</param>
     public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
@@ -46,23 +47,25 @@ public sealed class AdminServer : IAsyncDisposable
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRoutingCore();
         ListenSockets.AddTo(builder.Services);
-        _application = builder.Build();
-        _application.UseWebSockets();
-        _application.Use((context, next) => Front is { } front ? front(context, next) : next(context));
-        _application.Use(access.CheckAsync);
-        _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
-        _application.Use(RefuseMalformedAsync);
+        (_application, _access) = (builder.Build(), access);
     }
-
-    /// <summary>Gets each request before the node's own credentials are asked for. Set it before the start.</summary>
-    internal Func<HttpContext, RequestDelegate, Task>? Front { get; set; }
 
     /// <summary>Where it listens, with the port that the system chose when 0 was asked for.</summary>
     public Uri Address => new(_application.Urls.First());
 
     /// <exception cref="IOException">The address is taken or not of this host.</exception>
-    public async Task StartAsync(IEnumerable<IAdminRoutes> parts, CancellationToken cancel)
+    public Task StartAsync(IEnumerable<IAdminRoutes> parts, CancellationToken cancel) =>
+        StartAsync(parts, front: null, cancel);
+
+    /// <param name="front">Gets each request before the node's own credentials are asked for.</param>
+    internal async Task StartAsync(
+        IEnumerable<IAdminRoutes> parts, Func<HttpContext, RequestDelegate, Task>? front, CancellationToken cancel)
     {
+        _application.UseWebSockets();
+        if (front is not null) _application.Use(front);
+        _application.Use(_access.CheckAsync);
+        _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
+        _application.Use(RefuseMalformedAsync);
         foreach (var part in parts) part.Map(_application);
         try
         {

@@ -1,0 +1,31 @@
+using System.CommandLine;
+using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Checking.XRay;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Settings;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Checking;
+
+/// <summary>Checks a configuration: before it runs, and on a node that runs.</summary>
+internal static class CheckingFeature
+{
+    public static IEnumerable<Command> CreateCommands() =>
+    [
+        ValidateCommand.Create(new HostInspection()), TestCommand.Create(), DoctorCommand.Create(new HostInspection()),
+    ];
+
+    /// <param name="reader">The node's own.</param>
+    public static IEnumerable<IAdminRoutes> CreateRoutes(
+        NodeSettings settings, ConfigurationReader reader, ConfigurationState state,
+        Func<IReadOnlyList<ComponentState>> running)
+    {
+        yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader);
+        yield return new XRayRoutes(running, state, reader, () =>
+            settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);
+
+        ConfigurationReader CreateReader() => new(settings.Stability, settings.Format, new HostInspection());
+    }
+}

@@ -1,0 +1,24 @@
+using System.CommandLine;
+using Weir.Node.Configuration.Local;
+using Weir.Node.Configuration.Modules;
+using Weir.Node.Features;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>Settings of the node, modules, and texts that a configuration refers to.</summary>
+internal sealed class ConfigurationFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [FormatCommand.Create()];
+
+    public override ComponentMakers CreateMakers(ComponentContext node) => new()
+    {
+        ["logging"] = host => new LoggingSetting(host, node.Log, node.OwnLog),
+        ["http"] = host => new HttpSetting(host, node.Access),
+        ["livedebugging"] = host => new UnusedSetting<LiveDebuggingBlockOptions>(host),
+        ["tracing"] = host => new UnusedSetting<TracingBlockOptions>(host),
+        ["import.file"] = host => new ImportFile(host, node.Watches),
+        ["import.http"] = host => new ImportHttp(host),
+        ["local.file"] = host => new LocalFile(host, node.Watches),
+        ["remote.http"] = host => new RemoteHttp(host),
+    };
+}

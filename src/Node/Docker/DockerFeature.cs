@@ -1,0 +1,17 @@
+using Weir.Node.Features;
+using Weir.Node.Sources;
+
+namespace Weir.Node.Docker;
+
+/// <summary>Finds containers and reads their logs.</summary>
+internal sealed class DockerFeature(AlloyStorage alloy) : Feature
+{
+    public override ComponentMakers CreateMakers(ComponentContext node) => new()
+    {
+        ["discovery.docker"] = host => new DockerDiscovery(
+            host, options => DockerEngine.Connect(options.Host, options.Http, node.Time)),
+        ["loki.source.docker"] = host => new DockerSource(
+            host, node.Positions, options => DockerEngine.Connect(options.Host, options.Http, node.Time),
+            OwnContainer.Read()) { Alloy = alloy },
+    };
+}

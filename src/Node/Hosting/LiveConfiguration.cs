@@ -1,0 +1,74 @@
+using System.Diagnostics.CodeAnalysis;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig;
+using Weir.Node.Wiring;
+using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Hosting;
+
+/// <summary>Puts configurations in force: the first one, and each one that a reload reads.</summary>
+/// <param name="remote">Null: the configuration is a file of this host.</param>
+/// <param name="read">Reads the configuration as it is now.</param>
+[SuppressMessage("Design", "CA1001", Justification = "A reload may come until the listener closes; nothing is held.")]
+internal sealed class LiveConfiguration(
+    BuiltNode node, ConfigurationState state, RemoteConfiguration? remote, AdminAccess access,
+    Func<ReadConfiguration> read, TimeProvider time)
+{
+    private const string Part = "node";
+
+    private readonly SemaphoreSlim _loading = new(1, 1);
+    private volatile IReadOnlyList<ComponentState> _disabled = [];
+
+    /// <summary>What runs, and the blocks that are left out.</summary>
+    public IReadOnlyList<ComponentState> ListAll() => [.. node.Running(), .. _disabled];
+
+    /// <returns>Errors; empty when the configuration is in force.</returns>
+    public async Task<IReadOnlyList<string>> ReloadAsync(CancellationToken cancel)
+    {
+        if (remote is not null) await remote.FetchAsync(cancel);
+        var loading = await LoadAsync(read(), cancel);
+        remote?.Settle(loading.Count == 0);
+        IReadOnlyList<string> errors =
+        [
+            .. loading, .. access.TryReload(out var refused) ? [] : new[] { refused },
+            .. remote?.Distrust is { } distrust ? new[] { distrust } : [],
+        ];
+        if (errors.Count == 0) node.Log.Write(LogSeverity.Info, Part, "configuration reloaded");
+        else
+        {
+            state.Refused(errors);
+            node.Log.Write(LogSeverity.Error, Part, "the new configuration was not loaded: the old one stays in force",
+                new LogField("errors", errors.Count), new LogField("first", errors[0]));
+        }
+
+        node.Cluster.Participation.Presence.Changed();
+        return errors;
+    }
+
+    /// <returns>Errors; empty when it is in force.</returns>
+    public async Task<IReadOnlyList<string>> LoadAsync(ReadConfiguration next, CancellationToken cancel)
+    {
+        await _loading.WaitAsync(cancel);
+        try
+        {
+            foreach (var warning in next.Warnings)
+                node.Log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
+            var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(next.Plan, cancel);
+            if (errors.Count > 0) return errors;
+            _disabled = [.. next.Disabled.Select(StateOf)];
+            state.Taken(next);
+            node.Cluster.Participation.Presence.Changed();
+            return errors;
+        }
+        finally
+        {
+            _loading.Release();
+        }
+    }
+
+    private ComponentState StateOf(DisabledBlock block) => new(
+        block.Id, block.Name, new Health(HealthState.Disabled, block.Reason, time.GetUtcNow()), [], null, null, null);
+}

@@ -1,0 +1,34 @@
+using Weir.Node.Features;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Kubernetes.Attributes;
+using Weir.Node.Kubernetes.Events;
+using Weir.Node.Kubernetes.Logs;
+using Weir.Node.Kubernetes.Targets;
+using Weir.Node.Sources;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes;
+
+/// <summary>The components that ask a Kubernetes cluster.</summary>
+internal sealed class KubernetesFeature(AlloyStorage alloy) : Feature
+{
+    public override ComponentMakers CreateMakers(ComponentContext node)
+    {
+        return new()
+        {
+            ["discovery.kubernetes"] = host => new KubernetesTargets(host, Open),
+            ["loki.source.kubernetes"] = host => new PodLogSource(host, node.Positions, Open, Sharing),
+            ["loki.source.kubernetes_events"] = host => new EventSource(host, node.Positions, Open, Sharing)
+            {
+                Alloy = () => alloy,
+            },
+            ["loki.source.podlogs"] = host => new PodLogsSource(host, node.Positions, Open, Sharing),
+            ["otelcol.processor.k8sattributes"] = host => new KubernetesAttributes(host, Open),
+        };
+
+        IWorkSharing? Sharing() => node.Sharing;
+
+        KubernetesApi Open(KubernetesClientOptions options) =>
+            new(KubernetesServer.Of(options, Environment.GetEnvironmentVariable), node.Time);
+    }
+}

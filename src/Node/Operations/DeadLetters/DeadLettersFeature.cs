@@ -1,0 +1,14 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.DeadLetters;
+
+/// <summary>What endpoints refused for good.</summary>
+internal sealed class DeadLettersFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [DeadLettersCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new DeadLetterRoutes(fleet.Cluster, fleet.Letters)];
+}

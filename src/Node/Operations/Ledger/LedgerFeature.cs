@@ -1,0 +1,18 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.Ledger;
+
+/// <summary>What became of every line, and whether endpoints have it.</summary>
+internal sealed class LedgerFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [LedgerCommand.Create(), AuditCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+    [
+        new LedgerRoutes(fleet.Cluster, fleet.Time),
+        new ServiceRoutes(fleet.Cluster, fleet.Time),
+        new AuditRoutes(fleet.Cluster, fleet.Delivery, fleet.Time),
+    ];
+}

@@ -1,0 +1,14 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.LiveTail;
+
+/// <summary>Lines of all nodes as they are read.</summary>
+internal sealed class LiveTailFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [TailCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new LiveTailRoutes(fleet.Cluster, fleet.Time)];
+}

@@ -1,0 +1,20 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.Monitoring;
+
+/// <summary>What supervisors, scrapers and scripts ask of one node.</summary>
+internal sealed class MonitoringFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [HealthCommand.Create(), ReloadCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateRoutes(AdminContext node) =>
+    [
+        new HealthRoutes(node.Unready, node.Running, node.ReloadAsync, () => node.Delivery.SpoolTrouble),
+        new MetricsRoutes(node.Metrics),
+        new LogRoutes(node.Log),
+        new ComponentRoutes(node.All),
+        new AlloyRoutes(node.Running),
+    ];
+}

@@ -1,0 +1,21 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.Nodes;
+
+/// <summary>Nodes, shards and lanes: how they are, and steering them.</summary>
+internal sealed class NodesFeature : Feature
+{
+    /// <summary>The answers of somebody who can be asked back.</summary>
+    private static TextReader? Person => Console.IsInputRedirected ? null : Console.In;
+
+    public override IEnumerable<Command> CreateCommands() =>
+        [NodesCommand.Create(), ShardsCommand.Create(), LanesCommand.Create(Person), DrainCommand.Create(Person)];
+
+    public override IEnumerable<IAdminRoutes> CreateRoutes(AdminContext node) =>
+        [new LaneRoutes(node.Delivery), new CardinalityRoutes(node.Delivery)];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new ClusterRoutes(fleet.Cluster), new FileRoutes(fleet.Cluster)];
+}

@@ -1,0 +1,12 @@
+using Weir.Node.Features;
+
+namespace Weir.Node.Sources.Heroku;
+
+/// <summary>Takes log drains of Heroku.</summary>
+internal sealed class HerokuFeature : Feature
+{
+    public override ComponentMakers CreateMakers(ComponentContext node) => new()
+    {
+        ["loki.source.heroku"] = host => new HerokuSource(host, node.Positions),
+    };
+}

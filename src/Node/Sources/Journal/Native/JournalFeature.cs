@@ -1,0 +1,13 @@
+using Weir.Node.Features;
+
+namespace Weir.Node.Sources.Journal.Native;
+
+/// <summary>Reads the journal with the library of systemd.</summary>
+internal sealed class JournalFeature(AlloyStorage alloy) : Feature
+{
+    public override ComponentMakers CreateMakers(ComponentContext node) => new()
+    {
+        ["loki.source.journal"] = host => new JournalSource(
+            host, node.Positions, options => SystemdJournal.Open(options, node.Time)) { Alloy = alloy },
+    };
+}

@@ -1,0 +1,31 @@
+using Weir.Node.Cluster;
+using Weir.Node.Platform.Logging;
+using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Wiring;
+
+/// <summary>The parts of a node. They are their builder's, who disposes of them.</summary>
+/// <param name="Host">The tree of all that runs.</param>
+/// <param name="Running">Components, and what is shown beside them.</param>
+internal sealed record BuiltNode(
+    ProcessLog Log, IFleet Fleet, ClusterLinks Links, NodeDelivery Delivery, ClusterPart Cluster, OwnLogSource OwnLog,
+    ComponentFactory Factory, Graph Graph, Supervisor Host, Func<IReadOnlyList<ComponentState>> Running)
+{
+    /// <summary>Runs the components and the node's own log until the stop.</summary>
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(
+        WatchAsync("components", Graph.Supervisor.RunAsync(Graph.RunAsync, RestartPolicy.Forever, stop)),
+        WatchAsync("own log", Host.CreateChild("own log", "loop")
+            .RunAsync(OwnLog.RunAsync, RestartPolicy.Forever, stop)));
+
+    /// <summary>Waits for a task of the node. Its fault is logged at once, and ends nothing else.</summary>
+    public async Task WatchAsync(string name, Task task)
+    {
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (task.Exception?.InnerException is not ({ } fault and not OperationCanceledException)) return;
+        Log.Write(LogSeverity.Error, "node", "a task has failed, and the node goes on without it: restart the node",
+            new LogField("task", name), new LogField("error", $"{fault.GetType().Name}: {fault.Message}"));
+    }
+}

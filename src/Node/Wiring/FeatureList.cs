@@ -1,0 +1,63 @@
+using Weir.Node.Configuration;
+using Weir.Node.Destinations;
+using Weir.Node.Discovery;
+using Weir.Node.Docker;
+using Weir.Node.Features;
+using Weir.Node.Kubernetes;
+using Weir.Node.Metrics;
+using Weir.Node.OpenTelemetry;
+using Weir.Node.Operations;
+using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Ledger;
+using Weir.Node.Operations.LiveTail;
+using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Status;
+using Weir.Node.RabbitMq;
+using Weir.Node.RemoteConfig.Server;
+using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Firehose;
+using Weir.Node.Sources.Gelf;
+using Weir.Node.Sources.Heroku;
+using Weir.Node.Sources.Journal.Native;
+using Weir.Node.Sources.Push;
+using Weir.Node.Sources.Stdin;
+using Weir.Node.Sources.Syslog;
+
+namespace Weir.Node.Wiring;
+
+/// <summary>The features of Weir, a line each.</summary>
+/// <remarks>Checking and Migration build nodes of these, so they stand above the list.</remarks>
+internal static class FeatureList
+{
+    public static Feature[] Create(NodeTies ties) =>
+    [
+        new ConfigurationFeature(),
+        new RemoteConfigFeature(ties.Facts),
+        new RabbitMqFeature(ties.Cluster),
+
+        new FilesFeature(ties.Alloy),
+        new JournalFeature(ties.Alloy),
+        new SyslogFeature(),
+        new GelfFeature(),
+        new PushFeature(),
+        new HerokuFeature(),
+        new FirehoseFeature(),
+        new StdinFeature(ties.Stop),
+        new DockerFeature(ties.Alloy),
+        new KubernetesFeature(ties.Alloy),
+        new DiscoveryFeature(),
+        new ProcessingFeature(),
+        new MetricsFeature(),
+        new TelemetryFeature(),
+        new DestinationsFeature(),
+
+        new StatusFeature(),
+        new NodesFeature(),
+        new LedgerFeature(),
+        new DeadLettersFeature(),
+        new LiveTailFeature(),
+        new MonitoringFeature(),
+        new ViewsFeature(),
+    ];
+}

@@ -1,0 +1,97 @@
+using Weir.Node.Cluster;
+using Weir.Node.Operations.Status;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig;
+using Weir.Node.Spool;
+using Weir.Protocol.Batches;
+using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Wiring;
+
+/// <summary>Builds a node: that of <c>weir run</c>, and those of trials, which leave out what is optional.</summary>
+internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptions Spool)
+{
+    public LabelSets Labels { get; init; } = new();
+
+    public AdminAccess Access { get; init; } = new(new HttpBlockOptions());
+
+    public NodeTies Ties { get; init; } = new();
+
+    /// <summary>The one place where a node alone, a member of a cluster and a node with a broker differ.</summary>
+    public Func<NodeIdentity, SqliteSpool, IFleet> OpenFleet { get; init; } = (_, _) => new NoFleet();
+
+    /// <summary>Makes the client of a component's endpoint; null: one that pushes.</summary>
+    public Func<string, IEndpointOptions, IPushClient>? OpenEndpoint { get; init; }
+
+    /// <summary>Where the admin endpoint listens, once it does.</summary>
+    public Func<Uri> Address { get; init; } = () => new Uri("http://localhost/");
+
+    /// <summary>What is shown before the components.</summary>
+    public Func<IEnumerable<ComponentState>> Shown { get; init; } = () => [];
+
+    /// <summary>Keeps the configurations that a server gives. Null: it is a trial, of which nobody learns.</summary>
+    public string? ServedPath { get; init; }
+
+    /// <summary>Builds the node, lets it be used, and takes it apart from the bottom up: sources first.</summary>
+    /// <param name="use">Starts what it needs: nothing runs yet.</param>
+    /// <exception cref="IOException">The storage or the fleet cannot be opened.</exception>
+    public async Task<T> BuildAsync<T>(Func<BuiltNode, Task<T>> use)
+    {
+        var time = TimeProvider.System;
+        await using var spool = SqliteSpool.Open(Spool, new SpoolEvents(Log, Events.Metrics), time, Random.Shared);
+        var identity = NodeIdentity.ReadOrMake(Spool.Directory);
+        await using var fleet = OpenFleet(identity, spool);
+        await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
+        var links = fleet.Attach(delivery);
+
+        // The cluster tells others of the components, and components ask the cluster: this list stands between them.
+        List<Func<IEnumerable<ComponentState>>> shown = [Shown];
+        Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
+        var cluster = new ClusterPart(
+            identity, links, running, delivery, spool, Events, time, Address, Ties.Stop, FeatureList.Create(Ties));
+        var ties = ServedPath is null ? Ties : Ties with
+        {
+            Links = links,
+            Sharing = cluster.Participation.Members,
+            Facts = new NodeFacts(
+                identity.Id, ServedPath,
+                new OwnTrouble(cluster.Participation, RemotecfgOptions.BlockName, time).ReadAsync),
+        };
+
+        var own = new OwnLogSource(Log, Labels, time, Events.Metrics);
+        using var factory = new ComponentFactory(Log, own, Access, delivery, time, OpenEndpoint, ties);
+        await using var graph = new Graph(factory.Make, Labels, Events, time);
+        shown.AddRange(() => cluster.Shown, () => graph.Components);
+
+        var host = new Supervisor(Environment.MachineName, "host", Events, time);
+        host.Adopt(graph.Supervisor);
+        host.Adopt(delivery.Supervisor);
+        host.Adopt(cluster.Participation.Supervisor);
+        return await use(new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running));
+    }
+
+    /// <summary>The same in a folder that goes with the node: no position is kept.</summary>
+    /// <param name="name">Of the folder, after <c>weir-</c>.</param>
+    public async Task<T> TryOutAsync<T>(string name, Func<BuiltNode, Task<T>> use)
+    {
+        var folder = Directory.CreateTempSubdirectory($"weir-{name}-");
+        try
+        {
+            return await (this with { Spool = Spool with { Directory = folder.FullName } }).BuildAsync(use);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>For a trial that runs no source.</summary>
+    public static NodeBuilder Bare(ProcessLog log) =>
+        new(log, new NodeEvents(log, new MetricRegistry()), new SpoolOptions { Directory = "" });
+}

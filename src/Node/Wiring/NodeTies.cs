@@ -1,0 +1,28 @@
+using Weir.Node.Cluster;
+using Weir.Node.RabbitMq;
+using Weir.Node.RemoteConfig;
+using Weir.Node.Sources;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Wiring;
+
+/// <summary>What ties components to the process and the fleet that they run in. A trial has none of it.</summary>
+internal sealed record NodeTies
+{
+    /// <summary>What sources go on from where they have no positions yet.</summary>
+    public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
+
+    /// <summary>Ends the run, as SIGTERM does.</summary>
+    public Action Stop { get; init; } = () => { };
+
+    /// <summary>The block that the node was started with.</summary>
+    public ClusterBlockOptions? Cluster { get; init; }
+
+    public ClusterLinks Links { get; init; } = new();
+
+    /// <summary>Who does the work of clustered components; null: this node does it all.</summary>
+    public IWorkSharing? Sharing { get; init; }
+
+    /// <summary>What a server of configurations is told.</summary>
+    public NodeFacts Facts { get; init; } = NodeFacts.None;
+}

@@ -1,0 +1,22 @@
+using Weir.Node.Features;
+using Weir.Routing.Pipeline.Enriching;
+using Weir.Routing.Pipeline.Process;
+using Weir.Routing.Pipeline.Relabeling;
+using Weir.Routing.Pipeline.Secrets;
+using Weir.Routing.Pipeline.Stages;
+
+namespace Weir.Node.Wiring;
+
+/// <summary>What changes lines on their way. All of it is in Routing; a node adds files and chance.</summary>
+internal sealed class ProcessingFeature : Feature
+{
+    public override ComponentMakers CreateMakers(ComponentContext node) => new()
+    {
+        ["loki.enrich"] = host => new EnrichComponent(host),
+        ["loki.process"] = host => new ProcessComponent(
+            host, new StageProcess(File.ReadAllBytes, Environment.GetEnvironmentVariable)),
+        ["loki.relabel"] = host => new LokiRelabelComponent(host),
+        ["loki.secretfilter"] = host => new SecretFilterComponent(
+            host, File.ReadAllBytes, new Random(Random.Shared.Next())),
+    };
+}
