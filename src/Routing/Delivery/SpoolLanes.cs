@@ -22,7 +22,7 @@ internal sealed class SpoolLanes(
         if (fragment.Endpoints is not [LaneKey.Writers]
             || context.Cluster!.EndpointsOf(destination) is not [_, ..] endpoints) return;
         lock (gate)
-            if (!HasWaiting(LaneKey.Writers) && !HasWaiting(LaneKey.Broker)) fragment.Endpoints = endpoints;
+            if (!Array.Exists(Carrier.Placeholders, HasWaiting)) fragment.Endpoints = endpoints;
 
         bool HasWaiting(string endpoint) =>
             All.GetValueOrDefault(new LaneKey(destination, endpoint, tenant, partition)) is { IsEmpty: false };

@@ -16,6 +16,8 @@ public sealed record ClusterRoute(IBroker Broker, ShardNames Names, string Node,
     /// <summary>The starts of this node, for the epochs of its fragments.</summary>
     public FragmentEpochs Epochs { get; init; } = new([]);
 
+    internal override string Placeholder => LaneKey.Broker;
+
     internal override LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random) =>
         new LaneForwarder(lane, this, context, random);
 }

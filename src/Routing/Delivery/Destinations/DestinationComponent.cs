@@ -171,16 +171,11 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private static string? TroubleOf(LaneStatus lane) => lane.State switch
     {
         LaneState.Misconfigured => $"{lane.LastError}; nothing is lost",
-        // Of a lane to the writers of a cluster. Weir's own words have their remedy.
-        LaneState.Retrying when lane.Lane.Endpoint is ['@', ..] and not LaneKey.Broker =>
-            $"{lane.LastError}; nothing is lost",
-        LaneState.Orphaned when lane.BacklogFragments > 0 && lane.Lane.Endpoint is ['@', ..] and not LaneKey.Broker =>
-            $"{lane.BacklogFragments} fragments wait for an endpoint of a cluster that has it no more, or that this "
-            + "node has left; give the writers that endpoint, join again, or discard them",
+        LaneState.Retrying when Carrier.Of(lane.Lane) is { NamesRemedy: true } => $"{lane.LastError}; nothing is lost",
         LaneState.Retrying => $"{lane.LastError}; see whether the endpoint runs and what its log says; "
             + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} wait in the spool until it answers",
-        LaneState.Orphaned when lane.BacklogFragments > 0 && lane.Lane.Endpoint == LaneKey.Broker =>
-            $"{lane.BacklogFragments} fragments wait for the broker that this node had; start it with that broker",
+        LaneState.Orphaned when lane.BacklogFragments > 0 && Carrier.Of(lane.Lane) is { } carrier =>
+            $"{lane.BacklogFragments} fragments wait for {carrier.WhenGone}",
         LaneState.Orphaned when lane.BacklogFragments > 0 =>
             $"no endpoint has this name, and {lane.BacklogFragments} fragments wait for it; name an endpoint so, "
             + "or discard them",

@@ -96,7 +96,7 @@ internal sealed class OpenFragment
         var facts = new FragmentFacts(_used, _entries, _lineBytes, _timestampMin, _timestampMax);
         // Endpoints of OTLP take it uncompressed, so it is kept for a push that follows at once.
         var isKept = isTelemetry
-            && endpoints.Any(endpoint => endpoint is not (LaneKey.Broker or LaneKey.Writers or LaneKey.Decision));
+            && endpoints.Any(endpoint => endpoint != LaneKey.Decision && !Carrier.Placeholders.Contains(endpoint));
         var fragment = new Fragment(key, endpoints, facts, block)
         {
             Rented = block.Array, Source = source, Streams = _streams.Take(),

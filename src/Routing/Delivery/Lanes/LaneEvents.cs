@@ -64,9 +64,7 @@ internal sealed class LaneEvents(NodeEvents node)
         {
             LaneState.Misconfigured => "the endpoint refuses this node; nothing is lost",
             LaneState.Throttled => "the endpoint limits the rate; this lane waits",
-            _ when lane.Endpoint == LaneKey.Broker =>
-                "the broker does not take fragments; they wait in the spool",
-            _ when lane.Endpoint.StartsWith('@') => "the writers do not take fragments; they wait in the spool",
+            _ when Carrier.Of(lane) is { } carrier => $"{carrier.Refusal}; they wait in the spool",
             _ => $"the endpoint does not take {FragmentKinds.ContentOf(lane.Destination)}; they wait in the spool",
         };
         node.Log.Write(severity, lane.Destination, message, new("endpoint", lane.Endpoint), new("tenant", lane.Tenant),

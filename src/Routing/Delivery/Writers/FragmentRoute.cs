@@ -7,7 +7,7 @@ namespace Weir.Routing.Delivery.Writers;
 public abstract record FragmentRoute
 {
     /// <summary>The endpoint that builders seal fragments for.</summary>
-    internal virtual string Placeholder => LaneKey.Broker;
+    internal abstract string Placeholder { get; }
 
     /// <summary>Whose such fragments are when they are stored; empty: they stay the placeholder's.</summary>
     internal virtual IReadOnlyList<string> EndpointsOf(string destination) => [];

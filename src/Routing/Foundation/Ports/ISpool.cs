@@ -24,7 +24,7 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     internal const string Writers = "@writers";
 
     /// <summary>Its fragments are for a destination as a whole.</summary>
-    internal bool IsUnassigned => Endpoint is Writers or Broker;
+    internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
 }
 
 /// <summary>What is known of a fragment without decoding it.</summary>

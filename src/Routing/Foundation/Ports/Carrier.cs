@@ -1,0 +1,33 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Foundation.Ports;
+
+/// <summary>Who takes the fragments of a lane in the place of an endpoint: all that delivery knows of it.</summary>
+/// <remarks>It follows from the lane's name, not from the node's route: a spool outlasts a change of the fleet.
+/// </remarks>
+/// <param name="Refusal">Says that it does not take fragments.</param>
+/// <param name="WhenGone">What fragments wait for when the node has it no more, and what to do.</param>
+/// <param name="NamesRemedy">Its errors are Weir's own words, which say what to do.</param>
+/// <param name="Outcome">What the ledger says of the entries that it has taken.</param>
+internal sealed record Carrier(string Refusal, string WhenGone, bool NamesRemedy, string Outcome)
+{
+    private static readonly Carrier Broker = new(
+        "the broker does not take fragments", "the broker that this node had; start it with that broker",
+        NamesRemedy: false, LedgerOutcome.HandedOver);
+
+    private static readonly Carrier Writers = new(
+        "the writers do not take fragments",
+        "an endpoint of a cluster that has it no more, or that this node has left; give the writers that endpoint, "
+        + "join again, or discard them", NamesRemedy: true, LedgerOutcome.Delivered);
+
+    /// <summary>Names of the lanes whose fragments are for a destination as a whole.</summary>
+    public static readonly string[] Placeholders = [LaneKey.Writers, LaneKey.Broker];
+
+    /// <returns>Null for an endpoint of this node's configuration.</returns>
+    public static Carrier? Of(in LaneKey lane) => lane.Endpoint switch
+    {
+        LaneKey.Broker => Broker,
+        ['@', ..] => Writers,
+        _ => null,
+    };
+}
