@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Docker;
 
@@ -80,7 +81,7 @@ public static class TailTargets
     /// fingerprint.</summary>
     private static ulong Fingerprint(IReadOnlyDictionary<string, string> target)
     {
-        var hash = 14695981039346656037UL;
+        var hash = Fnv1a.Start;
         foreach (var (name, value) in target.OrderBy(label => label.Key, StringComparer.Ordinal))
         {
             hash = Add(hash, name);
@@ -89,10 +90,7 @@ public static class TailTargets
 
         return hash;
 
-        static ulong Add(ulong hash, string text)
-        {
-            foreach (var unit in System.Text.Encoding.UTF8.GetBytes(text)) hash = (hash ^ unit) * 1099511628211UL;
-            return (hash ^ 0xff) * 1099511628211UL;
-        }
+        static ulong Add(ulong hash, string text) =>
+            Fnv1a.Add(Fnv1a.Add(hash, System.Text.Encoding.UTF8.GetBytes(text)), 0xff);
     }
 }

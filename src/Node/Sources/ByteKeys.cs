@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Sources;
 
@@ -15,13 +15,5 @@ internal sealed class ByteKeys : IEqualityComparer<byte[]>, IAlternateEqualityCo
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 
-    /// <summary>FNV-1a over eight bytes at a time: names and keys are short, and come 20 times an entry.</summary>
-    public int GetHashCode(ReadOnlySpan<byte> key)
-    {
-        var hash = 14695981039346656037UL ^ (ulong)key.Length;
-        for (; key.Length >= 8; key = key[8..])
-            hash = (hash ^ BinaryPrimitives.ReadUInt64LittleEndian(key)) * 1099511628211UL;
-        foreach (var unit in key) hash = (hash ^ unit) * 1099511628211UL;
-        return (int)(hash ^ (hash >> 32));
-    }
+    public int GetHashCode(ReadOnlySpan<byte> key) => (int)TableHash.Of(key, 0);
 }

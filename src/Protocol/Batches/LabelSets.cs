@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Protocol.Batches;
 
@@ -79,7 +80,7 @@ public sealed class LabelSets
     /// good.</summary>
     private static ulong HashOf(Label[] labels)
     {
-        var hash = 14695981039346656037UL;
+        var hash = Fnv1a.Start;
         foreach (var (name, value) in labels)
         {
             hash = Add(hash, name);
@@ -91,10 +92,6 @@ public sealed class LabelSets
         hash ^= hash >> 33;
         return hash;
 
-        static ulong Add(ulong hash, string text)
-        {
-            foreach (var unit in text) hash = (hash ^ unit) * 1099511628211UL;
-            return (hash ^ 0xffff_ffffUL) * 1099511628211UL;
-        }
+        static ulong Add(ulong hash, string text) => Fnv1a.Add(Fnv1a.Add(hash, text), 0xffff_ffff);
     }
 }

@@ -1,3 +1,5 @@
+using Weir.Protocol.Checksums;
+
 namespace Weir.Routing.Delivery.Cardinality;
 
 /// <summary>The values of one label of a tenant: each of them up to the budget, beyond it only how many there
@@ -33,8 +35,7 @@ internal sealed class LabelValues(int budget)
     /// <summary>FNV-1a with a final mix, so that all bits count.</summary>
     private static ulong HashOf(string text)
     {
-        var hash = 14695981039346656037UL;
-        foreach (var unit in text) hash = (hash ^ unit) * 1099511628211UL;
+        var hash = Fnv1a.Add(Fnv1a.Start, text);
         hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccdUL;
         hash = (hash ^ (hash >> 33)) * 0xc4ceb9fe1a85ec53UL;
         return hash ^ (hash >> 33);

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using Weir.Protocol.Checksums;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -43,13 +44,9 @@ public sealed class LanePauses(TimeProvider time)
     /// <returns>16 hexadecimal digits: FNV-1a over the three, parted by zero.</returns>
     public static string IdOf(string destination, string endpoint, string tenant)
     {
-        var hash = 14695981039346656037UL;
+        var hash = Fnv1a.Start;
         foreach (var part in (ReadOnlySpan<string>)[destination, endpoint, tenant])
-        {
-            foreach (var unit in part) hash = (hash ^ unit) * 1099511628211UL;
-            hash *= 1099511628211UL;
-        }
-
+            hash = Fnv1a.Add(Fnv1a.Add(hash, part), 0UL);
         return hash.ToString("x16", CultureInfo.InvariantCulture);
     }
 

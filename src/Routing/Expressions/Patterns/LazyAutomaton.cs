@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Routing.Expressions.Patterns;
 
@@ -242,12 +244,7 @@ internal sealed class LazyAutomaton
 
         public int GetHashCode([DisallowNull] int[] state) => GetHashCode(state.AsSpan());
 
-        public int GetHashCode(ReadOnlySpan<int> state)
-        {
-            var hash = 14695981039346656037UL;
-            foreach (var number in state) hash = (hash ^ (uint)number) * 1099511628211UL;
-            return (int)(hash ^ hash >> 32);
-        }
+        public int GetHashCode(ReadOnlySpan<int> state) => (int)TableHash.Of(MemoryMarshal.AsBytes(state), 0);
 
         public int[] Create(ReadOnlySpan<int> state) => state.ToArray();
     }

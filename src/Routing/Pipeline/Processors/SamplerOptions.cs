@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Pipeline.Ottl;
@@ -155,9 +156,8 @@ internal sealed class SamplerStep(SamplerOptions options) : ITelemetryStep
     /// <summary>FNV-1a of the seed and the source: what the collector takes, so that several of them agree.</summary>
     private uint HashOf(ReadOnlySpan<byte> source)
     {
-        var hash = 2166136261u;
-        for (var i = 0; i < sizeof(uint); i++) hash = (hash ^ (byte)(options.HashSeed >> (8 * i))) * 16777619u;
-        foreach (var one in source) hash = (hash ^ one) * 16777619u;
-        return hash;
+        Span<byte> seed = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(seed, options.HashSeed);
+        return Fnv1a.Add32(Fnv1a.Add32(Fnv1a.Start32, seed), source);
     }
 }

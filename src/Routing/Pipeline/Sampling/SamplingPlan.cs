@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Pipeline.Ottl;
 
@@ -160,9 +161,6 @@ public sealed class SamplingPlan
     {
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128BigEndian(bytes, id);
-        var hash = 14695981039346656037UL;
-        foreach (var one in salt) hash = (hash ^ one) * 1099511628211UL;
-        foreach (var one in bytes) hash = (hash ^ one) * 1099511628211UL;
-        return hash;
+        return Fnv1a.Add(Fnv1a.Add(Fnv1a.Start, salt), bytes);
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
@@ -96,10 +97,5 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
     }
 
     /// <summary>FNV-1a of the 16 bytes that Go keeps of any address.</summary>
-    private static uint HashOf(IPAddress address)
-    {
-        var hash = 2166136261;
-        foreach (var part in address.MapToIPv6().GetAddressBytes()) hash = unchecked((hash ^ part) * 16777619);
-        return hash;
-    }
+    private static uint HashOf(IPAddress address) => Fnv1a.Add32(Fnv1a.Start32, address.MapToIPv6().GetAddressBytes());
 }
