@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Store;
 
@@ -44,16 +44,11 @@ internal sealed record StoreSeries(IReadOnlyDictionary<string, string> Labels, d
             json.WriteStartArray();
             // Seconds, with milliseconds as a fraction where there are some.
             json.WriteNumberValue(steps[i] / UnixNanoseconds.PerMillisecond / 1000m);
-            json.WriteStringValue(TextOf(Values[i]));
+            json.WriteStringValue(MetricText.Number(Values[i]));
             json.WriteEndArray();
         }
 
         if (isMatrix) json.WriteEndArray();
         json.WriteEndObject();
     }
-
-    private static string TextOf(double value) =>
-        double.IsPositiveInfinity(value) ? "+Inf"
-        : double.IsNegativeInfinity(value) ? "-Inf"
-        : value.ToString("R", CultureInfo.InvariantCulture);
 }

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Bridges;
 
 namespace Weir.Node.Platform.Logging;
 
@@ -120,12 +121,7 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         if (suppressed > 0) Pair("suppressed", suppressed.ToString(CultureInfo.InvariantCulture));
     }
 
-    private void Pair(string key, string value)
-    {
-        _line.Append(' ').Append(key).Append('=');
-        if (value.Length > 0 && !value.AsSpan().ContainsAny(QuoteNeeded)) _line.Append(value);
-        else _line.Append('"').Append(JsonText.Encoder.Encode(value)).Append('"');
-    }
+    private void Pair(string key, string value) => LogfmtText.Append(_line, key, value);
 
     private void RenderJson(
         LogSeverity severity, string component, string message, ReadOnlySpan<LogField> fields, int suppressed)
@@ -158,10 +154,6 @@ public sealed class ProcessLog(TextWriter output, TimeProvider time) : IProcessL
         LogSeverity.Warn => "warn",
         _ => "error",
     };
-
-    private static readonly SearchValues<char> QuoteNeeded = SearchValues.Create(
-        " \"=\\\u0000\u0001\u0002\u0003\u0004\u0005\u0006\u0007\b\t\n\u000b\f\r\u000e\u000f\u0010\u0011\u0012\u0013"
-        + "\u0014\u0015\u0016\u0017\u0018\u0019\u001a\u001b\u001c\u001d\u001e\u001f\u007f");
 
     /// <summary>How many lines of one kind may still be written in this window.</summary>
     private sealed class Budget

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Values;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Expressions.Templates;
 
@@ -120,31 +121,7 @@ internal static class TemplateValues
     };
 
     /// <summary>The shortest digits; an exponent from 1e6 up and below 1e-4, as Go's <c>%v</c>.</summary>
-    public static string Print(double number)
-    {
-        if (double.IsNaN(number)) return "NaN";
-        if (double.IsInfinity(number)) return number > 0 ? "+Inf" : "-Inf";
-        var parts = Math.Abs(number).ToString("R", CultureInfo.InvariantCulture).Split('E');
-        var dot = parts[0].IndexOf('.', StringComparison.Ordinal);
-        var all = parts[0].Replace(".", "", StringComparison.Ordinal);
-        var exponent = (dot < 0 ? parts[0].Length : dot) - 1
-            + (parts.Length > 1 ? int.Parse(parts[1], CultureInfo.InvariantCulture) : 0);
-        var digits = all.TrimStart('0');
-        exponent -= all.Length - digits.Length;
-        digits = digits.TrimEnd('0');
-        var sign = double.IsNegative(number) ? "-" : "";
-        if (digits.Length == 0) return sign + "0";
-        if (exponent is < -4 or >= 6)
-        {
-            var mantissa = digits.Length > 1 ? digits[0] + "." + digits[1..] : digits;
-            return sign + mantissa + (exponent < 0 ? "e-" : "e+")
-                + Math.Abs(exponent).ToString("D2", CultureInfo.InvariantCulture);
-        }
-
-        if (exponent < 0) return sign + "0." + new string('0', -exponent - 1) + digits;
-        return sign + (digits.Length <= exponent + 1
-            ? digits.PadRight(exponent + 1, '0') : digits[..(exponent + 1)] + "." + digits[(exponent + 1)..]);
-    }
+    public static string Print(double number) => GoNumber.Shortest(number, plainMax: 6);
 
     private static IEnumerable<(object? Key, object? Value)> Count(long count)
     {

@@ -18,7 +18,7 @@ internal static class LogfmtText
     public static void Append(StringBuilder line, string key, string value)
     {
         if (line.Length > 0) line.Append(' ');
-        var isPlain = value.Length > 0 && !value.Any(letter => letter is <= ' ' or '"' or '=' or '\\');
+        var isPlain = value.Length > 0 && !value.Any(letter => letter is <= ' ' or '"' or '=' or '\\' or '\x7f');
         line.Append(key.Replace(' ', '_')).Append('=')
             .Append(isPlain ? value : Quote(value));
     }

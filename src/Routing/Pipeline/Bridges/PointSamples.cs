@@ -4,7 +4,7 @@ using Weir.Protocol.Otlp;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
-using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Ottl;
 
 namespace Weir.Routing.Pipeline.Bridges;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Weir.Protocol.Otlp;
-using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Ottl;
 

@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Scraping;
 

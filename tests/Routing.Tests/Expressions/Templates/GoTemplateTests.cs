@@ -53,6 +53,7 @@ public sealed class GoTemplateTests
     [InlineData("{{ print 1 2 \"a\" \"b\" 3 }}", "1 2ab3")]
     [InlineData("{{ html \"<a&'\\\"é>\" }} {{ urlquery \"a b&\" }}", "&lt;a&amp;&#39;&#34;é&gt; a+b%26")]
     [InlineData("{{ printf \"%d|%5d|%-5d|%05d|%x|%+d\" 42 42 42 42 255 1 }}", "42|   42|42   |00042|ff|+1")]
+    [InlineData("{{ printf \"%#x|%.3d|%o|%b|%.1E\" 255 7 8 5 1e-120 }}", "0xff|007|10|101|1.0E-120")]
     [InlineData("{{ printf \"%.2f|%8.3f|%e|%v\" 1.005 3.14159 12345.678 .f }}", "1.00|   3.142|1.234568e+04|1.5")]
     [InlineData("{{ printf \"%q %s %5s|%-5s|%.2s %t %% %c\" \"a\\n\" \"b\" \"c\" \"d\" \"éfg\" true 233 }}",
         "\"a\\n\" b     c|d    |éf true % é")]

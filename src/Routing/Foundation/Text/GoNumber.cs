@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Weir.Routing.Configuration.Values;
+namespace Weir.Routing.Foundation.Text;
 
 /// <summary>Writes doubles as Go does.</summary>
 internal static class GoNumber
