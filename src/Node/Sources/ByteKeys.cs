@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Weir.Protocol.Checksums;
 
 namespace Weir.Node.Sources;
@@ -15,5 +16,13 @@ internal sealed class ByteKeys : IEqualityComparer<byte[]>, IAlternateEqualityCo
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 
-    public int GetHashCode(ReadOnlySpan<byte> key) => (int)TableHash.Of(key, 0);
+    /// <summary>FNV-1a over eight bytes at a time: names and keys are short, and come 20 times an entry. XXH3 takes up
+    /// to twice as long for them.</summary>
+    public int GetHashCode(ReadOnlySpan<byte> key)
+    {
+        var hash = Fnv1a.Start ^ (ulong)key.Length;
+        for (; key.Length >= 8; key = key[8..]) hash = Fnv1a.Add(hash, BinaryPrimitives.ReadUInt64LittleEndian(key));
+        hash = Fnv1a.Add(hash, key);
+        return (int)(hash ^ (hash >> 32));
+    }
 }

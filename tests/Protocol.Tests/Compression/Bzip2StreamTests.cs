@@ -58,6 +58,20 @@ public sealed class Bzip2StreamTests
         });
     }
 
+    [Fact]
+    public void A_disk_that_fails_is_no_damage_of_the_file()
+    {
+        using var stream = new Bzip2Stream(new FailingDisk(Convert.FromBase64String(Small)[..20]));
+
+        Assert.Equal("the disk", Assert.Throws<IOException>(() => stream.CopyTo(Stream.Null)).Message);
+    }
+
+    private sealed class FailingDisk(byte[] readable) : MemoryStream(readable)
+    {
+        public override int Read(Span<byte> buffer) =>
+            Position < Length ? base.Read(buffer) : throw new IOException("the disk");
+    }
+
     private static byte[] Decompress(byte[] compressed)
     {
         using var stream = new Bzip2Stream(new MemoryStream(compressed));

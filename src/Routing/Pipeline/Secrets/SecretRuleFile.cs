@@ -1,6 +1,13 @@
+using Tomlyn;
+using Tomlyn.Model;
+using Tomlyn.Parsing;
 using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Secrets;
+
+/// <summary>A file of rules is refused.</summary>
+/// <param name="message">Begins with the line, where one is at fault.</param>
+public sealed class SecretRuleException(string message) : Exception(message);
 
 /// <summary>Rules in the format of Gitleaks. What concerns files and commits has no meaning for lines and is passed
 /// over.</summary>
@@ -9,7 +16,7 @@ internal static class SecretRuleFile
     /// <exception cref="SecretRuleException">It cannot be used.</exception>
     public static SecretFinder Parse(string text)
     {
-        var file = TomlReader.Parse(text);
+        var file = Read(text);
         var extend = Table(file, "extend");
         if (extend?.ContainsKey("path") == true)
             throw new SecretRuleException("extend.path is not supported: write the rules into one file");
@@ -35,8 +42,28 @@ internal static class SecretRuleFile
             : throw new SecretRuleException("it has no rules; [extend] with useDefault = true takes the built-in ones");
     }
 
+    private static TomlTable Read(string text)
+    {
+        try
+        {
+            var file = TomlSerializer.Deserialize<TomlTable>(text)!;
+            SyntaxParser.ParseStrict(text); // only this one refuses a name that is given twice
+            return file;
+        }
+        catch (TomlException wrong)
+        {
+            var reason = (wrong.Diagnostics.FirstOrDefault()?.Message ?? wrong.Message).Split(" Change Toml")[0];
+            var hint = reason.Contains("escape", StringComparison.Ordinal) ? "; patterns stand in ''' … '''" : "";
+            throw new SecretRuleException(wrong.Line is { } line ? $"line {line}: {reason}{hint}" : reason);
+        }
+        catch (ArgumentOutOfRangeException) // of the library, when it words an error about what is no character
+        {
+            throw new SecretRuleException("a string ends in a backslash, or has an escape that is no character");
+        }
+    }
+
     /// <summary>Adds a rule, or changes the one with its id.</summary>
-    private static void Take(Dictionary<string, object> table, List<SecretRule> rules)
+    private static void Take(TomlTable table, List<SecretRule> rules)
     {
         if (Text(table, "id") is not { Length: > 0 } id) throw new SecretRuleException("a rule has no id");
         var at = rules.FindIndex(rule => rule.Id == id);
@@ -64,7 +91,7 @@ internal static class SecretRuleFile
         else rules.Add(changed);
     }
 
-    private static SecretException? ReadException(Dictionary<string, object> table, string owner)
+    private static SecretException? ReadException(TomlTable table, string owner)
     {
         var patterns = Texts(table, "regexes").Select(regex => Compile(regex, owner)).ToList();
         var words = Texts(table, "stopwords");
@@ -88,55 +115,57 @@ internal static class SecretRuleFile
             ? regex : throw new SecretRuleException($"{owner}: {error}");
 
     // The older form is one table, the newer a list of them.
-    private static IEnumerable<Dictionary<string, object>> Exceptions(Dictionary<string, object> table)
+    private static IEnumerable<TomlTable> Exceptions(TomlTable table)
     {
         if (Table(table, "allowlist") is { } one) yield return one;
         foreach (var list in Tables(table, "allowlists")) yield return list;
     }
 
-    private static object? Get(Dictionary<string, object>? table, string name)
+    private static object? Get(TomlTable? table, string name)
     {
         foreach (var (key, value) in table ?? [])
             if (key.Equals(name, StringComparison.OrdinalIgnoreCase)) return value;
         return null;
     }
 
-    private static Dictionary<string, object>? Table(Dictionary<string, object> table, string name) =>
+    private static TomlTable? Table(TomlTable table, string name) =>
         Get(table, name) switch
         {
-            null or List<object> => null,
-            Dictionary<string, object> found => found,
+            null or IEnumerable<object?> => null,
+            TomlTable found => found,
             _ => throw new SecretRuleException($"\"{name}\" is no table"),
         };
 
-    private static List<Dictionary<string, object>> Tables(Dictionary<string, object> table, string name) =>
+    private static List<TomlTable> Tables(TomlTable table, string name) =>
         Get(table, name) switch
         {
-            null or Dictionary<string, object> => [],
-            List<object> list when list.All(item => item is Dictionary<string, object>) =>
-                [.. list.Cast<Dictionary<string, object>>()],
+            null or TomlTable => [],
+            IEnumerable<object?> list when list.All(item => item is TomlTable) => [.. list.Cast<TomlTable>()],
             _ => throw new SecretRuleException($"\"{name}\" is no list of tables"),
         };
 
-    private static List<string> Texts(Dictionary<string, object>? table, string name) => Get(table, name) switch
+    private static List<string> Texts(TomlTable? table, string name) => Get(table, name) switch
     {
         null => [],
-        List<object> list when list.All(item => item is string) => [.. list.Cast<string>()],
+        IEnumerable<object?> list when list.All(item => item is string) => [.. list.Cast<string>()],
         _ => throw new SecretRuleException($"\"{name}\" is no list of strings"),
     };
 
-    private static string? Text(Dictionary<string, object> table, string name) => Get(table, name) switch
+    private static string? Text(TomlTable table, string name) => Get(table, name) switch
     {
         null => null,
         string text => text,
         _ => throw new SecretRuleException($"\"{name}\" is no string"),
     };
 
-    private static double Number(Dictionary<string, object> table, string name) =>
-        Get(table, name) is double number and >= 0 and < 1000 ? number
-            : throw new SecretRuleException($"\"{name}\" is no such number");
+    private static double Number(TomlTable table, string name) => Get(table, name) switch
+    {
+        long whole and >= 0 and < 1000 => whole,
+        double number and >= 0 and < 1000 => number,
+        _ => throw new SecretRuleException($"\"{name}\" is no such number"),
+    };
 
-    private static bool Flag(Dictionary<string, object> table, string name) => Get(table, name) switch
+    private static bool Flag(TomlTable table, string name) => Get(table, name) switch
     {
         null => false,
         bool flag => flag,

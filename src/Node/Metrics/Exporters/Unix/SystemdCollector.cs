@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using Tmds.DBus.Protocol;
 using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
@@ -17,6 +18,7 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly string[] States = ["active", "activating", "deactivating", "inactive", "failed"];
+    private static readonly string[] OfManager = ["Version", "Virtualization", "SystemState"];
 
     private static readonly Family UnitState = Family.Gauge("node_systemd_unit_state", "Systemd unit");
     private static readonly Family Units = Family.Gauge("node_systemd_units", "Summary of systemd unit states");
@@ -62,10 +64,10 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
         .. options.StartTime ? [StartTime] : Array.Empty<UnitProperty>(), .. options.TaskMetrics ? Tasks : [],
     ];
 
-    private readonly List<(string Name, string State)> _units = [];
-    private readonly List<(string Unit, UnitProperty Property)> _asked = [];
-    private byte[]?[] _manager = [];
-    private byte[]?[] _answers = [];
+    private List<Unit> _units = [];
+    private List<(Unit Unit, UnitProperty Property)> _asked = [];
+    private VariantValue[] _manager = [];
+    private VariantValue[] _answers = [];
     private int[] _counts = [];
 
     public async ValueTask PrepareAsync(CancellationToken cancel)
@@ -96,13 +98,13 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
         var types = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var i = 0; i < _asked.Count; i++)
         {
-            var (unit, property) = _asked[i];
+            var (unit, property) = (_asked[i].Unit.Name, _asked[i].Property);
             if (property.Family is null) types[unit] = TextOf(_answers[i]);
             else if (NumberOf(_answers[i]) is { } value)
                 page.Add(property.Family, value * property.Scale, ("name", unit));
         }
 
-        foreach (var (name, current) in _units)
+        foreach (var (name, _, current, _) in _units)
         {
             var type = types.GetValueOrDefault(name, "");
             foreach (var state in States)
@@ -118,73 +120,63 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
         var inHost = host.Root + Socket;
         var address = Path.Exists(inHost) ? inHost : Socket;
         if (!Path.Exists(address)) throw new IOException($"there is no {Socket}: a container needs it mounted");
-        using var bus = await SystemBus.ConnectAsync(address, Service, cancel);
-        _manager = await bus.CallAsync(
-        [
-            BusCall.Get(ManagerPath, ManagerInterface, "Version"),
-            BusCall.Get(ManagerPath, ManagerInterface, "Virtualization"),
-            BusCall.Get(ManagerPath, ManagerInterface, "SystemState"),
-            new BusCall(ManagerPath, ManagerInterface, "ListUnits"),
-        ], cancel);
-        var calls = new List<BusCall>();
-        ReadUnits(_manager[3] ?? throw new IOException("systemd does not tell its units"), calls);
-        _answers = await bus.CallAsync(calls, cancel);
+        using var bus = new SystemBus(address, Service);
+        await bus.ConnectAsync(cancel);
+        _manager = await Task.WhenAll(
+            OfManager.Select(name => bus.GetAsync(ManagerPath, ManagerInterface, name, cancel)));
+        Take(await bus.CallAsync(ManagerPath, ManagerInterface, "ListUnits", [], ReadUnits, cancel)
+            ?? throw new IOException("systemd does not tell its units"));
+        _answers = await Task.WhenAll(_asked.Select(one =>
+            bus.GetAsync(one.Unit.Path, $"{Service}.{one.Property.Interface}", one.Property.Name, cancel)));
     }
 
-    /// <summary>Reads an array of ten fields a unit, and notes what else is to be asked of each.</summary>
-    private void ReadUnits(byte[] list, List<BusCall> calls)
+    /// <summary>Reads an array of ten fields a unit.</summary>
+    private static List<Unit> ReadUnits(Message answer, object? state)
     {
-        _units.Clear();
-        _asked.Clear();
-        _counts = new int[States.Length];
-        var reader = new BusReader(list);
-        for (var end = reader.ReadArray(alignment: 8); reader.IsBefore(end);)
+        var units = new List<Unit>();
+        var reader = answer.GetBodyReader();
+        for (var end = reader.ReadArrayStart(DBusType.Struct); reader.HasNext(end);)
         {
-            reader.Align(8);
             var name = reader.ReadString();
             reader.ReadString(); // description
-            var isLoaded = reader.ReadString() == "loaded";
-            var state = reader.ReadString();
+            var (isLoaded, active) = (reader.ReadString() == "loaded", reader.ReadString());
             reader.ReadString(); // a finer state
             reader.ReadString(); // the unit that it follows
-            var path = reader.ReadString();
+            units.Add(new Unit(name, isLoaded, active, reader.ReadObjectPathAsString()));
             reader.ReadUInt32(); // a job, its kind and its path
             reader.ReadString();
-            reader.ReadString();
-            if (Array.IndexOf(States, state) is >= 0 and var known) _counts[known]++;
-            if (!isLoaded || !_filter.Takes(name)) continue;
-            _units.Add((name, state));
-            foreach (var property in _properties)
-            {
-                // Of a unit that has ended, the time would be that of its last start.
-                var hasNone = property == StartTime && state != "active";
-                if (hasNone || !name.EndsWith(property.Ending, StringComparison.Ordinal)) continue;
-                _asked.Add((name, property));
-                calls.Add(BusCall.Get(path, $"{Service}.{property.Interface}", property.Name));
-            }
+            reader.ReadObjectPathAsString();
         }
+
+        return units;
     }
 
-    private static string TextOf(byte[]? variant)
+    /// <summary>Counts the units, and notes what else is to be asked of each.</summary>
+    private void Take(List<Unit> units)
     {
-        if (variant is null) return "";
-        var reader = new BusReader(variant);
-        return reader.ReadSignature() == "s" ? reader.ReadString() : "";
+        _counts = [.. States.Select(state => units.Count(unit => unit.State == state))];
+        _units = units.FindAll(unit => unit.IsLoaded && _filter.Takes(unit.Name));
+        _asked =
+        [
+            .. from unit in _units
+            from property in _properties
+            where unit.Name.EndsWith(property.Ending, StringComparison.Ordinal)
+            where property != StartTime || unit.State == "active" // else it would be the time of its last start
+            select (unit, property),
+        ];
     }
+
+    private static string TextOf(VariantValue value) => value.Type == VariantValueType.String ? value.GetString() : "";
 
     /// <returns>Null for what the unit does not count.</returns>
-    private static double? NumberOf(byte[]? variant)
+    private static double? NumberOf(VariantValue value) => value.Type switch
     {
-        if (variant is null) return null;
-        var reader = new BusReader(variant);
-        var number = reader.ReadSignature() switch
-        {
-            "u" => reader.ReadUInt32(),
-            "t" => reader.ReadUInt64(),
-            _ => ulong.MaxValue,
-        };
-        return number == ulong.MaxValue ? null : number;
-    }
+        VariantValueType.UInt32 => value.GetUInt32(),
+        VariantValueType.UInt64 when value.GetUInt64() != ulong.MaxValue => value.GetUInt64(),
+        _ => null,
+    };
+
+    private sealed record Unit(string Name, bool IsLoaded, string State, string Path);
 
     /// <summary>What is asked of each unit of a kind.</summary>
     /// <param name="Ending">Of the unit's name.</param>

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Weir.Node.Metrics.Exporters.Unix;
-using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Unix;
 
@@ -62,9 +61,8 @@ public sealed class SystemdTests : IDisposable
         private async Task ServeAsync()
         {
             using var stream = new NetworkStream(await _listener.AcceptAsync(), ownsSocket: true);
-            var greeting = new byte["\0AUTH EXTERNAL\r\nDATA\r\nBEGIN\r\n".Length];
-            await stream.ReadExactlyAsync(greeting);
-            await stream.WriteAsync("DATA\r\nOK 0123456789abcdef\r\n"u8.ToArray());
+            while (await ReadLineAsync(stream) != "BEGIN")
+                await stream.WriteAsync("OK 0123456789abcdef0123456789abcdef\r\n"u8.ToArray());
             var head = new byte[16];
             while (await stream.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false) == head.Length)
             {
@@ -76,10 +74,22 @@ public sealed class SystemdTests : IDisposable
             }
         }
 
-        /// <returns>The property that a call asks for, or "" for another method.</returns>
+        private static async Task<string> ReadLineAsync(Stream stream)
+        {
+            var (line, one) = ("", new byte[1]);
+            while (!line.EndsWith('\n'))
+            {
+                await stream.ReadExactlyAsync(one);
+                line += (char)one[0];
+            }
+
+            return line.TrimEnd();
+        }
+
+        /// <returns>The property that a call asks for, "Hello" for the greeting, or "" for another method.</returns>
         private static string AskedFor(byte[] message, int bodyBytes)
         {
-            if (bodyBytes == 0) return "";
+            if (bodyBytes == 0) return message.AsSpan().IndexOf("Hello"u8) >= 0 ? "Hello" : "";
             var arguments = new BusReader(message.AsSpan(message.Length - bodyBytes));
             arguments.ReadString();
             return arguments.ReadString();
@@ -91,6 +101,10 @@ public sealed class SystemdTests : IDisposable
             if (property.Length == 0)
             {
                 WriteUnits(body);
+            }
+            else if (property == "Hello")
+            {
+                body.WriteString(":1.1");
             }
             else if (property == "NRestarts")
             {
@@ -110,10 +124,15 @@ public sealed class SystemdTests : IDisposable
             foreach (var value in (byte[])[(byte)'l', 2, 0, 1]) message.WriteByte(value);
             message.WriteUInt32((uint)body.Length);
             message.WriteUInt32(1);
-            message.WriteUInt32(8); // one field: what this answers
+            var signature = property switch { "" => "a(ssssssouso)", "Hello" => "s", _ => "v" };
+            message.WriteUInt32((uint)(14 + signature.Length)); // two fields: what this answers, and with what
             message.WriteByte(5);
             message.WriteSignature("u");
             message.WriteUInt32(serial);
+            message.WriteByte(8);
+            message.WriteSignature("g");
+            message.WriteSignature(signature);
+            message.Align(8);
             using var bytes = new MemoryStream();
             message.CopyTo(bytes);
             body.CopyTo(bytes);

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Weir.Node.Platform.Linux;
+namespace Weir.Node.Tests.Metrics.Exporters.Unix;
 
 /// <summary>Reads values as D-Bus lays them out: little-endian, numbers at multiples of their size.</summary>
 /// <param name="bytes">Begin at a multiple of eight in their message.</param>

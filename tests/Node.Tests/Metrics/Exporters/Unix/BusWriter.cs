@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Weir.Node.Platform.Linux;
+namespace Weir.Node.Tests.Metrics.Exporters.Unix;
 
 /// <summary>Lays out values as D-Bus wants them: little-endian, numbers at multiples of their size.</summary>
 internal sealed class BusWriter
