@@ -1,7 +1,6 @@
 using Weir.Node.OpenTelemetry;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Bridges;
-using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Processors;
 using Weir.Support;
 using Weir.Support.Otlp;
