@@ -8,8 +8,11 @@ internal sealed class JmesParser
     /// <summary>Expressions within each other.</summary>
     public const int DepthMax = 100;
 
-    /// <summary>Characters of an expression.</summary>
-    public const int LengthMax = 4096;
+    /// <summary>Characters of an expression: as many as a regular expression may have.</summary>
+    public const int LengthMax = 250_000;
+
+    /// <summary>Operators of an expression. Each puts what is left of it one deeper, and so needs stack.</summary>
+    public const int OperatorsMax = 2048;
 
     private const int ProjectionStops = 10;
     private const int StarPower = 20;
@@ -17,6 +20,7 @@ internal sealed class JmesParser
     private readonly List<JmesToken> _tokens;
     private int _at;
     private int _depth;
+    private int _operators;
 
     private JmesParser(List<JmesToken> tokens) => _tokens = tokens;
 
@@ -108,6 +112,7 @@ internal sealed class JmesParser
 
     private JmesNode Continue(JmesNode left)
     {
+        if (++_operators > OperatorsMax) throw new JmesException($"has more than {OperatorsMax} operators");
         var token = Take();
         switch (token.Kind)
         {

@@ -9,7 +9,7 @@ namespace Weir.Routing.Expressions.Patterns;
 internal sealed class GrokPattern
 {
     /// <summary>Of a pattern with all that it names put in. The largest known ones have 10 000.</summary>
-    private const int CharactersMax = 100_000;
+    private const int CharactersMax = PatternCompiler.InstructionsMax;
 
     private const int DepthMax = 30; // patterns within each other: one that names itself has no end
 

@@ -16,12 +16,16 @@ internal sealed class LazyAutomaton
     /// </summary>
     public const int CellsMax = 256 * 1024;
 
+    /// <summary>A long list of names gets more, since it has a state for each character: up to 16 MiB.</summary>
+    private const int CellsOfListsMax = 4 * 1024 * 1024;
+
     private const int Dead = 0;
 
     private readonly PatternProgram _program;
     private readonly bool _isUnanchored;
     private readonly bool _isLongest;
     private readonly int _stride;
+    private readonly int _cellsMax;
     private readonly Dictionary<int[], int> _ids = new(StateEquality.Instance);
     private readonly List<int[]> _states = [];
     private readonly int[] _pending;
@@ -41,6 +45,7 @@ internal sealed class LazyAutomaton
         _isUnanchored = isUnanchored;
         _isLongest = isLongest;
         _stride = program.Alphabet.Count + 1;
+        _cellsMax = (int)Math.Clamp((long)program.Instructions.Length * _stride, CellsMax, CellsOfListsMax);
         _next = new int[_stride * 16];
         _pending = new int[program.Instructions.Length * 2 + 2];
         _seen = new int[program.Instructions.Length];
@@ -173,7 +178,7 @@ internal sealed class LazyAutomaton
     /// <returns>(the next state + 1) × 2, + 1 when the place before the character ends a match.</returns>
     private int Build(ref int state, int runeClass)
     {
-        if (_cells > CellsMax)
+        if (_cells > _cellsMax)
         {
             var kept = _states[state];
             Reset();

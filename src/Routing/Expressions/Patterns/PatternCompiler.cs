@@ -3,12 +3,16 @@ namespace Weir.Routing.Expressions.Patterns;
 /// <summary>Turns a parsed pattern into instructions, forwards or to be read from the end of the text.</summary>
 internal sealed class PatternCompiler
 {
-    /// <summary>Instructions of a pattern; a match costs at most this many steps a character.</summary>
-    public const int InstructionsMax = 10_000;
+    /// <summary>Instructions of a pattern, about one for each of its characters; a match costs at most this many steps
+    /// a character. The lists of metric names in Helm charts have 13,000.</summary>
+    public const int InstructionsMax = 250_000;
+
+    /// <summary>Instructions times the bounds of groups: <see cref="ThreadMatcher"/> keeps a number for each.</summary>
+    public const int BoundCellsMax = 100_000_000;
 
     private readonly List<Instruction> _instructions = [];
     private readonly List<RuneRanges> _sets = [];
-    private readonly Dictionary<RuneRanges, int> _setIndexes = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<RuneRanges, int> _setIndexes = new(SameRanges.Instance);
     private readonly bool _isReversed;
 
     private PatternCompiler(bool isReversed) => _isReversed = isReversed;
@@ -37,7 +41,9 @@ internal sealed class PatternCompiler
 
     private int Add(PatternOperation operation, int next, int other)
     {
-        if (_instructions.Count == InstructionsMax) throw new PatternException("expression too large", "", 0);
+        if (_instructions.Count == InstructionsMax) throw new PatternException(
+            $"expression too large: it may have about {InstructionsMax} characters, and x{{n}} counts n times; "
+            + "divide it into several");
         _instructions.Add(new Instruction(operation, next, other));
         return _instructions.Count - 1;
     }
@@ -129,4 +135,15 @@ internal sealed class PatternCompiler
     private int Split(int body, int after, bool isGreedy) => isGreedy
         ? Add(PatternOperation.Split, body, after)
         : Add(PatternOperation.Split, after, body);
+
+    /// <summary>A long list of names has few different characters, and the alphabet costs work for each set.</summary>
+    private sealed class SameRanges : IEqualityComparer<RuneRanges>
+    {
+        public static readonly SameRanges Instance = new();
+
+        public bool Equals(RuneRanges? one, RuneRanges? other) =>
+            ReferenceEquals(one, other) || one!.Ranges.SequenceEqual(other!.Ranges);
+
+        public int GetHashCode(RuneRanges set) => HashCode.Combine(set.Ranges.Count, set.Ranges[0], set.Ranges[^1]);
+    }
 }

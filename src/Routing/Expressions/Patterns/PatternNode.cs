@@ -27,5 +27,10 @@ internal abstract record PatternNode
 }
 
 /// <summary>Where and why a pattern is refused.</summary>
-internal sealed class PatternException(string reason, string excerpt, int offset)
-    : Exception($"error parsing regexp: {reason}: `{excerpt}` at offset {offset}");
+internal sealed class PatternException(string reason) : Exception($"error parsing regexp: {reason}")
+{
+    public PatternException(string reason, string excerpt, int offset)
+        : this($"{reason}: `{excerpt}` at offset {offset}")
+    {
+    }
+}

@@ -9,6 +9,8 @@ internal sealed class PatternPlan
     {
         BoundsEach = boundsEach;
         Forward = PatternCompiler.Compile(node, isReversed: false);
+        if ((long)Forward.Instructions.Length * boundsEach > PatternCompiler.BoundCellsMax)
+            throw new PatternException("expression too large for so many groups: write (?:…) where none is needed");
         Reversed = PatternCompiler.Compile(node, isReversed: true);
         var items = Flatten(node).ToArray();
         IsAnchored = items is [PatternNode.Assertion { Look: Look.TextStart }, ..];

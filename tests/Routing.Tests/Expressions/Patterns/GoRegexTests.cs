@@ -148,12 +148,27 @@ public sealed class GoRegexTests
     public void Refuses_what_nests_or_grows_without_end()
     {
         var isDeep = GoRegex.TryCompile(new string('(', 5000) + new string(')', 5000), out _, out var deep);
-        var isLarge = GoRegex.TryCompile(string.Concat(Enumerable.Repeat("(?:abcdefghij){1000}", 5)), out _,
+        var isLarge = GoRegex.TryCompile(string.Concat(Enumerable.Repeat("(?:abcdefghij){1000}", 26)), out _,
             out var large);
 
         Assert.False(isDeep || isLarge);
         Assert.Contains("nests too deeply", deep, StringComparison.Ordinal);
-        Assert.Contains("expression too large", large, StringComparison.Ordinal);
+        Assert.Contains("expression too large: it may have about 250000 characters", large, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_list_of_names_may_be_long_unless_each_is_a_group()
+    {
+        var names = Enumerable.Range(0, 8000).Select(i => $"kube_{i}_status_total").ToList();
+
+        Assert.True(GoRegex.TryCompileAnchored($"({string.Join('|', names)})", out var regex, out var error), error);
+        Assert.False(GoRegex.TryCompile($"({string.Join(")|(", names)})", out _, out var grouped));
+
+        var bounds = new int[4];
+        Assert.True(regex.TryMatch("kube_7999_status_total"u8, bounds));
+        Assert.Equal([0, 22, 0, 22], bounds);
+        Assert.False(regex.IsMatch("kube_8000_status_total"));
+        Assert.Contains("so many groups", grouped, StringComparison.Ordinal);
     }
 
     [Theory]

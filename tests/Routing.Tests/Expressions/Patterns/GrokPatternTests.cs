@@ -74,7 +74,7 @@ public sealed class GrokPatternTests
     [Theory]
     [InlineData("%{NOTHING}", "there is no pattern NOTHING")]
     [InlineData("%{LOOP}", "the pattern LOOP names itself")]
-    [InlineData("%{BOMB}", "it has more than 100000 characters")]
+    [InlineData("%{BOMB}", "it has more than 250000 characters")]
     [InlineData("(", "missing closing )")]
     public void A_pattern_that_cannot_be_is_refused(string pattern, string message)
     {
