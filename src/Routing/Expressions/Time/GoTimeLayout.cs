@@ -10,6 +10,9 @@ namespace Weir.Routing.Expressions.Time;
 /// <remarks>Immutable; any number of threads. Reading allocates nothing.</remarks>
 public sealed class GoTimeLayout
 {
+    /// <summary>Go's name for the zone of the host.</summary>
+    internal const string Local = "Local";
+
     private readonly GoTimePart[] _parts;
     private readonly byte[][] _texts;
     private readonly UnixTimeUnit? _unit;
@@ -41,7 +44,8 @@ public sealed class GoTimeLayout
     public bool HasZone { get; }
 
     /// <param name="layout">A name or a layout of the reference time, Mon Jan 2 15:04:05 MST 2006.</param>
-    /// <param name="location">An IANA name; empty is UTC. Applies to layouts, not to names, as in Promtail.</param>
+    /// <param name="location">An IANA name, or <c>Local</c> for the zone of the host; empty is UTC. Applies to layouts,
+    /// not to names, as in Promtail.</param>
     /// <param name="compiled">Null when refused.</param>
     /// <param name="error">Why, and what to write instead.</param>
     public static bool TryCompile(
@@ -69,6 +73,9 @@ public sealed class GoTimeLayout
     public static GoTimeLayout Compile(string layout, string location = "") =>
         TryCompile(layout, location, out var compiled, out var error) ? compiled
             : throw new ArgumentException(error, nameof(layout));
+
+    /// <summary>The same in another location, if it has one.</summary>
+    internal GoTimeLayout MoveTo(TimeZoneInfo location) => _location is null ? this : new(Layout, _unit, location);
 
     /// <param name="text">The whole of it must be a time.</param>
     /// <param name="now">Nanoseconds since the epoch: a layout without a year takes its.</param>
@@ -107,9 +114,10 @@ public sealed class GoTimeLayout
     private static bool TryFindLocation(string name, [NotNullWhen(true)] out TimeZoneInfo? location, out string error)
     {
         error = "";
-        if (TimeZoneInfo.TryFindSystemTimeZoneById(name, out location)) return true;
+        location = TimeZoneInfo.Local;
+        if (name == Local || TimeZoneInfo.TryFindSystemTimeZoneById(name, out location)) return true;
         error = Directory.Exists("/usr/share/zoneinfo")
-            ? $"unknown location \"{name}\": write an IANA name such as \"Europe/Berlin\""
+            ? $"unknown location \"{name}\": write an IANA name such as \"Europe/Berlin\", or \"Local\""
             : $"location \"{name}\" needs the time zone database: install the package tzdata";
         return false;
     }

@@ -70,7 +70,8 @@ internal sealed class ZoneAbbreviations
         var folder = Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo";
         try
         {
-            var file = new FileInfo(Path.Combine(folder, id));
+            // The runtime knows no name for a zone that was copied there, as into a container.
+            var file = new FileInfo(id == GoTimeLayout.Local ? "/etc/localtime" : Path.Combine(folder, id));
             return file.Exists && file.Length <= FileBytesMax ? Parse(File.ReadAllBytes(file.FullName)) : [];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

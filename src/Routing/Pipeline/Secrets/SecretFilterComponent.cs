@@ -55,6 +55,8 @@ public sealed record SecretFilterOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Rate is not (>= 0 and <= 1)) problems.Add("rate", "must be between 0 and 1");
+        if (RedactPercent > 100)
+            problems.Warn("redact_percent", $"more than 100 counts as {PercentDefault}", "write 100 to hide all");
     }
 }
 

@@ -27,7 +27,8 @@ public sealed record LimitOptions : IStageOptions, IValidated
     [Argument("drop")]
     public bool Drops { get; init; }
 
-    /// <summary>Most values with a limit of their own. When there is one more, all limits start again.</summary>
+    /// <summary>Most values with a limit of their own, at least 10,000. When there is one more, all limits and their
+    /// counters start again.</summary>
     [Argument("max_distinct_labels")]
     public int DistinctLabelsMax { get; init; } = DistinctLabelsMin;
 
@@ -37,6 +38,8 @@ public sealed record LimitOptions : IStageOptions, IValidated
         if (Burst <= 0) problems.Add("burst", "must be greater than 0");
         if (ByLabel.Length > 0 && !Drops)
             problems.Add("by_label_name", "needs drop = true", "a stage that waits cannot let one label wait alone");
+        if (ByLabel.Length > 0 && DistinctLabelsMax is > 0 and < DistinctLabelsMin)
+            problems.Warn("max_distinct_labels", $"less than {DistinctLabelsMin} counts as that", "remove it");
     }
 
     public Stage Compile(StageCompiler compiler) => ByLabel.Length > 0
@@ -106,7 +109,7 @@ internal sealed class LimitStage(TokenBucket bucket, DropCounter? dropped) : Sta
 internal sealed class LabelLimitStage(string label, double rate, int burst, int valuesMax, StageCompiler compiler)
     : Stage
 {
-    private readonly Dictionary<string, (TokenBucket Bucket, Metric Dropped)> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Budget> _values = new(StringComparer.Ordinal);
     private readonly DropCounter _dropped = compiler.Dropped("ratelimit_drop_stage");
     private readonly Lock _gate = new();
 
@@ -120,10 +123,10 @@ internal sealed class LabelLimitStage(string label, double rate, int burst, int 
             {
                 if (batch.Lines[entry].Labels.TryGet(label, out var value))
                 {
-                    var (bucket, dropped) = Of(value);
-                    if (!bucket.TryTake(batch.Elapsed))
+                    var budget = BudgetOf(value);
+                    if (!budget.Bucket.TryTake(batch.Elapsed))
                     {
-                        dropped.Increment();
+                        (budget.Dropped ??= compiler.DroppedByLabel(label, value)).Increment();
                         continue;
                     }
                 }
@@ -135,12 +138,24 @@ internal sealed class LabelLimitStage(string label, double rate, int burst, int 
         batch.Truncate(kept, _dropped);
     }
 
-    private (TokenBucket Bucket, Metric Dropped) Of(string value)
+    private Budget BudgetOf(string value)
     {
         if (_values.TryGetValue(value, out var known)) return known;
-        if (_values.Count >= valuesMax) _values.Clear();
-        var made = (new TokenBucket(rate, burst), compiler.DroppedByLabel(label, value));
-        _values.Add(value, made);
-        return made;
+        if (_values.Count >= valuesMax)
+        {
+            // Lines choose the values, so their series need the same limit.
+            foreach (var forgotten in _values.Keys) compiler.ForgetDroppedByLabel(label, forgotten);
+            _values.Clear();
+        }
+
+        return _values[value] = new Budget(new TokenBucket(rate, burst));
+    }
+
+    private sealed class Budget(TokenBucket bucket)
+    {
+        public TokenBucket Bucket { get; } = bucket;
+
+        /// <summary>Null until a line is dropped: most values never get a series.</summary>
+        public Metric? Dropped { get; set; }
     }
 }

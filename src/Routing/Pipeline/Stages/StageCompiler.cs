@@ -46,6 +46,9 @@ public sealed class StageCompiler(
     /// <summary>The source of other generators' seeds.</summary>
     public Random Random { get; } = random;
 
+    /// <summary>The time zone of the host.</summary>
+    internal TimeZoneInfo LocalZone => time.LocalTimeZone;
+
     /// <summary>What templates see around them, for a batch's time.</summary>
     public TemplateSurroundings Surroundings(long now) =>
         new(now, time.LocalTimeZone, process.Variable, new TemplateChance(Random));
@@ -62,6 +65,10 @@ public sealed class StageCompiler(
     /// <summary>The counter of lines dropped for their label's value.</summary>
     public Metric DroppedByLabel(string label, string value) =>
         Metrics.DroppedLinesByLabel.With(component, label, value);
+
+    /// <summary>Removes that counter.</summary>
+    internal void ForgetDroppedByLabel(string label, string value) =>
+        Metrics.DroppedLinesByLabel.Remove(component, label, value);
 
     /// <summary>The counter of lines that a stage could not work on as asked; they went on unchanged.</summary>
     public Metric Failed(string stage, string reason) => Metrics.StageFailures.With(component, stage, reason);

@@ -43,7 +43,8 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     [Argument("fallback_formats")]
     public IReadOnlyList<string> FallbackFormats { get; init; } = [];
 
-    /// <summary>IANA name of the time zone for formats without one. When it is empty, UTC.</summary>
+    /// <summary>Time zone for layouts without one: an IANA name, or <c>Local</c> for that of the host. When it is
+    /// empty, UTC.</summary>
     [Argument("location")]
     public string Location { get; init; } = "";
 
@@ -69,11 +70,17 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     public Stage Compile(StageCompiler compiler) => new TimestampStage(new TimestampPlan(
         compiler.Slots.Add(Source),
         Format is "RFC3339" or "RFC3339Nano",
-        [.. FallbackFormats.Prepend(Format).Select(format => GoTimeLayout.Compile(format, Location))],
+        [.. FallbackFormats.Prepend(Format).Select(format => CompileLayout(format, compiler))],
         ActionOnFailure == TimestampFailureAction.Fudge,
         ActionOnDuplicate == TimestampDuplicateAction.Fudge,
         compiler.Failed("timestamp", "no_source"),
         compiler.Failed("timestamp", "not_a_time")));
+
+    private GoTimeLayout CompileLayout(string format, StageCompiler compiler)
+    {
+        var layout = GoTimeLayout.Compile(format, Location);
+        return Location == GoTimeLayout.Local ? layout.MoveTo(compiler.LocalZone) : layout;
+    }
 }
 
 /// <param name="IsRfc3339">The first layout is: it is tried by its own reader, which is several times as fast.</param>
