@@ -35,6 +35,7 @@ public sealed record DockerSourceOptions : IValidated
 
     /// <summary>How often the containers are compared with the targets, in case an event was missed.</summary>
     [Argument("refresh_interval")]
+    [Wait]
     [Range(Min = "1s")]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -33,6 +33,7 @@ public sealed record RemotecfgOptions : IValidated
 
     /// <summary>How often the server is asked.</summary>
     [Argument("poll_frequency")]
+    [Wait]
     [Range(Min = "10s")]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -15,6 +15,7 @@ public sealed record PolledFileOptions
 
     /// <summary>How often the file is checked for changes.</summary>
     [Argument("poll_frequency")]
+    [Wait]
     [Range(Min = "10ms")]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 }

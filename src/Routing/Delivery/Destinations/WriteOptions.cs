@@ -83,6 +83,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
 
     /// <summary>Longest wait for more lines before a push.</summary>
     [Argument("batch_wait")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -93,6 +94,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
 
     /// <summary>Longest wait for an answer.</summary>
     [Argument("remote_timeout")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan RemoteTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -102,11 +104,13 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
 
     /// <summary>Wait after the first failed push. It doubles with each further one.</summary>
     [Argument("min_backoff_period")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MinBackoffPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Longest wait after a failed push.</summary>
     [Argument("max_backoff_period")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MaxBackoffPeriod { get; init; } = TimeSpan.FromMinutes(5);
 
@@ -197,6 +201,7 @@ public sealed record QueueOptions
 
     /// <summary>How long a stop waits for pushes that make progress. The rest stays in the spool.</summary>
     [Argument("drain_timeout")]
+    [Wait]
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Whether sources wait when the capacity is used up. If no endpoint says so, lines are

@@ -25,11 +25,13 @@ public sealed record RemoteOptions : IValidated
 
     /// <summary>How often the URL is read.</summary>
     [Argument("poll_frequency")]
+    [Wait]
     [Range(Min = "10ms")]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Longest time for a whole answer. It has to be less than <c>poll_frequency</c>.</summary>
     [Argument("poll_timeout")]
+    [Wait]
     [Range(Min = "1ms")]
     public TimeSpan PollTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -15,5 +15,6 @@ public sealed record DecompressionOptions
 
     /// <summary>How long to wait before a new file is read, so that it can be written completely.</summary>
     [Argument("initial_delay")]
+    [Wait]
     public TimeSpan InitialDelay { get; init; }
 }
