@@ -25,10 +25,14 @@ public static class Rfc5424
             return Fail("no version behind the priority: set syslog_format to rfc3164 if senders use that", out fault);
         if (!TryReadTimestamp(Field(ref rest), ref message))
             return Fail("the timestamp is no RFC 3339 time", out fault);
+        var head = rest;
         message.Hostname = ValueOf(Field(ref rest));
         message.AppName = ValueOf(Field(ref rest));
         message.ProcessId = ValueOf(Field(ref rest));
         message.MessageId = ValueOf(Field(ref rest));
+        // These fields become labels. A line break in one is the end of a message that was cut.
+        if (head[..^rest.Length].ContainsAnyInRange((byte)0, (byte)(' ' - 1)))
+            return Fail("a control character in its head", out fault);
         if (!hasStructuredData)
         {
             message.Text = rest;

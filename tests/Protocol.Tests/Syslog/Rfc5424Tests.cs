@@ -52,6 +52,8 @@ public sealed class Rfc5424Tests
     [InlineData("<13>1 - - - - - [a b=\"c\\", "structured data")]
     [InlineData("<13>1 - - - - - text", "structured data")]
     [InlineData("<13>1 - - - - - -text", "no space")]
+    [InlineData("<13>1 - web\n1 - - - - m", "control character")]
+    [InlineData("<13>1 - - - - id\t - m", "control character")]
     public void A_malformed_message_is_refused_with_the_reason(string text, string reason)
     {
         Assert.False(Rfc5424.TryParse(Encoding.UTF8.GetBytes(text), out _, out var fault));

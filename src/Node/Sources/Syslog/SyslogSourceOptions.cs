@@ -71,6 +71,7 @@ public sealed record ListenerOptions : IValidated
     /// <summary>TCP connections without a message for this long are closed. 0: 120 s.</summary>
     [Range(Min = "0s")]
     [Argument("idle_timeout")]
+    [Wait]
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
 
     /// <summary>Whether structured data becomes labels <c>__syslog_message_sd_id_name</c>.</summary>
@@ -143,6 +144,10 @@ public sealed record ListenerOptions : IValidated
     {
         if (!ListenAddress.TryParse(Address, out _))
             problems.Add("address", $"\"{Address}\" is no address to listen on", "write host:port or :port");
+        if (Cisco.Parts != CiscoParts.None && Format != SyslogFormat.Rfc3164)
+            problems.Warn("rfc3164_cisco_components", "it has no effect", "set syslog_format = \"rfc3164\"");
+        if (Raw.UseNullTerminator && Format != SyslogFormat.Raw)
+            problems.Warn("raw_format_options", "it has no effect", "set syslog_format = \"raw\"");
         if (Tls is null) return;
         if (Protocol == ListenerProtocol.Udp)
             problems.Add("tls_config", "TLS needs TCP", "set protocol = \"tcp\" or remove the block");
