@@ -32,7 +32,7 @@ public sealed record BasicAuthOptions : IValidated
 /// <summary><c>authorization</c> sends an <c>Authorization</c> header.</summary>
 public sealed record AuthorizationOptions : IValidated
 {
-    /// <summary>Scheme in front of the credentials.</summary>
+    /// <summary>Scheme in front of the credentials. When it is empty, <c>Bearer</c>.</summary>
     [Argument("type")]
     public string Type { get; init; } = "Bearer";
 
@@ -77,7 +77,7 @@ public sealed record OAuth2Options : IValidated
     [Argument("scopes")]
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
-    /// <summary>More parameters of the token request.</summary>
+    /// <summary>More parameters of the token request. They may name another <c>grant_type</c>.</summary>
     [Argument("endpoint_params")]
     public IReadOnlyDictionary<string, string> EndpointParameters { get; init; } = new Dictionary<string, string>();
 

@@ -61,8 +61,8 @@ internal sealed class ConfiguredProxy : IWebProxy
         GetProxy(host) is null || (_spareLoopback && host.IsLoopback) || _without.Contains(host);
 
     private static string Read(string name) =>
-        Environment.GetEnvironmentVariable(name)
-        ?? Environment.GetEnvironmentVariable(name.ToLowerInvariant()) ?? "";
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value
+            : Environment.GetEnvironmentVariable(name.ToLowerInvariant()) ?? "";
 
     /// <returns>Without its user: the runtime's error messages show it.</returns>
     private static Uri? AddressOf(string text, out NetworkCredential? user)

@@ -61,6 +61,15 @@ internal sealed class BasicCredentials(BasicAuthOptions options) : Credentials
 
 internal sealed class SchemeCredentials(string scheme, SecretFile secret) : Credentials
 {
-    public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel) =>
-        request.Headers.Authorization = new(scheme, await secret.ReadAsync(cancel));
+    private const string Header = "Authorization";
+
+    private readonly string _scheme = string.IsNullOrWhiteSpace(scheme) ? "Bearer" : scheme.Trim();
+
+    public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
+        var value = HeaderValues.Trim(Header, $"{_scheme} {await secret.ReadAsync(cancel)}");
+        // Not as a parsed header: the runtime throws at a scheme that is not one word.
+        request.Headers.Remove(Header);
+        request.Headers.TryAddWithoutValidation(Header, value);
+    }
 }

@@ -15,6 +15,7 @@ internal sealed class CredentialsHandler(Credentials? credentials, HttpClientOpt
         if (credentials is not null) await credentials.AddToAsync(request, cancel);
         foreach (var (name, values) in options.HttpHeaders)
             request.Headers.TryAddWithoutValidation(name, values.Select(value => value.Reveal()));
+        HeaderValues.Trim(request.Headers);
 
         var response = await base.SendAsync(request, cancel);
         if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden) credentials?.Refused();

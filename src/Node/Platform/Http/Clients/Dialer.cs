@@ -29,12 +29,18 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         var request = context.InitialRequestMessage;
         var server = request.RequestUri!;
         var through = proxy is null || proxy.IsBypassed(server) ? null : proxy.GetProxy(server);
-        var dialled = through is null ? context.DnsEndPoint : new DnsEndPoint(through.IdnHost, through.Port);
+        var dialled = through is null ? context.DnsEndPoint
+            : new DnsEndPoint(through.IdnHost, through.Port < 0 ? SocksTunnel.Port : through.Port);
         var stream = await DialAsync(dialled, cancel);
         var isOpen = false;
         try
         {
-            if (through is not null)
+            if (through is { Scheme: SocksTunnel.Scheme })
+            {
+                var user = proxy!.Credentials?.GetCredential(through, "Basic");
+                await SocksTunnel.OpenAsync(stream, context.DnsEndPoint, user, cancel);
+            }
+            else if (through is not null)
             {
                 if (through.Scheme == Uri.UriSchemeHttps)
                     stream = await SecureAsync(stream, new() { TargetHost = through.IdnHost }, cancel);
@@ -82,7 +88,8 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
             text.Append(CultureInfo.InvariantCulture, $"Proxy-Authorization: {basic}\r\n");
         foreach (var (name, values) in options.Proxy.ConnectHeaders)
         {
-            foreach (var value in values) text.Append(name).Append(": ").Append(value.Reveal()).Append("\r\n");
+            foreach (var value in values)
+                text.Append(name).Append(": ").Append(HeaderValues.Trim(name, value.Reveal())).Append("\r\n");
         }
 
         return Encoding.UTF8.GetBytes(text.Append("\r\n").ToString());

@@ -54,10 +54,8 @@ internal sealed class OAuth2Credentials : TokenCredentials
     private async Task<HttpResponseMessage> AskAsync(bool inForm, CancellationToken cancel)
     {
         var (id, secret) = (await _id.ReadAsync(cancel), await _secret.ReadAsync(cancel));
-        var form = new Dictionary<string, string>(_options.EndpointParameters)
-        {
-            ["grant_type"] = "client_credentials",
-        };
+        var form = new Dictionary<string, string>(_options.EndpointParameters);
+        form.TryAdd("grant_type", "client_credentials");
         if (_options.Scopes.Count > 0) form["scope"] = string.Join(' ', _options.Scopes);
         if (inForm) (form["client_id"], form["client_secret"]) = (id, secret);
         using var request = new HttpRequestMessage(HttpMethod.Post, HttpAddress.Parse(_options.TokenUrl))

@@ -1,0 +1,32 @@
+using System.Net.Http.Headers;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Keeps line breaks out of headers. A value from <c>local.file</c> often ends in one, and the runtime would
+/// send it: the server then takes the other headers for the body.</summary>
+internal static class HeaderValues
+{
+    /// <returns>The value without line breaks at its ends.</returns>
+    /// <exception cref="CredentialException">It has one in the middle.</exception>
+    public static string Trim(string name, string value)
+    {
+        var trimmed = value.Trim('\r', '\n');
+        return HasLineBreak(trimmed)
+            ? throw new CredentialException($"the value of the header {name} has several lines: give it one")
+            : trimmed;
+    }
+
+    /// <summary>The same for all values of a request.</summary>
+    /// <exception cref="CredentialException">One has a line break in the middle.</exception>
+    public static void Trim(HttpHeaders headers)
+    {
+        foreach (var (name, values) in headers.NonValidated.Where(header => header.Value.Any(HasLineBreak)).ToList())
+        {
+            var trimmed = values.Select(value => Trim(name, value)).ToList();
+            headers.Remove(name);
+            headers.TryAddWithoutValidation(name, trimmed);
+        }
+    }
+
+    private static bool HasLineBreak(string value) => value.AsSpan().ContainsAny('\r', '\n');
+}

@@ -1,0 +1,49 @@
+using System.Net;
+using System.Text;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Asks a proxy of SOCKS 5 for a connection (RFC 1928), with a password where it wants one (RFC 1929).
+/// </summary>
+internal static class SocksTunnel
+{
+    public const string Scheme = "socks5";
+
+    /// <summary>Where the URL names none.</summary>
+    public const int Port = 1080;
+
+    private const byte Version = 5, PasswordVersion = 1, Connect = 1, Success = 0;
+    private const byte Anonymous = 0, ByPassword = 2;
+    private const byte IPv4 = 1, Name = 3, IPv6 = 4;
+
+    /// <param name="proxy">Leads to the target afterwards.</param>
+    /// <exception cref="HttpRequestException">The proxy refused.</exception>
+    public static async Task OpenAsync(
+        Stream proxy, DnsEndPoint target, NetworkCredential? user, CancellationToken cancel)
+    {
+        byte[] ways = user is null ? [Version, 1, Anonymous] : [Version, 2, Anonymous, ByPassword];
+        var way = (await AskAsync(proxy, ways, 2, cancel))[1];
+        var isLetIn = way == Anonymous || (way == ByPassword && user is not null && (await AskAsync(
+            proxy, [PasswordVersion, .. Counted(user.UserName), .. Counted(user.Password)], 2, cancel))[1] == Success);
+        if (!isLetIn) throw new HttpRequestException("the proxy refused the user and password of its URL");
+
+        byte[] request =
+            [Version, Connect, 0, Name, .. Counted(target.Host), (byte)(target.Port >> 8), (byte)target.Port];
+        var answer = await AskAsync(proxy, request, 5, cancel);
+        if (answer[1] != Success) throw new HttpRequestException($"the proxy refused to connect: code {answer[1]}");
+        // The rest of the proxy's own address, and its port.
+        await proxy.ReadExactlyAsync(new byte[answer[3] switch { IPv4 => 3, IPv6 => 15, _ => answer[4] } + 2], cancel);
+    }
+
+    private static async Task<byte[]> AskAsync(Stream proxy, byte[] question, int bytes, CancellationToken cancel)
+    {
+        await proxy.WriteAsync(question, cancel);
+        var answer = new byte[bytes];
+        await proxy.ReadExactlyAsync(answer, cancel);
+        return answer;
+    }
+
+    private static byte[] Counted(string text) => Encoding.UTF8.GetBytes(text) is { Length: <= byte.MaxValue } bytes
+        ? [(byte)bytes.Length, .. bytes]
+        : throw new HttpRequestException("SOCKS takes hosts, users and passwords of at most 255 bytes");
+}
