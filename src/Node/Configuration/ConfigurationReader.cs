@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Weir.Node.Configuration.Modules;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
@@ -52,6 +53,10 @@ internal sealed record ReadConfiguration(
     /// <summary>The address at which a Promtail file lets its server listen, as <c>host:port</c> or <c>:port</c>; ""
     /// when its server is off, null when it says nothing.</summary>
     public string? ListenAddress { get; init; }
+
+    /// <summary>The TLS of the admin listener, also where the rest of the block <c>http</c> has to wait for a
+    /// component, as for a password from <c>local.file</c>. Null: there is none, or it has to wait too.</summary>
+    public HttpTlsOptions? AdminTls { get; init; }
 
     /// <summary>The positions file of a Promtail file; null for other files.</summary>
     public string? PositionsFile { get; init; }
@@ -136,6 +141,8 @@ internal sealed class ConfigurationReader
         {
             Plan = exportsOf => Plan(trees, exportsOf), Disabled = loaded?.Disabled ?? [],
             Digest = DigestOf(files),
+            AdminTls = loaded?.Settings.FirstOrDefault(block => block.Name == "http")?.Preview()
+                is HttpBlockOptions { Tls: { IsComplete: true } tls } ? tls : null,
             Places = understood.GroupBy(block => block.Id)
                 .ToDictionary(block => block.Key, block => block.First().Place),
             Files = files, Sources = files,

@@ -20,7 +20,7 @@ internal sealed class LoggingSetting(IComponentHost host, ProcessLog log, OwnLog
     protected override ValueTask ApplyAsync(LoggingBlockOptions options, CancellationToken cancel)
     {
         log.Format = options.Format == "json" ? ProcessLogFormat.Json : ProcessLogFormat.Logfmt;
-        log.Level = Enum.Parse<LogSeverity>(options.Level, ignoreCase: true);
+        log.Level = options.Level.Length == 0 ? LogSeverity.Info : Enum.Parse<LogSeverity>(options.Level, true);
         own.Receivers = options.WriteTo;
         return ValueTask.CompletedTask;
     }
@@ -38,6 +38,12 @@ internal sealed class HttpSetting(IComponentHost host, AdminAccess access) : Com
     protected override ValueTask ApplyAsync(HttpBlockOptions options, CancellationToken cancel)
     {
         access.Apply(options);
+        if (access.NeedsRestartFor(options))
+        {
+            Log.Write(LogSeverity.Warn, Id, "the listener does not use this block tls, which is read at the start: "
+                + "restart weir; give certificates as files, not as exports of components");
+        }
+
         return ValueTask.CompletedTask;
     }
 }

@@ -187,7 +187,7 @@ internal sealed class NodeProcess(
             HandoverLedger.Open(settings.SpoolPath, log, _time), events, _time);
 
     private AdminAccess CreateAccess(IPAddress address) => new(
-        BlockOf<HttpBlockOptions>("http") ?? new HttpBlockOptions(),
+        BlockOf<HttpBlockOptions>("http") ?? new HttpBlockOptions { Tls = early?.AdminTls },
         AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
         !IPAddress.IsLoopback(address), _time)
     {

@@ -25,9 +25,10 @@ public sealed record LoggingBlockOptions : IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Level is not ("error" or "warn" or "info" or "debug"))
+        // Empty is the default, as in Alloy: sys.env gives it for a variable that is not set.
+        if (Level is not ("" or "error" or "warn" or "info" or "debug"))
             problems.Add("level", $"\"{Level}\" is no level", "use error, warn, info or debug");
-        if (Format is not ("logfmt" or "json"))
+        if (Format is not ("" or "logfmt" or "json"))
             problems.Add("format", $"\"{Format}\" is no log format", "use logfmt or json");
         if (Destination is not "stderr")
             problems.Add("destination", $"\"{Destination}\" is no destination here", "Weir logs to stderr");

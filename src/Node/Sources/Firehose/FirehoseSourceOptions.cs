@@ -31,16 +31,22 @@ public sealed record FirehoseSourceOptions : IPushListenerOptions
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
+    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
+    [Range(Min = "0s")]
+    [Argument("graceful_shutdown_timeout")]
+    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Address and limits of the listener.</summary>
     [Block("http")]
     public ApiHttpOptions Http { get; init; } = new();
+
+    /// <summary>Has no effect: Firehose sends over HTTP.</summary>
+    [Block("grpc")]
+    public ApiGrpcOptions? Grpc { get; init; }
 
     /// <inheritdoc/>
     public bool AsksWho => !AccessKey.IsEmpty || Http.AsksWho;
 
     /// <summary>Firehose sends 64 MiB at the most.</summary>
     public ByteSize MessageSizeMax => new(100 * 1024 * 1024);
-
-    /// <inheritdoc/>
-    public TimeSpan GracefulShutdownTimeout => TimeSpan.FromSeconds(30);
 }

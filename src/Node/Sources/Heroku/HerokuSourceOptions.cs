@@ -28,7 +28,7 @@ public sealed record HerokuSourceOptions : IPushListenerOptions
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
-    /// <summary>How long requests may take to end when the component stops.</summary>
+    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
     [Range(Min = "0s")]
     [Argument("graceful_shutdown_timeout")]
     public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);

@@ -22,6 +22,9 @@ internal sealed record ListenerSettings
     /// <summary>At a stop, requests have this long to end.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The clock of <see cref="StopTimeout"/>.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public HttpTlsOptions? Tls { get; init; }
 
     public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
@@ -55,11 +58,13 @@ internal sealed class ApiServer : IAsyncDisposable
 
     private readonly WebApplication _application;
     private readonly TimeSpan _stopTimeout;
+    private readonly TimeProvider _time;
 
     /// <exception cref="IOException">Certificate or key cannot be used.</exception>
     public ApiServer(IPEndPoint address, ListenerSettings settings, Action<IEndpointRouteBuilder> map)
     {
         _stopTimeout = settings.StopTimeout < StopTimeoutMax ? settings.StopTimeout : StopTimeoutMax;
+        _time = settings.Time;
         var tls = settings.Tls is null ? null : AdminTls.Load(settings.Tls);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -96,7 +101,7 @@ internal sealed class ApiServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(_stopTimeout);
+        using var deadline = new CancellationTokenSource(_stopTimeout, _time);
         await _application.StopAsync(deadline.Token);
         await _application.DisposeAsync();
     }

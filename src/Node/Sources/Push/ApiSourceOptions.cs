@@ -48,7 +48,7 @@ public sealed record ApiSourceOptions : IPushListenerOptions
     [Argument("max_send_message_size")]
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
 
-    /// <summary>How long requests may take to end when the component stops.</summary>
+    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
     [Range(Min = "0s")]
     [Argument("graceful_shutdown_timeout")]
     public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -71,6 +71,9 @@ public sealed record ApiSourceOptions : IPushListenerOptions
 /// <summary><c>http</c> sets up the listener.</summary>
 public sealed record ApiHttpOptions
 {
+    /// <summary>Stands for "no timeout": nothing waits for ever.</summary>
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
+
     /// <summary>Address to listen on. When it is empty, all addresses of the host.</summary>
     [Argument("listen_address")]
     public string Address { get; init; } = "";
@@ -80,24 +83,24 @@ public sealed record ApiHttpOptions
     [Argument("listen_port")]
     public int Port { get; init; } = 8080;
 
-    /// <summary>Most connections at the same time. 0: 1,024.</summary>
+    /// <summary>Most connections at the same time. Further ones are closed. 0: 1,024.</summary>
     [Range(Min = "0")]
     [Argument("conn_limit")]
     public int ConnectionsMax { get; init; }
 
-    /// <summary>Longest time for the headers of a request.</summary>
-    [Range(Min = "1ms")]
+    /// <summary>Longest time for the headers of a request, and then for its body. 0: a day.</summary>
+    [Range(Min = "0s")]
     [Argument("server_read_timeout")]
-    public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ReadTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Has no effect: answers are short.</summary>
+    /// <summary>Longest wait for the spool before a push gets status 503; 8 s at the most. 0: 8 s.</summary>
     [Argument("server_write_timeout")]
-    public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan WriteTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Connections without a request for this long are closed.</summary>
-    [Range(Min = "1ms")]
+    /// <summary>Connections without a request for this long are closed. 0: a day.</summary>
+    [Range(Min = "0s")]
     [Argument("server_idle_timeout")]
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
+    public TimeSpan IdleTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(120);
 
     /// <summary>Serves HTTPS.</summary>
     [Block("tls")]
@@ -109,6 +112,9 @@ public sealed record ApiHttpOptions
 
     /// <summary>Whether it asks who pushes.</summary>
     public bool AsksWho => Auth is not null || Tls?.ClientAuthType == HttpTlsOptions.VerifiedClients;
+
+    private static TimeSpan Bound(TimeSpan timeout) =>
+        timeout <= TimeSpan.Zero || timeout > TimeoutMax ? TimeoutMax : timeout;
 }
 
 /// <summary><c>auth</c> sets who may push. One of the credentials is enough.</summary>
@@ -137,7 +143,7 @@ public sealed record ApiAuthOptions : IValidated
     }
 }
 
-/// <summary><c>grpc</c> has no effect: clients push over HTTP.</summary>
+/// <summary><c>grpc</c> has no effect: clients push over HTTP, and no port is opened for it.</summary>
 public sealed record ApiGrpcOptions
 {
     /// <summary>Has no effect.</summary>

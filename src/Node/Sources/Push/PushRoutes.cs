@@ -180,7 +180,8 @@ internal abstract class PushRoutes(
     {
         try
         {
-            return await push.Outcome.WaitAsync(DurableTimeout, host.Time, gone);
+            var wanted = options().Http.WriteTimeout;
+            return await push.Outcome.WaitAsync(wanted < DurableTimeout ? wanted : DurableTimeout, host.Time, gone);
         }
         catch (Exception over) when (over is TimeoutException or OperationCanceledException)
         {

@@ -50,7 +50,8 @@ internal abstract class PushSource<TOptions>(
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(TOptions options, CancellationToken cancel) =>
         _arguments.ReplaceAsync(options, goesOn: _arguments.Current is { } before
-            && OptionEquality.AreEqual(before.Http, options.Http) && before.MessageSizeMax == options.MessageSizeMax);
+            && OptionEquality.AreEqual(before.Http, options.Http) && before.MessageSizeMax == options.MessageSizeMax
+            && before.GracefulShutdownTimeout == options.GracefulShutdownTimeout);
 
     protected abstract IPushTarget OpenTarget();
 
@@ -75,7 +76,8 @@ internal abstract class PushSource<TOptions>(
     {
         var endpoint = await new ListenAddress(options.Http.Address, options.Http.Port).ResolveAsync(cancel);
         var routes = MakeRoutes(intake, new PushAccess(options.Http.Auth));
-        await using var server = new ApiServer(endpoint, ListenerSettings.Of(options), routes.Map);
+        var settings = ListenerSettings.Of(options) with { Time = Time };
+        await using var server = new ApiServer(endpoint, settings, routes.Map);
         await server.StartAsync(cancel);
         _server = server;
         if (!options.AsksWho && !IPAddress.IsLoopback(endpoint.Address))

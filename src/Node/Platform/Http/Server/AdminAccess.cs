@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Node.Platform.Http.Server;
@@ -30,6 +31,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     private readonly RequestRate _api = new(perSecond: 50, burst: 200, time);
     private readonly RequestRate _refusals = new(perSecond: 5, burst: 50, time);
+    private readonly HttpTlsOptions? _tls = options.Tls;
     private volatile HttpBlockOptions _options = options;
 
     /// <summary>Who listens on loopback, and has no token.</summary>
@@ -54,7 +56,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>Counts what is refused.</summary>
     public MetricRegistry Metrics { get; init; } = new();
 
-    public bool UsesTls => _options.Tls is not null;
+    public bool UsesTls => _tls is not null;
 
     public bool NeedsToken => isPublic || token.IsSet;
 
@@ -64,7 +66,14 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>Nobody can ask anything but the probes: an operator has to set a token.</summary>
     public bool IsShut => isPublic && !token.IsSet && _options.Auth?.Basic is null;
 
-    public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_options.Tls!);
+    public HttpsConnectionAdapterOptions Tls() => AdminTls.Load(_tls!);
+
+    /// <summary>Whether the listener would have to start again to do as the block says.</summary>
+    public bool NeedsRestartFor(HttpBlockOptions changed) =>
+        HasListener && !OptionEquality.AreEqual(_tls, changed.Tls);
+
+    /// <summary>False in trials.</summary>
+    internal bool HasListener { get; set; }
 
     public void Apply(HttpBlockOptions options) => _options = options;
 

@@ -31,6 +31,7 @@ public sealed class AdminServer : IAsyncDisposable
     /// <param name="lineMax">Bytes of a request's first line.</param>
     public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
     {
+        access.HasListener = true;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {

@@ -27,6 +27,7 @@ internal static class AdminTls
         _ = TryParseVersions(options.MinVersion, options.MaxVersion, out var protocols);
         var (gate, files) = (new Lock(), new WatchedFiles(options.CertFile, options.KeyFile, options.ClientCaFile));
         var current = Read(options);
+        var ciphers = CipherSuites.CreatePolicy(options.CipherSuites);
         return new HttpsConnectionAdapterOptions
         {
             // Kestrel wants to be given a certificate. The context takes its place.
@@ -37,6 +38,7 @@ internal static class AdminTls
                 (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, current.Own);
                 // A resumed session has forgotten the client's intermediate authorities.
                 handshake.AllowTlsResume = !verify;
+                handshake.CipherSuitesPolicy = ciphers;
             },
             ClientCertificateMode = mode,
             SslProtocols = protocols,
@@ -91,9 +93,7 @@ internal static class AdminTls
     {
         try
         {
-            var read = Read(options);
-            // An empty file is one that is being written. Without authorities, all those of the host would count.
-            return options.ClientCaFile.Length > 0 && read.Authorities.Count == 0 ? null : read;
+            return Read(options);
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
         {
@@ -106,7 +106,11 @@ internal static class AdminTls
         var authorities = new X509Certificate2Collection();
         if (options.ClientAuthorities.Length > 0) authorities.ImportFromPem(options.ClientAuthorities);
         else if (options.ClientCaFile.Length > 0) authorities.ImportFromPemFile(options.ClientCaFile);
-        return authorities;
+        // Without authorities, all those of the host would count.
+        if (authorities.Count > 0 || !options.HasClientAuthorities || !options.VerifiesClients) return authorities;
+        var place = options.ClientAuthorities.Length > 0 ? "client_ca_pem" : options.ClientCaFile;
+        throw new IOException(
+            $"http.tls: {place} holds no certificate: put the authority of the clients there, as PEM");
     }
 
     /// <param name="shown">Has the intermediate authorities that the client has sent.</param>

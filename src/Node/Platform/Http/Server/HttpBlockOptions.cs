@@ -11,7 +11,8 @@ public sealed record HttpBlockOptions
     [Block("auth")]
     public HttpAuthOptions? Auth { get; init; }
 
-    /// <summary>Serves HTTPS.</summary>
+    /// <summary>Serves HTTPS. Changed files are read again. The block itself is read at the start, so it cannot refer
+    /// to components.</summary>
     [Block("tls")]
     public HttpTlsOptions? Tls { get; init; }
 }
@@ -88,6 +89,14 @@ public sealed record HttpTlsOptions : IValidated
 
     internal string ClientAuthorities => ClientCaPem.Length > 0 ? ClientCaPem : ClientCa;
 
+    internal bool HasClientAuthorities => ClientAuthorities.Length > 0 || ClientCaFile.Length > 0;
+
+    /// <summary>False while a certificate, key or authority may still have to come from a component.</summary>
+    internal bool IsComplete => CertFile.Length + CertPem.Length > 0 && (KeyFile.Length > 0 || !KeyPem.IsEmpty)
+        && (HasClientAuthorities || !VerifiesClients);
+
+    internal bool VerifiesClients => AdminTls.TryParseClientAuth(ClientAuthType, out _, out var verify) && verify;
+
     /// <summary>Whether clients need a certificate: <c>NoClientCert</c>, <c>RequestClientCert</c>,
     /// <c>RequireAnyClientCert</c>, <c>VerifyClientCertIfGiven</c> or <c>RequireAndVerifyClientCert</c>.</summary>
     [Argument("client_auth_type")]
@@ -101,11 +110,13 @@ public sealed record HttpTlsOptions : IValidated
     [Argument("max_version")]
     public string MaxVersion { get; init; } = "";
 
-    /// <summary>Has no effect: the system's OpenSSL configuration chooses the cipher suites.</summary>
+    /// <summary>Cipher suites for TLS 1.2 and older, by their IANA names: a list, or a text with commas. When it is
+    /// empty, the system's OpenSSL configuration chooses them.</summary>
     [Argument("cipher_suites")]
     public Value? CipherSuites { get; init; }
 
-    /// <summary>Has no effect: the system's OpenSSL configuration chooses the curves.</summary>
+    /// <summary>Has no effect: the system's OpenSSL configuration chooses the curves. Setting it gives a
+    /// warning.</summary>
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 
@@ -123,5 +134,21 @@ public sealed record HttpTlsOptions : IValidated
                 + "or RequireAndVerifyClientCert");
         if (!AdminTls.TryParseVersions(MinVersion, MaxVersion, out _))
             problems.Add("min_version", "versions are TLS10, TLS11, TLS12 and TLS13, the lowest first");
+        Warn(problems);
+    }
+
+    /// <summary>Alloy refuses most of this. Here it has always loaded.</summary>
+    private void Warn(OptionProblems problems)
+    {
+        if (HasClientAuthorities && !VerifiesClients)
+            problems.Warn("client_auth_type", "no client is checked against the certificate authorities",
+                $"set client_auth_type = \"{VerifiedClients}\"");
+        if (ClientAuthorities.Length > 0 && ClientCaFile.Length > 0)
+            problems.Warn("client_ca_file", "it is not read, because client_ca_pem is set too", "remove one of them");
+        foreach (var name in Server.CipherSuites.FindUnknown(CipherSuites))
+            problems.Warn("cipher_suites", $"\"{name}\" is no cipher suite and is left out",
+                "write names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+        if (CurvePreferences.Count > 0)
+            problems.Warn("curve_preferences", "it has no effect", "set Groups in the system's openssl.cnf");
     }
 }
