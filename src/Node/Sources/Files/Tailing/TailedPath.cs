@@ -75,6 +75,8 @@ internal sealed class TailedPath
         }
 
         Counters.FileBytes.Set(size);
+        // Also where nothing was read since the start: alerts take the difference of the two for lag.
+        Counters.ReadBytes.Set(position);
         State = State with
         {
             Inode = newest.Identity.Inode,
