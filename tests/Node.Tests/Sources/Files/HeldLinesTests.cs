@@ -70,6 +70,7 @@ public sealed class HeldLinesTests
         await files.Receiver.UntilCountAsync(2);
 
         Assert.Equal(["E one", "E two\n at 1\n at 2"], files.Receiver.Texts);
+        Assert.Equal(copies ? 1 : 0, files.Counter("weir_source_file_copies_found_total", "a.log"));
     }
 
     [Theory]

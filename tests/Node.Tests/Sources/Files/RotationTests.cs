@@ -134,6 +134,24 @@ public sealed class RotationTests
     }
 
     [Fact]
+    public async Task A_file_that_left_the_folder_while_down_is_counted_as_lost()
+    {
+        await using var files = new FileSourceFixture();
+        files.Write("a.log", "one\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 4);
+        await files.KillAsync();
+
+        // Moved, not deleted: the new file must not get its inode.
+        File.Move(files.PathOf("a.log"), Path.Combine(Directory.CreateDirectory(files.PathOf("old")).FullName, "a"));
+        files.Write("a.log", "two\n");
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilCountAsync(1);
+
+        Assert.Equal(1, files.Counter("weir_source_file_files_lost_total", "a.log"));
+    }
+
+    [Fact]
     public async Task A_partial_line_of_a_rotated_file_is_sent_when_no_more_comes()
     {
         await using var files = new FileSourceFixture();

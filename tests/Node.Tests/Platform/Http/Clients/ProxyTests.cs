@@ -160,7 +160,7 @@ public sealed class ProxyTests
     }
 
     /// <summary>A proxy that forwards one request a connection, or tunnels.</summary>
-    private sealed class LoopbackProxy : IAsyncDisposable
+    internal sealed class LoopbackProxy : IAsyncDisposable
     {
         private readonly CancellationTokenSource _stop = new();
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
