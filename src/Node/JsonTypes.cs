@@ -21,6 +21,7 @@ using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Server;
@@ -52,6 +53,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ClusterAnswer))]
 [JsonSerializable(typeof(ClusterOverview))]
 [JsonSerializable(typeof(ConfigurationAnswer))]
+[JsonSerializable(typeof(CountsAnswer))]
+[JsonSerializable(typeof(LinesAnswer))]
 [JsonSerializable(typeof(HostRevoked))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
 [JsonSerializable(typeof(TenantLimited))]
@@ -90,6 +93,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(IReadOnlyList<HandoverKey>))]
 [JsonSerializable(typeof(RebalanceAnswer))]
 [JsonSerializable(typeof(ResendAnswer))]
+[JsonSerializable(typeof(SearchPart))]
 [JsonSerializable(typeof(StreamCounts))]
 // Requests, and what is read back from a file.
 [JsonSerializable(typeof(ChosenLetters))]

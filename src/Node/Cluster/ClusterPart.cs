@@ -1,5 +1,6 @@
 using Weir.Node.Features;
 using Weir.Node.Operations;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Cluster;
@@ -35,7 +36,7 @@ internal sealed class ClusterPart
     public ClusterPart(
         NodeIdentity identity, ClusterLinks ties, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
         ISpool spool, NodeEvents events, TimeProvider time, Func<Uri> address, Action stop,
-        IEnumerable<Feature> features)
+        IEnumerable<Feature> features, OpenSearches? searches = null)
     {
         _ties = ties;
         _delivery = delivery;
@@ -47,7 +48,7 @@ internal sealed class ClusterPart
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
             new TrafficMeter(events.Metrics, time));
         var service = new NodeService(
-            self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, Drain);
+            self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, Drain, searches);
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, service, delivery.Pauses, delivery.Taps)

@@ -8,6 +8,7 @@ using Weir.Node.Features;
 using Weir.Node.Migration;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Operations.Monitoring;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Actors;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
@@ -96,7 +97,7 @@ internal sealed class NodeProcess(
         await using var actors = new NodeActors(log, _time);
         var events = new NodeEvents(log, _metrics) { Supervision = actors };
         // The listener ends after the node, because it may be a destination (the store).
-        using var store = settings.ServesStore
+        using var store = settings.ServesStore || settings.CopyAge is not null
             ? new LogStore(Path.Combine(settings.StoragePath, "store.db"), _labels, settings.StoreBytesMax) : null;
         var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
         var access = CreateAccess(listen.Address);
@@ -106,6 +107,9 @@ internal sealed class NodeProcess(
             log, events, new SpoolOptions { Directory = settings.SpoolPath, BytesMax = settings.SpoolBytesMax })
         {
             Labels = _labels,
+            Store = store,
+            Copy = settings.CopyAge is { } age
+                ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
             Ties = new NodeTies { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new() },
             OpenFleet = (identity, spool) => Fleets.Open(
@@ -171,7 +175,7 @@ internal sealed class NodeProcess(
         .. CheckingFeature.CreateRoutes(settings, reader, state, node.Running),
         .. MigrationFeature.CreateRoutes(reader, state, node.Running),
         .. node.Cluster.Routes,
-        store is null ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),
+        store is null || !settings.ServesStore ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),
     ];
 
     private ReadConfiguration Read(AdminServer server, AdminAccess access) => settings.Configuration is { } path

@@ -6,12 +6,14 @@ using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Requests;
+using Weir.Node.Operations.Search;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -25,9 +27,11 @@ namespace Weir.Node.Operations;
 /// <param name="handovers">What this node did with fragments of others; null: it has nothing to do with a
 /// broker.</param>
 /// <param name="drain">Begins the end of the process, as SIGTERM does.</param>
+/// <param name="searches">Null: this node searches nothing.</param>
 internal sealed class NodeService(
     NodeSelf self, DateTimeOffset countsSince, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
-    ISpool spool, IShardOwners? shards, IHandoverLedger? handovers, Action drain) : INodeService
+    ISpool spool, IShardOwners? shards, IHandoverLedger? handovers, Action drain, OpenSearches? searches)
+    : INodeService
 {
     private static readonly TimeSpan DiscardMax = MembershipLimits.AnswerWithin - TimeSpan.FromSeconds(2);
 
@@ -54,6 +58,8 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.RetryLane => Answer(
                     new LaneRetryAnswer(delivery.Pauses.Retry(request.RetryLane.Lane))),
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
+                Request.WhatOneofCase.SearchLines when searches is not null =>
+                    await searches.AnswerAsync(self.Name, request.SearchLines, cancel),
                 _ => new NodeAnswer($"node {self.Name} does not know this request", default),
             };
         }
@@ -95,14 +101,14 @@ internal sealed class NodeService(
 
     private async ValueTask<NodeAnswer> CountStreamsAsync(CountStreams wanted, CancellationToken cancel)
     {
-        var selector = LogQlParser.ParseSelectorAlone(wanted.Selector);
+        var selector = LogFilter.Parse(wanted.Selector);
         var counts = await spool.CountStreamsAsync(wanted.Since, cancel);
         var (labels, sets) = (new List<Label>(), new LabelSets());
         return Answer(counts with
         {
             Streams = [.. counts.Streams.Where(stream =>
                 LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
-                && selector.IsMatch(sets.Of(CollectionsMarshal.AsSpan(labels))))],
+                && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels))))],
         });
     }
 

@@ -50,6 +50,9 @@ internal sealed record NodeSettings(
     /// <summary>What the embedded store may hold.</summary>
     public long StoreBytesMax { get; init; } = LogStore.BytesMaxDefault;
 
+    /// <summary>How long the store keeps a copy of what the node sends; null: it keeps none.</summary>
+    public TimeSpan? CopyAge { get; init; }
+
     /// <summary>Further names by which the admin endpoint is asked.</summary>
     public IReadOnlyList<string> AllowedHosts { get; init; } = [];
 

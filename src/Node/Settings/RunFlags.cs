@@ -10,6 +10,7 @@ using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Ports;
 
@@ -83,6 +84,12 @@ internal sealed class RunFlags
         DefaultValueFactory = _ => new ByteSize(LogStore.BytesMaxDefault).ToString(),
     };
 
+    private readonly Option<string?> _copy = new("--store.copy")
+    {
+        Description = "Keep a copy of the lines that this node sends for so long, as 3d or 12h, within "
+            + "--store.max-bytes. `weir logs` and the page search it. Delivery never waits for it.",
+    };
+
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
         Description = "Print what would be pushed and where, an entry a line; deliver nothing and keep no position. "
@@ -118,8 +125,8 @@ internal sealed class RunFlags
         _path.AddTo(command, isRequired: false);
         foreach (var option in new Option[]
         {
-            _dialect, _hostFolder, _address, _token, _hosts, _publicMetrics, _spool, _store, _storeBytes, _dryRun,
-            _logLevel, _fallbackUrls, _pollFrequency, _publicKey,
+            _dialect, _hostFolder, _address, _token, _hosts, _publicMetrics, _spool, _store, _storeBytes, _copy,
+            _dryRun, _logLevel, _fallbackUrls, _pollFrequency, _publicKey,
         })
             command.Add(option);
         _storage.AddTo(command);
@@ -161,7 +168,8 @@ internal sealed class RunFlags
         }
 
         if (!TryReadBudget(parsed, _spool, out var spoolBytesMax, out problem)
-            || !TryReadBudget(parsed, _storeBytes, out var storeBytesMax, out problem)) return false;
+            || !TryReadBudget(parsed, _storeBytes, out var storeBytesMax, out problem)
+            || !TryReadCopyAge(parsed, out var copyAge, out problem)) return false;
 
         var (path, hostFolder) = (_path.Value(parsed), parsed.GetValue(_hostFolder));
         if (path is not null && hostFolder is not null)
@@ -189,7 +197,7 @@ internal sealed class RunFlags
             parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
             storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
         {
-            Fleet = fleet,
+            Fleet = fleet, CopyAge = copyAge,
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,
@@ -225,6 +233,15 @@ internal sealed class RunFlags
 
         server = new ConfigurationServer(urls, every) { PublicKeyFile = keys };
         return true;
+    }
+
+    private bool TryReadCopyAge(ParseResult parsed, out TimeSpan? age, out string problem)
+    {
+        (age, problem) = (null, "");
+        if (parsed.GetValue(_copy) is not { } text) return true;
+        if (LogQlQuantity.TryDuration(text, out var read) && read > TimeSpan.Zero) age = read;
+        else problem = $"{_copy.Name} {text} is no duration: write it as 3d or 12h";
+        return age is not null;
     }
 
     private static bool TryReadBudget(ParseResult parsed, Option<string> option, out long bytes, out string problem)

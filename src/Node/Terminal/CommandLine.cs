@@ -17,19 +17,26 @@ internal static class CommandLine
         ResponseFileTokenReplacer = null, // "@broker" is a name, not a file of arguments
     };
 
+    /// <summary>In a filter, <c>-health</c> is a term, and not <c>-h</c> with more behind it.</summary>
+    private static readonly ParserConfiguration ParsingFilters =
+        new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
+
     /// <returns>The exit code.</returns>
     public static Task<int> InvokeAsync(
         RootCommand root, IReadOnlyList<string> arguments, InvocationConfiguration streams,
         CancellationToken cancel = default)
     {
+        var command = root.Parse(arguments, Parsing).CommandResult;
         var parsed = root.Parse(
-            ForeignFlags.WithTwoDashes(arguments, NamesOf(root.Parse(arguments, Parsing).CommandResult)), Parsing);
+            ForeignFlags.WithTwoDashes(arguments, NamesOf(command)), TakesFilter(command) ? ParsingFilters : Parsing);
         if (parsed.Action is HelpAction || AsksForVersion(parsed) || FindMistake(parsed) is not { } mistake)
             return parsed.InvokeAsync(streams, cancel);
         streams.Error.WriteLine($"weir: {mistake}");
         streams.Error.WriteLine(UsageOf(parsed.CommandResult));
         return Task.FromResult(ExitCodes.Misused);
     }
+
+    private static bool TakesFilter(CommandResult of) => of.Command.Arguments.Any(one => one is FilterArgument);
 
     private static bool AsksForVersion(ParseResult parsed) =>
         parsed.RootCommandResult.Command.Options.OfType<VersionOption>().Any(option =>
@@ -64,10 +71,12 @@ internal static class CommandLine
     private static string? UnknownOption(ParseResult parsed)
     {
         var before = "";
+        var dashes = TakesFilter(parsed.CommandResult) ? "--" : "-";
         foreach (var token in parsed.Tokens)
         {
             if (token.Type == TokenType.DoubleDash) return null;
-            if (token.Type == TokenType.Argument && token.Value.Length > 1 && token.Value[0] == '-'
+            if (token.Type == TokenType.Argument && token.Value.Length > 1
+                && token.Value.StartsWith(dashes, StringComparison.Ordinal)
                 && !ForeignFlags.TakesFlags(before)) return token.Value.Split('=')[0];
             before = token.Value;
         }

@@ -12,6 +12,7 @@ using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.LiveTail;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig.Server;
@@ -56,6 +57,7 @@ internal static class FeatureList
         new NodesFeature(),
         new LedgerFeature(),
         new DeadLettersFeature(),
+        new SearchFeature(),
         new LiveTailFeature(),
         new MonitoringFeature(),
         new ViewsFeature(),

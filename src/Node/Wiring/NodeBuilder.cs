@@ -1,9 +1,11 @@
 using Weir.Node.Cluster;
+using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Spool;
+using Weir.Node.Store;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
@@ -38,6 +40,12 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>Keeps the configurations that a server gives. Null: it is a trial, of which nobody learns.</summary>
     public string? ServedPath { get; init; }
 
+    /// <summary>Keeps delivered lines; null: nothing does. It is the caller's.</summary>
+    public LogStore? Store { get; init; }
+
+    /// <summary>Null: the store gets only what is pushed to it.</summary>
+    public CopySettings? Copy { get; init; }
+
     /// <summary>Builds the node, lets it be used, and takes it apart from the bottom up: sources first.</summary>
     /// <param name="use">Starts what it needs: nothing runs yet.</param>
     /// <exception cref="IOException">The storage or the fleet cannot be opened.</exception>
@@ -47,14 +55,20 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var spool = SqliteSpool.Open(Spool, new SpoolEvents(Log, Events.Metrics), time, Random.Shared);
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
         await using var fleet = OpenFleet(identity, spool);
+        await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         var links = fleet.Attach(delivery);
+        copy?.Follow(delivery, Address);
+        var kept = Store is null ? null : new StoreSearch(Store, Labels);
+        await using var searches = new OpenSearches(
+            new NodeSearch(spool, delivery, kept, copy is not null, time), Events.Metrics, time);
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
         var cluster = new ClusterPart(
-            identity, links, running, delivery, spool, Events, time, Address, Ties.Stop, FeatureList.Create(Ties));
+            identity, links, running, delivery, spool, Events, time, Address, Ties.Stop, FeatureList.Create(Ties),
+            searches);
         var ties = ServedPath is null ? Ties : Ties with
         {
             Links = links,

@@ -50,7 +50,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
         _lanes = new SpoolLanes(_gate, spool, _context, _gates, StartWriter);
         _runners = new LaneRunners(_gate, _lanes.All, _context, _gates, random);
-        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, _lanes.Add, events, time)
+        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, TakeStored, events, time)
         {
             Storing = cluster is null ? null : _lanes.Assign,
         };
@@ -112,6 +112,9 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     /// <summary>Readers that follow the lines of this node.</summary>
     public LineTaps Taps => _context.Taps;
+
+    /// <summary>Shown each fragment when it is durable. It must not wait, and must not keep it.</summary>
+    internal Action<Fragment>? Stored { get; set; }
 
     /// <summary>Destinations of the configuration.</summary>
     public IReadOnlyList<(string Id, DestinationSettings Settings)> Destinations
@@ -259,6 +262,12 @@ public sealed class NodeDelivery : IAsyncDisposable
         await Supervision.EndedAsync(_watching);
         foreach (var gauge in _gauges) gauge.Dispose();
         _stop.Dispose();
+    }
+
+    private void TakeStored(Fragment fragment)
+    {
+        Stored?.Invoke(fragment);
+        _lanes.Add(fragment);
     }
 
     private Destination? Find(string destination)

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Weir.Node.Cluster;
+using Weir.Node.Operations.Search;
+using Weir.Node.Store.Search;
 using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Node.Wiring;
 using Weir.Protocol.Batches;
@@ -22,21 +24,25 @@ internal sealed class ClusterRig : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _run;
+    private readonly OpenSearches _searches;
     private readonly LabelSets _labels = new();
 
-    private ClusterRig(string id, ClusterLinks ties, TimeProvider time)
+    private ClusterRig(string id, ClusterLinks ties, TimeProvider time, ILineStore? store, bool searches)
     {
-        var events = new NodeEvents(Log, new MetricRegistry());
+        var events = new NodeEvents(Log, Metrics);
         Delivery = new NodeDelivery(Spool, _labels, events, time, new Random(1));
         Graph = new Graph((_, _) => throw new NotSupportedException("no component is made"), _labels, events, time);
+        _searches = new OpenSearches(new NodeSearch(Spool, Delivery, store, isCopy: false, time), Metrics, time);
         Part = new ClusterPart(
             new NodeIdentity(id, time.GetUtcNow()), ties, () => [.. Graph.Components, .. Part!.Shown, .. Beside],
             Delivery, Spool, events, time, () => new Uri("http://127.0.0.1:12345/"), () => Stopped.TrySetResult(),
-            FeatureList.Create(new NodeTies()));
+            FeatureList.Create(new NodeTies()), searches ? _searches : null);
         _run = Part.Participation.RunAsync(_stop.Token);
     }
 
     public RecordingLog Log { get; } = new();
+
+    public MetricRegistry Metrics { get; } = new();
 
     public MemorySpool Spool { get; } = new();
 
@@ -55,9 +61,10 @@ internal sealed class ClusterRig : IAsyncDisposable
     public TaskCompletionSource Stopped { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public static async Task<ClusterRig> StartAsync(
-        string id = "a", ClusterLinks? ties = null, TimeProvider? time = null)
+        string id = "a", ClusterLinks? ties = null, TimeProvider? time = null, ILineStore? store = null,
+        bool searches = true)
     {
-        var rig = new ClusterRig(id, ties ?? new ClusterLinks(), time ?? TimeProvider.System);
+        var rig = new ClusterRig(id, ties ?? new ClusterLinks(), time ?? TimeProvider.System, store, searches);
         rig.Admin = await AdminRig.StartAsync([.. rig.Part.Routes]);
         await rig.Delivery.StartAsync(default);
         await rig.UntilAsync("/api/v1/cluster", cluster => cluster.GetProperty("members").GetArrayLength() > 0);
@@ -119,6 +126,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _run;
+        await _searches.DisposeAsync();
         await Graph.DisposeAsync();
         await Delivery.DisposeAsync();
         await Admin.DisposeAsync();

@@ -359,31 +359,4 @@ public sealed class OperatorCommandTests : OperatorTrial
 
     private static ComponentState Shown(string id, HealthState state, string message) =>
         new(id, id, new Health(state, message, DateTimeOffset.UnixEpoch), [], null, null, null);
-
-    private sealed class SignallingWriter : StringWriter
-    {
-        private readonly Lock _gate = new();
-
-        public Signals Changed { get; } = new();
-
-        public string Text
-        {
-            get
-            {
-                lock (_gate) return ToString();
-            }
-        }
-
-        public override void Write(string? value)
-        {
-            lock (_gate) base.Write(value);
-            Changed.Raise();
-        }
-
-        public override void WriteLine(string? value)
-        {
-            lock (_gate) base.WriteLine(value);
-            Changed.Raise();
-        }
-    }
 }

@@ -4,6 +4,7 @@ using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.LiveTail;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Terminal;
@@ -24,7 +25,7 @@ public abstract class OperatorTrial : CommandTrial
         StatusCommand.Create(), NodesCommand.Create(), ShardsCommand.Create(), LanesCommand.Create(terminal: null),
         TailCommand.Create(), DrainCommand.Create(terminal: null), DeadLettersCommand.Create(),
         HealthCommand.Create(), LedgerCommand.Create(), AuditCommand.Create(), ReloadCommand.Create(),
-        SupportCommand.Create(),
+        SupportCommand.Create(), LogsCommand.Create(),
     ];
 
     private protected Task<int> RunAsync(ClusterRig rig, params string[] arguments) =>

@@ -8,6 +8,7 @@ using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Syntax;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
@@ -41,7 +42,7 @@ internal sealed record XRayEntry(
 
 /// <param name="Component">Id of a <c>loki.process</c>.</param>
 /// <param name="Entry">Null: the next line that comes to the component.</param>
-/// <param name="Selector">Which line to wait for, by the labels with which it comes, and line filters.</param>
+/// <param name="Selector">Which line to wait for: a filter, which sees the labels with which it comes.</param>
 /// <param name="Stages">Blocks to try in the place of its own; null: its own.</param>
 /// <param name="OnDisk">Try those that the file on disk has, and the configuration in force may not.</param>
 internal sealed record XRayRequest(
@@ -120,11 +121,11 @@ internal sealed class XRayRoutes(
     }
 
     private static async Task<TracedEntry> NextAsync(
-        ProcessComponent process, string selector, CancellationToken cancel)
+        ProcessComponent process, string? selector, CancellationToken cancel)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         late.CancelAfter(WaitMax);
-        return await process.Incoming.NextAsync(LogQlParser.ParseMatcher(selector), late.Token);
+        return await process.Incoming.NextAsync(LogFilter.Parse(selector ?? ""), late.Token);
     }
 
     /// <exception cref="ComponentException">They have a mistake.</exception>

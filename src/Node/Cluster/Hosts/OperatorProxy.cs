@@ -21,7 +21,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static readonly string[] FleetPaths =
     [
         "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
-        "services", "hosts",
+        "services", "hosts", "logs",
     ];
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>

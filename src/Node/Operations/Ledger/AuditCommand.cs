@@ -12,10 +12,7 @@ internal static class AuditCommand
     public static Command Create()
     {
         var options = new AdminClient.Options();
-        var selector = new Argument<string>("SELECTOR")
-        {
-            Description = """Of the streams, as in LogQL: {app="shop"}; {} for all.""",
-        };
+        var selector = new FilterArgument("Which streams", """labels as app=shop, or a selector as {app="shop"}""");
         var since = SinceOption.Create();
         var lines = new Option<bool>("--lines")
         {
@@ -35,7 +32,7 @@ internal static class AuditCommand
             var asked = await options.AskAsync(parsed, async (client, token) =>
             {
                 var answer = await client.GetSlowAsync<AuditAnswer>(
-                    $"/api/v1/audit?selector={Uri.EscapeDataString(parsed.GetValue(selector)!)}"
+                    $"/api/v1/audit?selector={Uri.EscapeDataString(selector.TextOf(parsed))}"
                     + $"&since={Uri.EscapeDataString(parsed.GetValue(since)!)}"
                     + (parsed.GetValue(lines) ? "&lines=true" : ""), token);
                 if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));

@@ -10,6 +10,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
 
@@ -41,7 +42,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var now = time.GetUtcNow();
         try
         {
-            LogQlParser.ParseSelectorAlone(selector);
+            if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // older nodes understand that too
+            if (LogFilter.Parse(selector).ReadsText)
+                throw new LogQlException(selector, 0, "an audit compares whole streams: labels are expected, app=shop");
         }
         catch (LogQlException malformed)
         {

@@ -1,9 +1,9 @@
-using System.Text;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Ledger;
@@ -25,14 +25,6 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
 
     private static readonly TimeSpan Recent = TimeSpan.FromHours(1);
 
-    // The first that a stream has names its service.
-    private static readonly string[] Names = ["service_name", "service", "app", "container", "job", "filename"];
-
-    private static readonly string[] Levels = ["level", "detected_level", "severity"];
-
-    private static readonly HashSet<string> Errors =
-        new(["error", "err", "critical", "crit", "fatal", "alert", "emerg", "panic"], StringComparer.OrdinalIgnoreCase);
-
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/services", async context =>
         await AdminServer.JsonAsync(context, await ReadAsync(context.RequestAborted)));
 
@@ -41,12 +33,13 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
         var since = SinceParameter.HourOf(time.GetUtcNow() - Recent);
         var (counts, _) = await NodeAnswers.CountStreamsAsync(
             cluster, "{}", (int)(since - DateTimeOffset.UnixEpoch).TotalHours, cancel);
+        var labelSets = new LabelSets();
         var services = counts
             .SelectMany(count => count.Streams
                 // What goes to several destinations was written once.
                 .GroupBy(stream => stream.Labels)
                 .Select(copies => (Labels: copies.Key, Lines: copies.Max(copy => copy.Hours.Sum(one => one.Entries)))))
-            .Select(stream => Read(stream.Labels, stream.Lines)).OfType<ServiceVolume>()
+            .Select(stream => Read(stream.Labels, stream.Lines, labelSets)).OfType<ServiceVolume>()
             .GroupBy(part => (part.Name, part.Label))
             .Select(parts => new ServiceVolume(
                 parts.Key.Name, parts.Key.Label, parts.Sum(part => part.Lines),
@@ -56,16 +49,13 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
         return new ServicesAnswer(since, [.. services.Take(ServicesMax)], Math.Max(0, services.Count - ServicesMax));
     }
 
-    /// <returns>Null: nothing came, or no label names a service.</returns>
-    private static ServiceVolume? Read(string stream, long lines)
+    /// <returns>Null: nothing came, or no label names a service or a file.</returns>
+    private static ServiceVolume? Read(string text, long lines, LabelSets labelSets)
     {
-        var labels = new List<Label>();
-        if (lines == 0 || !LabelText.TryParse(Encoding.UTF8.GetBytes(stream), labels, out _)) return null;
-        if (First(Names) is not { } service) return null;
-        long? errors = First(Levels) is not { } level ? null : Errors.Contains(level.Value) ? lines : 0;
+        if (lines == 0 || PushDecoder.ParseLabels(text, labelSets) is not { } stream) return null;
+        Label? file = stream.TryGet("filename", out var path) ? new Label("filename", path) : null;
+        if ((ServiceName.Find(stream) ?? file) is not { } service) return null;
+        long? errors = LineLevels.OfStream(stream) is not { } level ? null : level >= LineLevel.Error ? lines : 0;
         return new ServiceVolume(service.Value, service.Name, lines, errors);
-
-        Label? First(string[] names) => names.SelectMany(name => labels.Where(label => label.Name == name))
-            .Select(label => (Label?)label).FirstOrDefault();
     }
 }

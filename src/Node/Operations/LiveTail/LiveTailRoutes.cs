@@ -10,6 +10,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Tailing;
 using Weir.Routing.Delivery.Tailing;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.LiveTail;
@@ -21,6 +22,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     /// <summary>Without lines, a comment says so often that the connection stands.</summary>
     private static readonly TimeSpan CommentEvery = TimeSpan.FromSeconds(5);
 
+    private readonly LabelSets _labelSets = new();
+
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/tail", TailAsync);
 
     private async Task TailAsync(HttpContext context)
@@ -28,22 +31,15 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var query = context.Request.Query["selector"].ToString();
         try
         {
-            _ = LogQlParser.ParseMatcher(query);
+            _ = LogFilter.Parse(query);
         }
         catch (LogQlException malformed)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                $"selector: {malformed.Message}: give a selector with line filters, {{service=\"api\"}} |= \"error\"");
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, $"selector: {malformed.Message}");
             return;
         }
 
-        if (query.Length > TailLimits.QueryLengthMax)
-        {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                $"selector: more than {TailLimits.QueryLengthMax} characters");
-            return;
-        }
-
+        if (string.IsNullOrWhiteSpace(query)) query = "{}"; // older nodes understand that too
         var rate = context.Request.Query["lines_per_second"].ToString();
         var linesPerSecond = 0;
         if (rate.Length > 0 && !(int.TryParse(rate, NumberStyles.None, CultureInfo.InvariantCulture, out linesPerSecond)
@@ -89,7 +85,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
     }
 
-    private static void Write(ArrayBufferWriter<byte> buffer, TailPiece piece)
+    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece)
     {
         foreach (var line in piece.Lines) WriteEvent(buffer, "line", json => Write(json, piece.Node, line));
         if (piece.Lost > 0)
@@ -111,7 +107,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
     }
 
-    private static void Write(Utf8JsonWriter json, string node, TailLine line)
+    private void Write(Utf8JsonWriter json, string node, TailLine line)
     {
         json.WriteString("node", node);
         json.WriteString("destination", line.Destination);
@@ -123,6 +119,10 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (LabelText.TryParse(line.Stream.Span, labels, out _))
             foreach (var (name, value) in labels) json.WriteString(name, value);
         json.WriteEndObject();
+        var stream = _labelSets.Of([.. labels]);
+        json.WriteString("service", ServiceName.Of(stream));
+        json.WriteString("level", line.Level.Length > 0
+            ? line.Level : LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line.Line.Span)));
         // Not the bytes themselves: a line may be no UTF-8.
         json.WriteString("line", Encoding.UTF8.GetString(line.Line.Span));
         if (line.Cut > 0) json.WriteNumber("cut_bytes", line.Cut);

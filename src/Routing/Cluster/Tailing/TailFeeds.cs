@@ -14,8 +14,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
     private long _lastId = random.NextInt64();
     private int _count;
 
-    /// <summary>Tails a query of selector and line filters until cancelled; <paramref name="read"/> takes the
-    /// pieces.</summary>
+    /// <summary>Tails a filter until cancelled; <paramref name="read"/> takes the pieces.</summary>
     /// <param name="linesPerSecond">Most that the reader wants of each node; 0: all.</param>
     /// <returns>False when too many tail already.</returns>
     public async Task<bool> TailAsync(

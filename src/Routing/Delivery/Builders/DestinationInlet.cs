@@ -53,7 +53,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             var unlabelled = Assign(batch);
             if (destination.Taps.Open is { } taps)
-                LineTaps.Show(taps, batch, destination.Id, _targetOf, i => _targets[i].Tenant);
+                LineTaps.Show(
+                    taps, batch, destination.Id, _targetOf, i => destination.Settings.TenantOf(_targets[i].Tenant));
             if (_targets.Count == 0) batch.Dispose();
             else if (_targets.Count == 1)
             {

@@ -67,6 +67,9 @@ public sealed record DestinationSettings
     public EndpointSettings? EndpointOf(string name) =>
         Endpoints.FirstOrDefault(one => one.Name == name || one.FormerNames.Contains(name));
 
+    /// <summary>The tenant that entries are shown with: their own, or what the first endpoint puts there.</summary>
+    internal string TenantOf(string own) => own.Length == 0 && Endpoints is [var first, ..] ? first.TenantId : own;
+
     /// <summary>Added to every entry that does not have the label itself.</summary>
     public IReadOnlyList<Label> ExternalLabels { get; init; } = [];
 

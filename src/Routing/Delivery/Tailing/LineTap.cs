@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Routing.Delivery.Tailing;
 
 /// <summary>One order for lines on the node where they are born: what matches is copied, as far as there is room. Never
 /// waits.</summary>
 /// <param name="linesPerSecond">What the asker can use; 0: as many as there is room for.</param>
-internal sealed class LineTap(string asker, ulong id, LogQuery query, int linesPerSecond)
+internal sealed class LineTap(string asker, ulong id, LogFilter filter, int linesPerSecond)
 {
     // Beside its bytes a line costs its object and the fields of the message.
     private const int LineCost = 64;
@@ -26,6 +26,7 @@ internal sealed class LineTap(string asker, ulong id, LogQuery query, int linesP
     private List<TailLine> _pending = [];
     private int _pendingBytes;
     private long _lost;
+    private long _parsed; // or asked to be, since the last sending
 
     public string Asker => asker;
 
@@ -39,15 +40,17 @@ internal sealed class LineTap(string asker, ulong id, LogQuery query, int linesP
     {
         if (_known.TryGetValue(stream, out var isSelected)) return isSelected;
         if (_known.Count >= KnownMax) _known.Clear();
-        return _known[stream] = query.Selector.IsMatch(stream);
+        return _known[stream] = filter.Selects(stream);
     }
 
-    /// <summary>Whether the line filters let a line through.</summary>
-    public bool Matches(ReadOnlySpan<byte> line) => query.HasLine(line);
+    /// <summary>One for each batch: sources show theirs at the same time.</summary>
+    public FilterMatcher CreateMatcher() =>
+        new(filter) { MayRunStages = () => Interlocked.Increment(ref _parsed) <= TailLimits.ParsedLinesMax };
 
-    /// <summary>A line that matches.</summary>
-    public void Offer(string destination, string tenant, in Entry entry, ReadOnlySpan<byte> line)
+    /// <summary>The line that the matcher has just taken.</summary>
+    public void Offer(string destination, string tenant, LogBatch batch, in Entry entry, FilterMatcher matcher)
     {
+        var line = matcher.TextOf(batch.Line(entry));
         var kept = line[..Math.Min(line.Length, TailLimits.LineBytesMax)];
         var cost = kept.Length + entry.Labels.Stream.Length + LineCost;
         lock (_gate)
@@ -67,6 +70,7 @@ internal sealed class LineTap(string asker, ulong id, LogQuery query, int linesP
                 Cut = line.Length - kept.Length,
                 Destination = destination,
                 Tenant = tenant,
+                Level = LineLevels.NameOf(matcher.LevelOf(batch.Metadata(entry), batch.Line(entry))),
             });
         }
     }
@@ -82,6 +86,7 @@ internal sealed class LineTap(string asker, ulong id, LogQuery query, int linesP
     {
         lock (_gate)
         {
+            _lost += Math.Max(0, Interlocked.Exchange(ref _parsed, 0) - TailLimits.ParsedLinesMax);
             if (_pending.Count == 0 && _lost == 0) return null;
             var taken = new TailLines { Id = id, Lost = _lost, Lines = { _pending } };
             _pending = [];

@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Actors;
 
@@ -77,6 +78,7 @@ public sealed class LineTaps(TimeProvider time)
         foreach (var tap in taps)
         {
             LabelSet? last = null;
+            FilterMatcher? matcher = null;
             var isSelected = false;
             for (var i = 0; i < batch.Count; i++)
             {
@@ -89,8 +91,9 @@ public sealed class LineTaps(TimeProvider time)
                 }
 
                 if (!isSelected) continue;
-                var line = batch.Line(entry);
-                if (tap.Matches(line)) tap.Offer(destination, tenants(targetOf[i]), entry, line);
+                matcher ??= tap.CreateMatcher();
+                if (matcher.IsMatch(entry.Labels, batch.Metadata(entry), batch.Line(entry)))
+                    tap.Offer(destination, tenants(targetOf[i]), batch, entry, matcher);
             }
         }
     }
@@ -118,7 +121,7 @@ public sealed class LineTaps(TimeProvider time)
             return $"the query has more than {TailLimits.QueryLengthMax} characters";
         try
         {
-            var parsed = LogQlParser.ParseMatcher(order.Query);
+            var parsed = LogFilter.Parse(order.Query);
             var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond) { ExpiresAt = expiresAt };
             Volatile.Write(ref _open, [.. open, tap]);
             return "";

@@ -22,6 +22,10 @@ public static class TailLimits
     /// order. What is beyond is lost to the tail, and counted.</summary>
     public const int PendingBytesMax = 256 << 10;
 
+    /// <summary>Lines that the parsers of a filter read for one sending: they run on the loops of the sources. What is
+    /// beyond is lost to the tail, and counted.</summary>
+    internal const int ParsedLinesMax = 2000;
+
     /// <summary>Bytes that wait for a reader.</summary>
     public const int FeedBytesMax = 1 << 20;
 

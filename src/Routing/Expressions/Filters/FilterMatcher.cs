@@ -24,6 +24,9 @@ internal sealed class FilterMatcher(LogFilter filter)
     private LabelSet? _stream;
     private LineLevel? _streamLevel;
 
+    /// <summary>Asked before the costly stages run on a line; when it says no, the line does not match.</summary>
+    public Func<bool>? MayRunStages { get; init; }
+
     /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
     public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
 
@@ -39,7 +42,8 @@ internal sealed class FilterMatcher(LogFilter filter)
         foreach (var field in _undecided)
             if (!field.IsMatch(metadata, line)) return false;
         if (filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line))) return false;
-        return _pipeline is null || _pipeline.Run(stream, Collect(stream, metadata, line), line);
+        return _pipeline is null
+            || (MayRunStages?.Invoke() != false && _pipeline.Run(stream, Collect(stream, metadata, line), line));
     }
 
     /// <summary>Of a line of the stream that was tried last.</summary>

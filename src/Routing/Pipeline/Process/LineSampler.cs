@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Pipeline.Process;
@@ -11,9 +12,14 @@ public sealed class LineSampler
 
     /// <param name="query">A selector of the labels with which lines come in, and line filters.</param>
     /// <returns>A line that comes from now on.</returns>
-    public async Task<TracedEntry> NextAsync(LogQuery query, CancellationToken cancel)
+    public Task<TracedEntry> NextAsync(LogQuery query, CancellationToken cancel) =>
+        NextAsync(new LogFilter { Query = query }, cancel);
+
+    /// <param name="filter">It sees the labels with which lines come in.</param>
+    /// <returns>A line that comes from now on.</returns>
+    internal async Task<TracedEntry> NextAsync(LogFilter filter, CancellationToken cancel)
     {
-        var mine = new Waiter(query);
+        var mine = new Waiter(filter);
         lock (_gate) Volatile.Write(ref _waiting, [.. _waiting, mine]);
         try
         {
@@ -31,7 +37,7 @@ public sealed class LineSampler
         foreach (var waiter in Volatile.Read(ref _waiting)) waiter.Look(batch);
     }
 
-    private sealed class Waiter(LogQuery query)
+    private sealed class Waiter(LogFilter filter)
     {
         private readonly TaskCompletionSource<TracedEntry> _found =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -40,6 +46,7 @@ public sealed class LineSampler
 
         public void Look(LogBatch batch)
         {
+            var matcher = new FilterMatcher(filter);
             LabelSet? last = null;
             var isSelected = false;
             for (var i = 0; i < batch.Count && !_found.Task.IsCompleted; i++)
@@ -48,10 +55,10 @@ public sealed class LineSampler
                 if (!ReferenceEquals(entry.Labels, last))
                 {
                     last = entry.Labels;
-                    isSelected = query.Selector.IsMatch(last);
+                    isSelected = filter.Selects(last);
                 }
 
-                if (isSelected && query.HasLine(batch.Line(entry)))
+                if (isSelected && matcher.IsMatch(entry.Labels, batch.Metadata(entry), batch.Line(entry)))
                     _found.TrySetResult(StageTrace.EntryOf(batch, entry));
             }
         }

@@ -31,7 +31,7 @@ public sealed class AuditCommandTests : OperatorTrial
         }));
         await SendAsync(rig, "1", "2", "3");
 
-        var whole = await RunAsync(rig, ["audit", """{job="test"}""", .. Since]);
+        var whole = await RunAsync(rig, ["audit", "service=test", "app!=x", .. Since]);
         var (said, complaints) = (Output.ToString(), Errors.ToString());
         push.Loses = true;
         await SendAsync(rig, "4", "5");
@@ -55,7 +55,7 @@ public sealed class AuditCommandTests : OperatorTrial
         {
             await RunAsync(rig, ["audit", """{job="test"}""", .. Since]),
             await RunAsync(rig, ["audit", """{job="other"}""", .. Since]),
-            await RunAsync(rig, ["audit", "job=test"]),
+            await RunAsync(rig, ["audit", "job=test", "timeout"]),
         };
 
         Assert.Equal([2, 2, 2], codes);

@@ -2,6 +2,9 @@ using System.Net;
 using System.Text.Json;
 using Weir.Node.Cluster;
 using Weir.Node.Tests.Cluster;
+using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Tailing;
+using Weir.Routing.Expressions.Filters;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.LiveTail;
@@ -26,6 +29,37 @@ public sealed class LiveTailRoutesTests
         Assert.Equal("acme", line.GetProperty("tenant").GetString());
         Assert.Equal("test", line.GetProperty("labels").GetProperty("job").GetString());
         Assert.Equal("1700000000000000000", line.GetProperty("timestamp").GetString());
+    }
+
+    [Theory]
+    [InlineData("", "took=3 slow", "unknown")]
+    [InlineData("SLOW -3 service=test", "level=warn took=9 slow", "warn")]
+    [InlineData("""{} | logfmt | took > 5 | line_format "{{.took}}" """, "9", "warn")]
+    public async Task A_tail_takes_every_filter_and_tells_level_and_service(string filter, string text, string level)
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        await rig.ApplyAsync(("loki", new ScriptedPushClient()));
+        using var tail = await OpenAsync(rig, filter);
+        await TappedAsync(rig);
+
+        await rig.SendAsync("", "took=3 slow", "level=warn took=9 slow");
+        var line = await EventAsync(tail, "line");
+
+        Assert.Equal($"{text} {level} test", $"{Text("line")} {Text("level")} {Text("service")}");
+        string? Text(string name) => line.GetProperty(name).GetString();
+    }
+
+    [Fact]
+    public void Stages_read_a_limited_number_of_lines_for_each_sending()
+    {
+        var tap = new LineTap("a", 1, LogFilter.Parse("{} | logfmt"), 0);
+        var (matcher, stream) = (tap.CreateMatcher(), new LabelSets().Empty);
+
+        var matched = Enumerable.Range(0, TailLimits.ParsedLinesMax + 7)
+            .Count(_ => matcher.IsMatch(stream, [], "a=1"u8));
+
+        Assert.Equal((TailLimits.ParsedLinesMax, 7L), (matched, tap.Take()!.Lost));
+        Assert.True(matcher.IsMatch(stream, [], "a=1"u8));
     }
 
     [Fact]
@@ -66,9 +100,8 @@ public sealed class LiveTailRoutesTests
     }
 
     [Theory]
-    [InlineData("")]
+    [InlineData("\"open")]
     [InlineData("{job=")]
-    [InlineData("""{job="x"} | json""")]
     public async Task A_selector_that_is_none_is_refused_with_the_reason(string selector)
     {
         await using var rig = await ClusterRig.StartAsync();

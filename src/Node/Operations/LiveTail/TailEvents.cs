@@ -1,0 +1,40 @@
+using System.Text.Json;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+
+namespace Weir.Node.Operations.LiveTail;
+
+/// <summary>Reads a tail for a command.</summary>
+internal static class TailEvents
+{
+    /// <exception cref="AdminRefusalException">The node refused.</exception>
+    public static Task<Stream> OpenAsync(AdminClient client, string filter, CancellationToken cancel) =>
+        client.OpenAsync($"/api/v1/tail?selector={Uri.EscapeDataString(filter)}", cancel);
+
+    /// <summary>Reads until the node ends it. What is not shown, it says in lines of errors.</summary>
+    /// <param name="take">Given each line, and the name of its node.</param>
+    public static async Task ReadAsync(
+        AdminClient client, Stream tail, Action<JsonElement, string> take, CancellationToken cancel)
+    {
+        var names = await client.GetNamesAsync(cancel);
+        using var reader = new StreamReader(tail);
+        for (var name = ""; await reader.ReadLineAsync(cancel) is { } text;)
+        {
+            if (text.StartsWith("event: ", StringComparison.Ordinal)) name = text["event: ".Length..];
+            if (!text.StartsWith("data: ", StringComparison.Ordinal) || name is not ("line" or "lost" or "refused"))
+                continue;
+            using var document = JsonDocument.Parse(text.AsMemory("data: ".Length));
+            var data = document.RootElement;
+            var node = names.Of(data.GetProperty("node").GetString() ?? "");
+            if (name == "line") take(data, node);
+            else
+            {
+                await client.Errors.WriteLineAsync(Readable.Line(name == "lost"
+                    ? $"weir: {data.GetProperty("lines")} lines of node {node} were not shown: too many at once"
+                    : $"weir: node {node} shows none: {data.GetProperty("reason")}"));
+            }
+        }
+
+        await client.Errors.WriteLineAsync("weir: the node ended the tail");
+    }
+}

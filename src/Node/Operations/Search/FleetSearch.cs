@@ -1,0 +1,138 @@
+using System.Text.Json;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>Asks nodes for their lines, and merges what they answer. A node alone is a fleet of one.</summary>
+/// <param name="nodes">Those that are meant, also when they are gone.</param>
+internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> nodes, TimeProvider time)
+{
+    /// <summary>Nodes that an answer names as missing.</summary>
+    private const int MissingMax = 100;
+
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(50);
+
+    private readonly NodeNames _names = cluster.Members.Names;
+
+    public async Task<LinesAnswer> FindAsync(SearchLines order, CancellationToken cancel)
+    {
+        var (lines, labelSets) = (new NearestLines(order.Limit, order.IsForward), new LabelSets());
+        var reach = await AskAllAsync(order, (node, part) =>
+        {
+            // A writer's store may be the endpoint of the hosts.
+            var origin = new LineOrigin("", 0) { Node = node.Id, IsSecondHand = node.IsWriter };
+            var found = (part.Lines ?? [])
+                .Select((line, i) => line?.TryRead(origin, order.IsForward ? i : -i, labelSets)).ToList();
+            if (found.Contains(null)) return false;
+            foreach (var line in found) lines.Add(line!);
+            if (part.HasMore && found.Count > 0) lines.EndAt(found[^1]!.Timestamp);
+            return true;
+        }, cancel);
+        return new LinesAnswer(
+            [.. lines.Lines.Select(line => LineAnswer.Of(line, _names.Of(line.Origin.Node)))], lines.IsFull, reach);
+    }
+
+    public async Task<CountsAnswer> CountAsync(SearchLines order, CancellationToken cancel)
+    {
+        var (counts, ofNodes) = (new LineCounts(order.BucketsFrom, order.Step, order.Buckets), new List<NodeCount>());
+        var reach = await AskAllAsync(order, (node, part) =>
+        {
+            var (levels, labels) = (part.Levels ?? [], part.Labels ?? []);
+            if (levels.Any(level => level?.Length != order.Buckets)
+                || labels.Any(label => label is not { Name: not null, Value: not null })) return false;
+            var lines = 0L;
+            for (var level = 0; level < Math.Min(levels.Count, LineLevels.Count); level++)
+            {
+                for (var i = 0; i < order.Buckets; i++) counts.Of((LineLevel)level)[i] += levels[level][i];
+                lines += Sum(levels[level]);
+            }
+
+            foreach (var one in labels)
+                counts.Add(new Label(one.Name, one.Value), new LineTally(one.Lines, one.Errors));
+            if (lines > 0) ofNodes.Add(new NodeCount(node.Id, _names.Of(node.Id), lines));
+            return true;
+        }, cancel);
+        return new CountsAnswer(
+            order.BucketsFrom / UnixNanoseconds.PerMillisecond, order.Step / UnixNanoseconds.PerMillisecond,
+            order.Buckets, Sum(ofNodes.Select(node => node.Lines)),
+            Enum.GetValues<LineLevel>().Where(level => counts.Of(level).ContainsAnyExcept(0L))
+                .ToDictionary(LineLevels.NameOf, level => counts.Of(level).ToArray()),
+            LabelCount.ListOf(counts),
+            [.. ofNodes.OrderByDescending(node => node.Lines).Take(SearchLimits.LabelsMax)], reach);
+    }
+
+    /// <summary>Does not throw, whatever numbers a node has sent.</summary>
+    private static long Sum(IEnumerable<long> numbers) => numbers.Aggregate(0L, (sum, one) => unchecked(sum + one));
+
+    /// <param name="take">Called for one node at a time; false when the part is malformed.</param>
+    private async Task<SearchReach> AskAllAsync(
+        SearchLines order, Func<Member, SearchPart, bool> take, CancellationToken cancel)
+    {
+        var (gate, missing, answered, stores) = (new Lock(), new List<string>(), 0, 0);
+        using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
+        var atOnce = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = SearchLimits.NodesAtOnceMax, CancellationToken = cancel,
+        };
+        await Parallel.ForEachAsync(nodes, atOnce, async (node, _) =>
+        {
+            var (part, error) = await AskAsync(node, order, late.Token);
+            lock (gate)
+            {
+                if (part is not null && take(node, part))
+                {
+                    (answered, stores) = (answered + 1, stores + (part.HasStore ? 1 : 0));
+                    if (part.Problem is { Length: > 0 }) missing.Add($"node {_names.Of(node.Id)} {part.Problem}");
+                }
+                else missing.Add(error);
+            }
+        });
+        missing.Sort(StringComparer.Ordinal);
+        return new SearchReach(
+            answered, stores, cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer),
+            missing.Count <= MissingMax
+                ? missing : [.. missing.Take(MissingMax), $"and {missing.Count - MissingMax} more nodes"]);
+    }
+
+    /// <returns>Its part; and what to say when there is none, or it is malformed.</returns>
+    private async Task<(SearchPart? Part, string Error)> AskAsync(
+        Member node, SearchLines wanted, CancellationToken late)
+    {
+        var (name, order) = (_names.Of(node.Id), wanted.Clone());
+        if (!node.IsLive) return (null, $"node {name} is not there: its lines are not searched");
+        var malformed = $"node {name} gives an answer that cannot be read";
+        order.Search = (ulong)Random.Shared.NextInt64();
+        try
+        {
+            for (late.ThrowIfCancellationRequested(); ; await Task.Delay(AskAgainAfter, time, late))
+            {
+                var answer = await cluster.Requests.AskAsync(node.Id, new Request { SearchLines = order }, late);
+                if (answer.IsError)
+                {
+                    return (null, answer.Error.Contains(name, StringComparison.Ordinal)
+                        ? answer.Error : $"node {name}: {answer.Error}");
+                }
+
+                if (NodeAnswers.Read<SearchPart>(answer) is { IsDone: true } part) return (part, malformed);
+            }
+        }
+        catch (JsonException)
+        {
+            return (null, malformed);
+        }
+        catch (OperationCanceledException)
+        {
+            var end = new Request { SearchLines = new SearchLines { Search = order.Search, Ends = true } };
+            _ = cluster.Requests.AskAsync(node.Id, end, CancellationToken.None).AsTask();
+            return (null, $"node {name} did not finish within {SearchLimits.FleetTimeMax.TotalSeconds:0} s");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using System.Text;
+using System.Text.Json;
+using Weir.Node.Operations.LiveTail;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Protocol.Checksums;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary><c>weir logs --follow</c>: the last lines, then a tail, each line once.</summary>
+/// <param name="node">Null: all.</param>
+/// <param name="tenant">Null: all.</param>
+internal sealed class LineFollower(AdminClient client, LinePrinter printer, string? node, string? tenant)
+{
+    /// <summary>A line that was read just before the tail began is in the spool after the usual batch_wait.</summary>
+    private static readonly TimeSpan StoredAfter = TimeSpan.FromMilliseconds(1200);
+
+    private readonly SeenLines _seen = new();
+
+    /// <param name="search">The path that answers with the last lines.</param>
+    /// <returns>The exit code.</returns>
+    public async Task<int> FollowAsync(string search, string filter, CancellationToken cancel)
+    {
+        try
+        {
+            await using var tail = await TailEvents.OpenAsync(client, filter, cancel);
+            var last = await client.GetAsync<LinesAnswer>(search, cancel);
+            foreach (var line in last.Lines.Reverse()) Print(line);
+            printer.PrintNotes(last, isFollowed: true);
+            await Task.Delay(StoredAfter, TimeProvider.System, cancel);
+            foreach (var line in (await client.GetAsync<LinesAnswer>(search, cancel)).Lines.Reverse()) Print(line);
+            await TailEvents.ReadAsync(client, tail, Take, cancel);
+            return ExitCodes.Undecided;
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            return ExitCodes.Done;
+        }
+    }
+
+    private void Take(JsonElement data, string nodeName)
+    {
+        var line = data.Deserialize(JsonText.TypeOf<LineAnswer>())! with { NodeName = nodeName };
+        if ((tenant ?? line.Tenant) == line.Tenant
+            && (node is null || node == line.Node || node == nodeName || node == nodeName.Split('@')[0])) Print(line);
+    }
+
+    /// <summary>By its beginning: a tail cuts a long line sooner than a search does.</summary>
+    private void Print(LineAnswer line)
+    {
+        const int compared = 1024;
+        var source = TableHash.Of(Encoding.UTF8.GetBytes(line.Service), 0);
+        var text = Encoding.UTF8.GetBytes(line.Line[..Math.Min(line.Line.Length, compared)]);
+        if (_seen.TryAdd(source, line.ReadTime(), text)) printer.Print(line);
+    }
+}

@@ -1,0 +1,155 @@
+using System.Buffers;
+using System.Text;
+using System.Threading.Channels;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>What <c>--store.copy</c> says, and what the copy asks of the host.</summary>
+/// <param name="Age">Older lines are removed.</param>
+/// <param name="DiskFree">Bytes that the disk of the store has free.</param>
+internal sealed record CopySettings(TimeSpan Age, Func<long> DiskFree);
+
+/// <summary>Puts what a node sends into its store as well. Delivery never waits for it: what it cannot take is left out
+/// of the copy, and counted.</summary>
+internal sealed class LocalCopy : IAsyncDisposable
+{
+    /// <summary>Compressed bytes that wait for the store.</summary>
+    public const int WaitingBytesMax = 16 << 20;
+
+    /// <summary>The rest of a disk is left to the spool.</summary>
+    public const long DiskFreeMin = 256L << 20;
+
+    private static readonly TimeSpan ExpireEvery = TimeSpan.FromMinutes(10);
+
+    // Null: it is time to remove old lines.
+    private readonly Channel<Piece?> _waiting = Channel.CreateUnbounded<Piece?>(new() { SingleReader = true });
+    private readonly LabelSets _labelSets = new();
+    private readonly SeenLines _seen = new();
+    private readonly LogStore _store;
+    private readonly CopySettings _settings;
+    private readonly NodeEvents _events;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private readonly Task _copying;
+    private NodeDelivery? _delivery;
+    private Func<Uri>? _address;
+    private int _waitingBytes;
+    private long? _warnedAt;
+
+    public LocalCopy(LogStore store, CopySettings settings, NodeEvents events, TimeProvider time)
+    {
+        (_store, _settings, _events, _time) = (store, settings, events, time);
+        _waiting.Writer.TryWrite(null);
+        _timer = time.CreateTimer(_ => _waiting.Writer.TryWrite(null), null, ExpireEvery, ExpireEvery);
+        _copying = Task.Run(CopyAsync);
+    }
+
+    /// <param name="address">Where the node listens: what it pushes to itself is in the store anyway.</param>
+    public void Follow(NodeDelivery delivery, Func<Uri> address)
+    {
+        (_delivery, _address) = (delivery, address);
+        delivery.Stored = Take;
+    }
+
+    /// <summary>Stores what waits. Call it after the delivery has ended.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _timer.DisposeAsync();
+        _waiting.Writer.TryComplete();
+        await _copying;
+    }
+
+    /// <summary>Runs on the committer's loop, so it only copies the bytes.</summary>
+    private void Take(Fragment fragment)
+    {
+        if (!LogFragments.HasLines(fragment.Key.Destination)) return;
+        if (Volatile.Read(ref _waitingBytes) >= WaitingBytesMax)
+        {
+            CountLeftOut("behind", fragment.Facts.Entries);
+            return;
+        }
+
+        var rented = ArrayPool<byte>.Shared.Rent(fragment.Body.Length);
+        fragment.Body.CopyTo(rented);
+        Interlocked.Add(ref _waitingBytes, rented.Length);
+        _waiting.Writer.TryWrite(new Piece(fragment.Key, fragment.Facts, new(rented, 0, fragment.Body.Length)));
+    }
+
+    private async Task CopyAsync()
+    {
+        await foreach (var piece in _waiting.Reader.ReadAllAsync())
+        {
+            try
+            {
+                if (piece is null) _store.Expire(UnixNanoseconds.Of(_time.GetUtcNow() - _settings.Age));
+                else if (_settings.DiskFree() >= DiskFreeMin) Store(piece);
+                else LeaveOut("disk_full", piece, $"the disk has less than {DiskFreeMin >> 20} MiB free");
+            }
+            catch (Exception failure) when (failure is IOException or PushException)
+            {
+                LeaveOut("store_failed", piece, failure.Message);
+            }
+
+            if (piece?.Body.Array is not { } rented) continue;
+            Interlocked.Add(ref _waitingBytes, -rented.Length);
+            ArrayPool<byte>.Shared.Return(rented);
+        }
+    }
+
+    private void Store(Piece piece)
+    {
+        var (destination, tenant, _) = piece.Key;
+        var destinations = _delivery!.Destinations.Where(one => LogFragments.HasLines(one.Id)).ToList();
+        if (destinations.Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => IsOwn(to.Host)))) return;
+        tenant = LogFragments.TenantOf(_delivery, destination, tenant);
+        var body = LogFragments.ToPush(destination, piece.Body, piece.Facts.TimestampMax, _labelSets);
+        if (destinations.Count > 1) body = WithoutSeen(body, tenant);
+        if (new PushDecoder(_labelSets).DecodeProtobuf(body) is { Entries: > 0 } push)
+            _store.Add(tenant.Length > 0 ? tenant : StoreRoutes.DefaultTenant, push);
+    }
+
+    private bool IsOwn(string host) =>
+        Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url) && _address!() is var own
+        && url.Port == own.Port && (url.IsLoopback || url.Host == own.Host);
+
+    private ReadOnlyMemory<byte> WithoutSeen(ReadOnlyMemory<byte> body, string tenant)
+    {
+        var request = LogFragments.Unpack(body.Span);
+        var ofTenant = TableHash.Of(Encoding.UTF8.GetBytes(tenant), 0);
+        var (wanted, stream) = (new List<bool>(), 0UL);
+        for (var reader = new PushRequestReader(request); reader.Read() is var token and not PushToken.End;)
+        {
+            if (token == PushToken.Stream) stream = TableHash.Of(reader.Labels, ofTenant);
+            else if (token == PushToken.Entry) wanted.Add(_seen.TryAdd(stream, reader.Timestamp, reader.Line));
+            else throw new PushException(reader.Fault);
+        }
+
+        if (!wanted.Contains(false)) return body;
+        var kept = new byte[request.Length];
+        return LogFragments.Pack(kept.AsSpan(0, PushRequestSlice.Write(request, [.. wanted], kept)));
+    }
+
+    private void LeaveOut(string reason, Piece? piece, string cause)
+    {
+        CountLeftOut(reason, piece?.Facts.Entries ?? 0);
+        if (_warnedAt is { } at && _time.GetElapsedTime(at) < ExpireEvery) return;
+        _warnedAt = _time.GetTimestamp();
+        _events.Log.Write(LogSeverity.Warn, "store", "lines are left out of the local copy; their delivery goes on",
+            new LogField("error", cause));
+    }
+
+    private void CountLeftOut(string reason, int lines) => _events.Metrics.Counter(
+        "weir_store_uncopied_lines_total", "Lines that were sent and are not in the local copy, by reason.", "reason")
+        .With(reason).Add(lines);
+
+    private sealed record Piece(FragmentKey Key, FragmentFacts Facts, ArraySegment<byte> Body);
+}

@@ -1,0 +1,95 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>Searches one node: its spool, then its store. In this order no line slips between the two.</summary>
+/// <param name="store">Null: it keeps no delivered lines.</param>
+/// <param name="isCopy">The store has the lines that wait, too.</param>
+internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore? store, bool isCopy, TimeProvider time)
+{
+    private static readonly string Late =
+        $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: ask for a shorter time, or fewer streams";
+
+    /// <summary>What a search has when its time was over before its turn came.</summary>
+    public SearchPart Unstarted => new(true, store is not null, "is busy with other searches: try again");
+
+    /// <param name="late">Ends the search; it answers with what it has.</param>
+    public async Task<SearchPart> FindAsync(LineQuery query, SearchLines order, CancellationToken late)
+    {
+        var (lines, labelSets) = (new NearestLines(order.Limit, order.IsForward), new LabelSets());
+        var problem = await ReadAsync(
+            cancel =>
+            {
+                var scan = new PushScan(query, labelSets, cancel);
+                return new SpoolSearch(
+                    spool, delivery, labelSets, query.Tenant,
+                    (oldest, newest) => query.Overlaps(oldest, newest) && lines.Wants(oldest, newest),
+                    (body, origin) => scan.Find(body.Span, origin, lines)).ReadAsync(order.IsForward, cancel);
+            },
+            () => store!.Find(query, lines, late), late);
+        return new SearchPart(
+            true, store is not null, problem, [.. lines.Lines.Select(line => LineAnswer.Of(line))], lines.IsFull);
+    }
+
+    /// <inheritdoc cref="FindAsync"/>
+    public async Task<SearchPart> CountAsync(LineQuery query, SearchLines order, CancellationToken late)
+    {
+        var (counts, labelSets) = (new LineCounts(order.BucketsFrom, order.Step, order.Buckets), new LabelSets());
+        var problem = await ReadAsync(
+            cancel =>
+            {
+                if (order.SkipsSpool) return Task.CompletedTask;
+                var waiting = isCopy ? query with { To = Math.Min(query.To, store!.Oldest) } : query;
+                var seen = new SeenLines();
+                var scan = new PushScan(waiting, labelSets, cancel)
+                {
+                    IsCounted = (stream, timestamp, line) => seen.TryAdd(stream.Hash, timestamp, line),
+                };
+                return new SpoolSearch(
+                    spool, delivery, labelSets, query.Tenant, waiting.Overlaps,
+                    (body, _) => scan.Count(body.Span, counts)).ReadAsync(isForward: false, cancel);
+            },
+            () => store!.Count(query, counts, late), late);
+        return new SearchPart(
+            true, store is not null, problem,
+            Levels: [.. Enum.GetValues<LineLevel>().Select(level => counts.Of(level).ToArray())],
+            Labels: LabelCount.ListOf(counts));
+    }
+
+    /// <returns>Why not all was read; "" when it was.</returns>
+    private async Task<string> ReadAsync(
+        Func<CancellationToken, Task> readSpool, Action readStore, CancellationToken late)
+    {
+        using var half = new CancellationTokenSource(SearchLimits.TimeMax / 2, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late, half.Token);
+        var ofSpool = await TryAsync(() => readSpool(store is null ? late : either.Token));
+        if (store is null) return ofSpool;
+        // On a thread of its own: those of the pool are for delivery.
+        var ofStore = await TryAsync(() =>
+            Task.Factory.StartNew(readStore, late, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        return ofStore.Length > 0 ? ofStore : ofSpool;
+    }
+
+    private static async Task<string> TryAsync(Func<Task> read)
+    {
+        try
+        {
+            await read();
+            return "";
+        }
+        catch (OperationCanceledException)
+        {
+            return Late;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or PushException)
+        {
+            return $"cannot read all its lines: {unreadable.Message}";
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using System.Globalization;
+using System.Text.Json.Serialization;
+using Weir.Node.Store.Search;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>A line as the API shows it.</summary>
+/// <param name="Timestamp">Nanoseconds since the Unix epoch, as text: JSON readers round such numbers.</param>
+/// <param name="Node">Its id.</param>
+/// <param name="State">delivered, waiting or refused; read for one that comes from a tail.</param>
+/// <param name="Fields">Structured metadata, and what stages have extracted.</param>
+/// <param name="IsContext">It is shown because it stands near a line that matches.</param>
+internal sealed record LineAnswer(
+    string Timestamp, string Line, IReadOnlyDictionary<string, string> Labels, string Node, string NodeName = "",
+    string Tenant = "", string State = "read", string Level = "", string Service = "",
+    IReadOnlyDictionary<string, string>? Fields = null, int CutBytes = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsContext = false)
+{
+    private static readonly string[] States = ["delivered", "waiting", "refused"];
+
+    public static LineAnswer Of(FoundLine line, string nodeName = "") => new(
+        line.Timestamp.ToString(CultureInfo.InvariantCulture), line.Text, MapOf(line.Stream.Labels), line.Origin.Node,
+        nodeName, line.Origin.Tenant, States[(int)line.Origin.State], LineLevels.NameOf(line.Level),
+        ServiceName.Of(line.Stream), MapOf([.. line.Fields]), line.CutBytes);
+
+    /// <returns>-1 when it is no time.</returns>
+    public long ReadTime() =>
+        long.TryParse(Timestamp, NumberStyles.None, CultureInfo.InvariantCulture, out var time) ? time : -1;
+
+    /// <summary>Reads what another node has sent.</summary>
+    /// <returns>Null when it is malformed.</returns>
+    public FoundLine? TryRead(LineOrigin origin, int index, LabelSets labelSets)
+    {
+        var state = Array.IndexOf(States, State);
+        if (this is not { Line: not null, Labels: not null, Tenant: not null, Level: not null, Fields: not null }
+            || state < 0 || ReadTime() < 0 || Labels.Concat(Fields!).Any(label => label.Value is null)) return null;
+        return new FoundLine(
+            ReadTime(), labelSets.Of(Labels), Line, LineLevels.Parse(Level),
+            origin with { Tenant = Tenant, State = (LineState)state }, index)
+        {
+            Fields = [.. Fields!.Select(field => new Label(field.Key, field.Value))], CutBytes = CutBytes,
+        };
+    }
+
+    // A name may come twice in metadata: the last one counts, as in Loki.
+    private static Dictionary<string, string> MapOf(ReadOnlySpan<Label> labels)
+    {
+        var map = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in labels) map[name] = value;
+        return map;
+    }
+}
+
+/// <param name="Errors">Lines at the level error or above.</param>
+internal sealed record LabelCount(string Name, string Value, long Lines, long Errors)
+{
+    /// <summary>Of each label the values with most lines.</summary>
+    public static List<LabelCount> ListOf(LineCounts counts) =>
+    [
+        .. counts.Labels.GroupBy(label => label.Key.Name, StringComparer.Ordinal)
+            .OrderByDescending(name => name.Sum(label => label.Value.Lines))
+            .ThenBy(name => name.Key, StringComparer.Ordinal).Take(SearchLimits.LabelsMax)
+            .SelectMany(name => name.OrderByDescending(label => label.Value.Lines)
+                .ThenBy(label => label.Key.Value, StringComparer.Ordinal).Take(SearchLimits.LabelsMax))
+            .Select(label => new LabelCount(label.Key.Name, label.Key.Value, label.Value.Lines, label.Value.Errors)),
+    ];
+}
+
+/// <summary>What one node has found.</summary>
+/// <param name="IsDone">False: it is still at work, ask again.</param>
+/// <param name="Problem">Why it has not searched all; "" when it has.</param>
+/// <param name="Levels">Lines by <see cref="LineLevel"/> and bucket.</param>
+internal sealed record SearchPart(
+    bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
+    bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null);
+
+/// <summary>How much of the fleet an answer is about.</summary>
+/// <param name="Nodes">Those that answered.</param>
+/// <param name="Stores">Those of them that keep delivered lines.</param>
+/// <param name="IsHostAlone">A host of a fleet was asked without an operator's token.</param>
+/// <param name="Missing">Which nodes were not searched, or not wholly, and why.</param>
+internal sealed record SearchReach(int Nodes, int Stores, bool IsHostAlone, IReadOnlyList<string> Missing)
+{
+    public bool IsPartial => Missing.Count > 0;
+}
+
+/// <param name="HasMore">There may be lines beyond the last one.</param>
+internal sealed record LinesAnswer(IReadOnlyList<LineAnswer> Lines, bool HasMore, SearchReach Searched);
+
+internal sealed record NodeCount(string Id, string Name, long Lines);
+
+/// <param name="FromMs">Where the first bucket begins, since the Unix epoch.</param>
+/// <param name="Levels">The lines in each bucket, for the levels that have some.</param>
+internal sealed record CountsAnswer(
+    long FromMs, long StepMs, int Buckets, long Lines, IReadOnlyDictionary<string, long[]> Levels,
+    IReadOnlyList<LabelCount> Labels, IReadOnlyList<NodeCount> Nodes, SearchReach Searched);

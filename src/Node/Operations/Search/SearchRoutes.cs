@@ -1,0 +1,114 @@
+using System.Buffers;
+using System.Text;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary><c>/api/v1/logs</c>: the lines that all nodes keep or still have to deliver, how many there are, and what
+/// stands around one.</summary>
+internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
+{
+    public const string Path = "/api/v1/logs";
+
+    private const long Minute = 60 * UnixNanoseconds.PerSecond;
+
+    /// <summary>Lengths of a bucket, in seconds; longer ones are whole days.</summary>
+    private static readonly int[] Steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200];
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(Path, context => AnswerAsync(context, FindAsync));
+        routes.MapGet($"{Path}/counts", context => AnswerAsync(context, CountAsync));
+        routes.MapGet($"{Path}/context", context => AnswerAsync(context, FindAroundAsync));
+    }
+
+    private async Task AnswerAsync<T>(
+        HttpContext context, Func<SearchParameters, FleetSearch, CancellationToken, Task<T>> search)
+    {
+        try
+        {
+            var asked = new SearchParameters(context.Request.Query, time.GetUtcNow());
+            var fleet = new FleetSearch(cluster, asked.ReadNodes(cluster.Members), time);
+            await AdminServer.JsonAsync(context, await search(asked, fleet, context.RequestAborted));
+        }
+        catch (InvalidDataException mistake)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // Who asked went away, and the nodes are told.
+        }
+    }
+
+    private static Task<LinesAnswer> FindAsync(SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
+    {
+        var order = asked.ReadOrder();
+        order.Limit = asked.ReadNumber("limit", SearchLimits.LinesDefault, SearchLimits.LinesMax);
+        order.IsForward = asked.ReadIsForward();
+        return fleet.FindAsync(order, cancel);
+    }
+
+    private static async Task<CountsAnswer> CountAsync(
+        SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
+    {
+        var order = asked.ReadOrder();
+        var (start, end) = (order.From, order.To == long.MaxValue ? Math.Max(asked.Now, order.From) : order.To);
+        if (asked["since"].Length == 0)
+        {
+            var first = new SearchLines { To = end, Tenant = order.Tenant, Limit = 1, IsForward = true };
+            start = (await fleet.FindAsync(first, cancel)).Lines is [var oldest] ? oldest.ReadTime() : end;
+            start = Math.Max(0, Math.Min(start, end - Minute));
+        }
+
+        order.SkipsSpool = asked["spool"] == "false";
+        order.Step = StepOf(end - start);
+        order.BucketsFrom = start / order.Step * order.Step;
+        order.Buckets = (int)(Math.Max(0, end - 1 - order.BucketsFrom) / order.Step) + 1;
+        return await fleet.CountAsync(order, cancel);
+    }
+
+    private static long StepOf(long span)
+    {
+        const long day = 24 * 3600;
+        var seconds = (span / SearchLimits.BucketsMax + UnixNanoseconds.PerSecond - 1) / UnixNanoseconds.PerSecond;
+        return UnixNanoseconds.PerSecond
+            * (seconds <= Steps[^1] ? Steps.First(step => step >= seconds) : (seconds + day - 1) / day * day);
+    }
+
+    /// <summary>Oldest first: lines before an instant, those of the instant, and lines behind it.</summary>
+    private static async Task<LinesAnswer> FindAroundAsync(
+        SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
+    {
+        var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: give the timestamp of a line");
+        var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5, SearchLimits.ContextMax));
+        Task<LinesAnswer> ReadAsync(long from, long to, int limit) => fleet.FindAsync(new SearchLines
+        {
+            Filter = filter, Tenant = asked["tenant"], From = from, To = to, Limit = limit, IsForward = from >= at,
+        }, cancel);
+        var before = await ReadAsync(0, at, lines);
+        var same = await ReadAsync(at, at + 1, SearchLimits.LinesMax);
+        var after = await ReadAsync(at + 1, long.MaxValue, lines);
+        string[] missing = [.. before.Searched.Missing.Union(same.Searched.Missing).Union(after.Searched.Missing)];
+        return new LinesAnswer(
+            [.. before.Lines.Reverse(), .. same.Lines, .. after.Lines], before.HasMore || after.HasMore,
+            same.Searched with { Missing = missing });
+    }
+
+    /// <summary>Selects all that a source wrote: of every level, and to both outputs of a container.</summary>
+    private static string SourceOf(string stream)
+    {
+        var labels = new List<Label>();
+        if (!LabelText.TryParse(Encoding.UTF8.GetBytes(stream), labels, out var fault))
+            throw new InvalidDataException($"stream: {fault}: give the labels of a line, {{service=\"api\"}}");
+        labels.RemoveAll(label => LineLevels.IsField(label.Name) || label is ("stream", "stdout" or "stderr"));
+        var text = new ArrayBufferWriter<byte>();
+        LabelText.Write([.. labels], text);
+        return Encoding.UTF8.GetString(text.WrittenSpan);
+    }
+}

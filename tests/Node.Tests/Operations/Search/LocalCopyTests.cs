@@ -1,0 +1,126 @@
+using Weir.Node.Operations.Search;
+using Weir.Node.Store;
+using Weir.Node.Store.Search;
+using Weir.Node.Tests.Cluster;
+using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Operations.Search;
+
+public sealed class LocalCopyTests : SearchTrial
+{
+    private static readonly TimeSpan Decades = TimeSpan.FromDays(14_600);
+
+    private readonly ScriptedPushClient _endpoint = new();
+
+    [Theory]
+    [InlineData("loki:3100", long.MaxValue, 2, "")]
+    [InlineData("localhost:12345", long.MaxValue, 0, "")]
+    [InlineData("loki:3100", LocalCopy.DiskFreeMin - 1, 0, "weir_store_uncopied_lines_total{reason=\"disk_full\"} 4")]
+    public async Task What_goes_to_two_destinations_is_copied_once_unless_the_store_gets_it_anyway_or_the_disk_is_full(
+        string host, long diskFree, int copied, string metric)
+    {
+        var store = OpenStore();
+        await using var rig = await ClusterRig.StartAsync();
+        var batch = new[] { "one"u8.ToArray(), "two"u8.ToArray() };
+        await using (Follow(rig, store, new CopySettings(Decades, () => diskFree)))
+        {
+            await ApplyAsync(rig, "loki.write.a", host);
+            await ApplyAsync(rig, "loki.write.b", host);
+            await SendAsync(rig, "loki.write.a", batch);
+            await SendAsync(rig, "loki.write.b", batch);
+            await DeliveredAsync(4);
+        }
+
+        Assert.Equal(copied, Count(store));
+        Assert.Contains(metric, rig.Metrics.Render(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_store_that_stands_still_holds_up_no_delivery()
+    {
+        const int lines = 48;
+        var (store, random) = (OpenStore(), new Random(1));
+        using var standing = new ManualResetEventSlim();
+        await using var rig = await ClusterRig.StartAsync();
+        await using (Follow(rig, store, new CopySettings(Decades, () =>
+            standing.Wait(Signals.Patience) ? 1L << 40 : 0)))
+        {
+            await ApplyAsync(rig, "loki.write.a", "loki");
+            for (var i = 0; i < lines; i++)
+                await SendAsync(rig, "loki.write.a", [random.GetItems("0123456789abcdefghijklmnopqrstuv"u8, 600_000)]);
+            await DeliveredAsync(lines);
+            standing.Set();
+        }
+
+        Assert.InRange(Count(store), 1, lines - 1);
+        Assert.Contains(
+            $"uncopied_lines_total{{reason=\"behind\"}} {lines - Count(store)}", rig.Metrics.Render(),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lines_leave_the_copy_when_they_are_too_old()
+    {
+        var (store, time) = (OpenStore(), new ManualTime());
+        var age = time.GetUtcNow() - DateTimeOffset.FromUnixTimeSeconds(Sent / Second);
+        Push(store, """{"job":"a"}""", (60, "soon too old"));
+        Push(store, """{"job":"a"}""", (3600, "stays"));
+
+        await using (new LocalCopy(store, new CopySettings(age, () => 0), new(new RecordingLog(), new()), time))
+            time.Advance(TimeSpan.FromMinutes(10));
+
+        Assert.Equal(1, Count(store));
+    }
+
+    [Fact]
+    public void A_record_of_OpenTelemetry_is_read_as_a_line()
+    {
+        static byte[] Field(int number, byte[] content) => [(byte)(number << 3 | 2), (byte)content.Length, .. content];
+        var request = Field(1, Field(2, Field(2, Field(5, Field(1, "a record"u8.ToArray())))));
+
+        var push = LogFragments.ToPush("otelcol.exporter.otlp.a.logs", LogFragments.Pack(request), Sent, Labels);
+
+        var lines = new NearestLines(9, isForward: false);
+        new PushScan(new LineQuery(LogFilter.All, 0, long.MaxValue), Labels, default).Find(push.Span, default, lines);
+        Assert.Equal([(Sent, "a record")], lines.Lines.Select(line => (line.Timestamp, line.Text)));
+    }
+
+    private static LocalCopy Follow(ClusterRig rig, LogStore store, CopySettings settings)
+    {
+        var copy = new LocalCopy(store, settings, new NodeEvents(rig.Log, rig.Metrics), TimeProvider.System);
+        copy.Follow(rig.Delivery, () => new Uri("http://127.0.0.1:12345/"));
+        return copy;
+    }
+
+    private ValueTask ApplyAsync(ClusterRig rig, string destination, string host) => rig.Delivery.ApplyAsync(
+        destination, new DestinationSettings
+        {
+            Endpoints =
+                [new() { Name = "e", Host = host, Client = _endpoint, BatchWait = TimeSpan.FromMilliseconds(5) }],
+        });
+
+    private async Task SendAsync(ClusterRig rig, string destination, byte[][] lines)
+    {
+        using var inlet = rig.Delivery.ReceiverOf(destination).Open();
+        var batch = new LogBatch();
+        foreach (var line in lines) batch.Add(Sent, Labels.Of([new Label("job", "a")]), line, 0);
+        await inlet.SendAsync(batch, default);
+    }
+
+    private async Task DeliveredAsync(int lines)
+    {
+        using var patience = new CancellationTokenSource(Signals.Patience);
+        while (_endpoint.Pushes.Sum(push => push.Entries.Count) < lines) await Task.Delay(20, patience.Token);
+    }
+
+    private long Count(LogStore store)
+    {
+        var counts = new LineCounts(0, long.MaxValue, 1);
+        new StoreSearch(store, Labels).Count(new LineQuery(LogFilter.All, 0, long.MaxValue), counts, default);
+        return counts.Of(LineLevel.Unknown)[0];
+    }
+}
