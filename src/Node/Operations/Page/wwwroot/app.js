@@ -9,11 +9,13 @@ import { DeadLetters } from './screens/deadletters.js';
 import { Flow } from './screens/flow.js';
 import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
+import { Logs } from './screens/logs.js';
 import { Tail } from './screens/tail.js';
 import { XRay } from './screens/xray.js';
 
 const screens = [
   ['flow', 'Flow', Flow],
+  ['logs', 'Logs', Logs],
   ['tail', 'Tail', Tail],
   ['xray', 'X-ray', XRay],
   ['components', 'Components', Components],
@@ -38,8 +40,9 @@ function useRoute() {
   };
   const [route, setRoute] = useState(read);
   useEffect(() => {
-    const follow = () => {
+    const follow = ({ oldURL, newURL }) => {
       setRoute(read());
+      if (oldURL.split('?')[0] === newURL.split('?')[0]) return; // the same screen shows something else
       scrollTo(0, 0);
       // Whoever reads with the keyboard or by ear goes on in the new screen.
       requestAnimationFrame(() => document.querySelector('h1')?.focus());

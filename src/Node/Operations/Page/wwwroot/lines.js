@@ -7,28 +7,35 @@ const copiesWithin = 200; // lines among which another destination's copy is loo
 
 const refreshEvery = 250; // milliseconds: as often as an eye follows
 
-const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', err: 'wrong', warn: 'late', warning: 'late' };
+const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late' };
 
 // What stands beside the message already, unless it is an object.
 const told = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
 
+const shownMax = 2000; // characters of a line in one row
+
+/**
+ * @param {string} text
+ * @param {RegExp | null} marks its only group is what a search has found
+ */
+export const marked = (text, marks) =>
+  (marks ? text.split(marks).map((part, index) => (index % 2 === 1 ? html`<mark>${part}</mark>` : part)) : text);
+
 /** What a reader looks for first: the message, where the line has one, and then its other fields. */
-export function Message({ line, object = objectOf(line.line) }) {
+export function Message({ line, object = objectOf(line.line), marks = null }) {
+  const show = text => marked(text.slice(0, shownMax), marks);
   const key = ['msg', 'message'].find(name => typeof object?.[name] === 'string');
-  if (!key) return html`<code>${line.line}</code>`;
+  if (!key) return html`<code>${show(line.line)}</code>`;
   const others = Object.entries(object).filter(([name, value]) => name !== key && (!told.has(name) || isNested(value)))
     .map(([name, value]) => `${name}=${textOf(value)}`);
-  return html`<code>${object[key]} <span class="soft">${others.join(' ')}</span></code>`;
+  return html`<code>${show(object[key])} <span class="soft">${show(others.join(' '))}</span></code>`;
 }
-
-export const levelOf = ({ labels }, object) => String(
-  [labels.level, labels.detected_level, object?.level, object?.severity]
-    .find(level => level !== undefined && level !== null && !isNested(level)) ?? '').toLowerCase();
 
 export const moodOfLevel = level => levels[level] ?? 'plain';
 
-export const nameOf = ({ labels }) => labels.service_name ?? labels.service ?? labels.app ?? labels.container
-  ?? labels.job ?? labels.filename?.split('/').at(-1) ?? Object.values(labels)[0] ?? '';
+/** The service, as the node tells it; where there is none, the file or any label says more. */
+export const nameOf = ({ service, labels }) => (service !== 'unknown_service' ? service
+  : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? '');
 
 /**
  * Puts lines before others, newest first. A line comes once for each destination, and is one line here.

@@ -1,7 +1,8 @@
 // The lower part of the first screen: services, and the last lines that were read.
 import { follow, useAnswer } from '../api.js';
+import { termOf } from '../filter.js';
 import { count, hourOf, many, moment, nanoseconds, share } from '../format.js';
-import { Message, nameOf, prepend, tailOf } from '../lines.js';
+import { Message, moodOfLevel, nameOf, prepend, tailOf } from '../lines.js';
 import { Bar, Table, href } from '../parts.js';
 import { html, useEffect, useState } from '../preact.js';
 
@@ -10,11 +11,22 @@ const linesPerLook = 40; // with them a quiet service is seen beside a busy one
 const lookAgainAfter = 10_000; // milliseconds
 const servicesShown = 12;
 
-const none = { lines: [], byName: new Map() };
+const none = { lines: [], byName: new Map(), tallies: new Map() };
+
+/** Adds lines to how many of each service were seen, and how many of these were errors. */
+function tally(before, lines) {
+  const tallies = new Map(before);
+  for (const line of lines) {
+    const name = line.service === 'unknown_service' ? line.labels.filename : line.service;
+    const { lines: all, errors } = tallies.get(name) ?? { lines: 0, errors: 0 };
+    tallies.set(name, { lines: all + 1, errors: errors + Number(moodOfLevel(line.level) === 'wrong') });
+  }
+  return tallies;
+}
 
 /**
  * A few lines as they are read, then nothing for a while: enough to see that it lives, and cheap for the node.
- * @returns { lines: the last ones, newest first, byName: the last one of each service }
+ * @returns { lines: the last ones, newest first, byName: the last one of each service, tallies }
  */
 export function useLastLines() {
   const [seen, setSeen] = useState(none);
@@ -33,6 +45,7 @@ export function useLastLines() {
         setSeen(before => ({
           lines: prepend(before.lines, fresh, linesShown),
           byName: new Map([...before.byName, ...fresh.map(line => [nameOf(line), line])]),
+          tallies: tally(before.tallies, fresh),
         }));
       };
       const painter = setInterval(show, 250);
@@ -64,26 +77,43 @@ export function useLastLines() {
   return seen;
 }
 
-/** Lines that have the label of a service, in the live tail. */
-const linkOf = ({ label, name }) =>
-  `${href('tail')}?${new URLSearchParams({ selector: `{${label}=${JSON.stringify(name)}}` })}`;
+/** The lines of a service, in Logs. */
+const linkOf = ({ label, name }, since, more = '') => `${href('logs')}?${
+  new URLSearchParams({ filter: termOf(label === 'filename' ? label : 'service', name) + more, since })}`;
+
+/** By the labels; where they tell no level, by the lines that nodes keep; else by the few that this page has seen. */
+function Errors({ service, since, counts, seen }) {
+  const label = service.label === 'filename' ? service.label : 'service_name';
+  const kept = counts?.searched.stores > 0
+    && counts.labels.find(({ name, value }) => name === label && value === service.name);
+  const known = service.errors === null ? kept || seen : service;
+  if (!known) return '–';
+  const text = `${known === seen ? '≈ ' : ''}${share(known.errors / known.lines)}`;
+  return known.errors === 0 ? text
+    : html`<a class="wrong" href=${linkOf(service, since, ' level=~error|critical|fatal')}>${text}</a>`;
+}
 
 /**
  * Services are counted less often than all lines, and after rules have dropped some. So they have shares, not totals.
- * @param {{ last: Map<string, object>, recent?: { since: string } | null }} props
+ * @param {{ last: Map<string, object>, tallies: Map<string, object>, recent?: { since: string } | null }} props
  */
-export function Services({ last, recent }) {
+export function Services({ last, tallies, recent }) {
   const { data } = useAnswer('/api/v1/services', 30);
+  const needsLines = data?.services.some(({ errors }) => errors === null);
+  // Not in spools: they are large just when this screen is opened, and nobody has asked to search them.
+  const { data: counts } = useAnswer(
+    needsLines ? `/api/v1/logs/counts?${new URLSearchParams({ since: data.since, spool: 'false' })}` : null, 60);
   if (!data?.services.length) return null;
   const most = data.services[0].lines;
   const all = data.services.reduce((total, { lines }) => total + lines, 0);
   const since = new Date(recent?.since) > new Date(data.since) ? recent.since : data.since;
   const columns = [
-    ['Service', service => html`<a href=${linkOf(service)}><b>${service.name}</b></a>`, 'wide'],
+    ['Service', service => html`<a href=${linkOf(service, data.since)}><b>${service.name}</b></a>`, 'wide'],
     ['Of the lines kept', ({ lines }) => html`
       <span title=${many(lines, 'line')}><${Bar} part=${lines / most} />${share(lines / all)}</span>`, 'number'],
-    ['Errors', ({ lines, errors }) => (errors === null ? '–'
-      : html`<span class=${errors > 0 ? 'wrong' : ''}>${share(errors / lines)}</span>`), 'number'],
+    ['Errors', service => html`
+      <${Errors} service=${service} since=${data.since} counts=${counts} seen=${tallies.get(service.name)} />`,
+      'number'],
     ['Just read', ({ name }) => (last.has(name) ? html`<${Message} line=${last.get(name)} />` : '–'), 'cut'],
   ];
   const hidden = data.services.length - servicesShown;

@@ -145,6 +145,6 @@ export function Flow() {
       <${Empty} title="No line has been read yet">
         ${' '}<a href=${href('components')}>Components</a> shows which files each source has found. A line that is
         written to one of them shows up here at once.<//>`)}
-    <${Services} last=${seen.byName} recent=${overview?.lines} />
+    <${Services} last=${seen.byName} tallies=${seen.tallies} recent=${overview?.lines} />
     ${(seen.lines.length > 0 || ledger?.total.read.lines > 0) && html`<${LastLines} lines=${seen.lines} />`}`;
 }

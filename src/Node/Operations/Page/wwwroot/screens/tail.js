@@ -1,7 +1,8 @@
 // Lines of all nodes as they are read.
+import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
 import { objectOf } from '../json.js';
-import { Message, levelOf, moodOfLevel, nameOf, prepend, useTail } from '../lines.js';
+import { Message, moodOfLevel, nameOf, prepend, useTail } from '../lines.js';
 import { Failure, Labels, Title, Tree, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 
@@ -17,7 +18,7 @@ const whyOf = ({ destination, labels: { filename } }) =>
 function Line({ line, cluster }) {
   const [isOpen, setOpen] = useState(false);
   const object = objectOf(line.line);
-  const level = levelOf(line, object);
+  const level = line.level === 'unknown' ? '' : line.level;
   return html`
     <details class=${`line ${moodOfLevel(level)}`} onToggle=${event => setOpen(event.target.open)}>
       <summary>
@@ -39,7 +40,7 @@ function Line({ line, cluster }) {
 }
 
 export function Tail({ query, cluster }) {
-  const wanted = query.get('selector') ?? '{}';
+  const wanted = query.get('selector') ?? '';
   const [selector, setSelector] = useState(wanted);
   const [draft, setDraft] = useState(wanted);
   const [isFrozen, setFrozen] = useState(false);
@@ -57,13 +58,14 @@ export function Tail({ query, cluster }) {
   return html`
     <${Title} note="Lines of all nodes as they are read, newest first, with the labels that are stored.">Tail<//>
     <form class="tools" onSubmit=${apply}>
-      <input class="text grow" value=${draft} aria-label="Selector with line filters" spellcheck="false"
+      <input class="text grow" value=${draft} aria-label="Which lines" spellcheck="false" placeholder=${examples}
         onInput=${event => setDraft(event.target.value)} />
       <button>Filter</button>
       <button type="button" aria-pressed=${isFrozen} onClick=${() => setFrozen(!isFrozen)}>
         ${isFrozen ? 'Go on' : 'Freeze'}</button>
     </form>
-    <p class="why">For example <code>{service="checkout"} |= "timed out"</code></p>
+    <p class="why">Words, a phrase, labels or LogQL. Earlier lines are in${' '}
+      <a href=${`${href('logs')}?${new URLSearchParams({ filter: selector })}`}>Logs</a>.</p>
     <${Failure} failure=${failure} />
     ${refused.map(reason => html`<${Failure} key=${reason} failure=${{ message: reason }} />`)}
     ${lost > 0 && html`<p class="why">${many(lost, 'line')} came too fast to be shown here. That

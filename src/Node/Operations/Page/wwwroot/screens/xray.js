@@ -1,5 +1,6 @@
 // What one real line is after each stage of a pipeline; stages can be tried before they are in force.
 import { post, useAnswer } from '../api.js';
+import { examples, termOf } from '../filter.js';
 import { exactly, nanoseconds } from '../format.js';
 import { Act, Empty, Failure, Labels, State, Title, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
@@ -115,7 +116,7 @@ export function XRay({ path: [wanted], query }) {
   const { data: components, failure } = useAnswer('/api/v1/components', 30);
   const [destination, filename] = [query.get('destination'), query.get('filename')];
   const [chosen, setChosen] = useState(wanted);
-  const [selector, setSelector] = useState(filename ? `{filename=${JSON.stringify(filename)}}` : '{}');
+  const [selector, setSelector] = useState(filename ? termOf('filename', filename) : '');
   const [isOnDisk, setOnDisk] = useState(query.get('stages') === 'disk');
   const [result, setResult] = useState(null);
   const [text, setText] = useState(null); // of the stages, as they were taken from the configuration
@@ -151,7 +152,7 @@ export function XRay({ path: [wanted], query }) {
             <option value="force">Stages in force</option>
             <option value="disk">Dry-run the file on disk</option>
           </select>
-          <input class="text grow" value=${selector} aria-label="Which line: a selector with line filters"
+          <input class="text grow" value=${selector} aria-label="Which line" placeholder=${examples}
             spellcheck="false" onInput=${event => setSelector(event.target.value)} />
           <${Act} kind="primary" run=${take} busy="Waiting for a line …">Take the next line<//>
         </div>

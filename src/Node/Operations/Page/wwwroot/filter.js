@@ -1,0 +1,73 @@
+// The filter language, as far as the page needs it: to add a term, and to mark what was found. The node judges it.
+
+const terms = /(-?)(?:([A-Za-z_]\w*)(!=|!~|=~|=))?("(?:[^"\\]|\\.)*"|`[^`]*`|\S+)/g;
+const lineFilters = /\|=\s*("(?:[^"\\]|\\.)*"|`[^`]*`)/g;
+const ofWord = String.raw`[\p{L}\p{Nd}_]`;
+
+export const examples = 'timeout  "a phrase"  -health  service=api  level=error';
+
+/** @param {string} filter */
+const isLogQl = filter => filter.trimStart().startsWith('{');
+
+/** @param {string} text */
+const unquote = text => (text.startsWith('"') ? text.slice(1, -1).replace(/\\(["\\])/g, '$1')
+  : text.startsWith('`') ? text.slice(1, -1) : text);
+
+/** @param {string} text */
+const escape = text => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
+
+/**
+ * @param {string} name
+ * @param {string} value
+ * @returns {string} the term that asks for a label, or for a level
+ */
+export const termOf = (name, value) =>
+  `${name}=${/^[^\s"`~]+$/.test(value) ? value : `"${value.replace(/["\\]/g, '\\$&')}"`}`;
+
+/**
+ * @param {string} filter
+ * @param {string} name
+ * @param {string} value
+ */
+function partOf(filter, name, value) {
+  if (!isLogQl(filter)) return termOf(name, value);
+  return `| ${name === 'level' ? 'detected_level' : name}=${JSON.stringify(value)}`;
+}
+
+/** @param {string} filter */
+const partsOf = filter => filter.match(isLogQl(filter) ? /\| \w+="(?:[^"\\]|\\.)*"/g : terms) ?? [];
+
+/**
+ * @param {string} filter
+ * @param {string} name
+ * @param {string} value
+ */
+export const hasLabel = (filter, name, value) => partsOf(filter).some(part => part === partOf(filter, name, value));
+
+/**
+ * @param {string} filter
+ * @param {string} name
+ * @param {string} value
+ * @returns {string} the filter with this label, or without it where it has it
+ */
+export function toggleLabel(filter, name, value) {
+  const part = partOf(filter, name, value);
+  if (!hasLabel(filter, name, value)) return `${filter.trim()} ${part}`.trim();
+  return isLogQl(filter) ? filter.replace(part, '').trim() : partsOf(filter).filter(one => one !== part).join(' ');
+}
+
+/**
+ * @param {string} filter
+ * @returns {RegExp | null} what to mark in lines, as its only group
+ */
+export function marksOf(filter) {
+  /** @param {string} text */
+  const whole = text => (new RegExp(`^${ofWord}`, 'u').test(text) ? `(?<!${ofWord})` : '') + escape(text)
+    + (new RegExp(`${ofWord}$`, 'u').test(text) ? `(?!${ofWord})` : '');
+  const sought = isLogQl(filter)
+    ? [...filter.matchAll(lineFilters)].map(([, text]) => escape(unquote(text)))
+    : [...filter.matchAll(terms)].filter(([, not, name]) => !not && !name)
+      .map(([text]) => (unquote(text) === text ? whole(text) : escape(unquote(text))));
+  const pattern = sought.filter(Boolean).sort((one, other) => other.length - one.length).join('|');
+  return pattern ? new RegExp(`(${pattern})`, isLogQl(filter) ? 'u' : 'iu') : null;
+}

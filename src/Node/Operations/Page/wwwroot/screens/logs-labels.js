@@ -1,0 +1,70 @@
+// The levels, labels and nodes of the lines that match, with their numbers. A press narrows the search to one.
+import { hasLabel, toggleLabel } from '../filter.js';
+import { count } from '../format.js';
+import { html, useState } from '../preact.js';
+import { levels } from './logs-histogram.js';
+
+/** @typedef {{ text: string, lines: number, isOn: boolean, press: () => void, level?: string }} Choice */
+
+const valuesShown = 6;
+const groupsOpen = 3;
+
+// They have groups of their own.
+const told = new Set(['service_name', 'service', 'level', 'detected_level']);
+
+/**
+ * The name under which a filter asks for a label. A service has a short one, but not in LogQL.
+ * @param {string} filter
+ */
+export const serviceIn = filter => (filter.trimStart().startsWith('{') ? 'service_name' : 'service');
+
+/** @param {{ title: string, choices: Choice[], isOpen: boolean }} props */
+function Group({ title, choices, isOpen }) {
+  const [isWhole, setWhole] = useState(false);
+  const shown = isWhole ? choices : choices.slice(0, valuesShown);
+  return choices.length > 0 && html`
+    <details open=${isOpen || choices.some(choice => choice.isOn)}>
+      <summary>${title}</summary>
+      ${shown.map(({ text, lines, isOn, press, level }) => html`
+        <button type="button" key=${text} aria-pressed=${isOn} title=${text} onClick=${press}>
+          ${level && html`<i class=${level}></i>`}<span>${text}</span><small>${count(lines)}</small></button>`)}
+      ${shown.length < choices.length && html`
+        <button type="button" class="soft" onClick=${() => setWhole(true)}>
+          ${choices.length - shown.length} more</button>`}
+    </details>`;
+}
+
+/**
+ * @param {{ counts: import('./logs-model.js').Counts, wanted: import('./logs-model.js').Wanted,
+ *   go: (change: Record<string, string>) => void }} props
+ */
+export function LabelGroups({ counts, wanted: { filter, node }, go }) {
+  /**
+   * @param {string} name
+   * @param {string} text
+   * @param {number} lines
+   * @returns {Choice}
+   */
+  const choiceOf = (name, text, lines) => ({
+    text, lines, isOn: hasLabel(filter, name, text), press: () => go({ filter: toggleLabel(filter, name, text) }),
+  });
+  /** @param {string} name */
+  const valuesOf = (name, as = name) =>
+    counts.labels.filter(label => label.name === name).map(({ value, lines }) => choiceOf(as, value, lines));
+  const ofLevels = levels.filter(level => counts.levels[level]).map(level =>
+    ({ ...choiceOf('level', level, counts.levels[level].reduce((all, one) => all + one)), level }));
+  const ofNodes = counts.searched.nodes < 2 && !node ? [] : counts.nodes.map(({ id, name, lines }) =>
+    ({ text: name, lines, isOn: id === node, press: () => go({ node: id === node ? '' : id }) }));
+  // Those with one value narrow nothing.
+  const others = [...new Set(counts.labels.map(({ name }) => name))].filter(name => !told.has(name))
+    .map(name => ({ name, choices: valuesOf(name) }))
+    .sort((one, other) => Number(other.choices.length > 1) - Number(one.choices.length > 1));
+  return html`
+    <section class="facets" aria-label="Labels">
+      <${Group} title="Level" choices=${ofLevels} isOpen />
+      <${Group} title="Service" choices=${valuesOf('service_name', serviceIn(filter))} isOpen />
+      <${Group} title="Node" choices=${ofNodes} isOpen />
+      ${others.map(({ name, choices }, index) => html`
+        <${Group} key=${name} title=${name} choices=${choices} isOpen=${index < groupsOpen && choices.length > 1} />`)}
+    </section>`;
+}

@@ -1,0 +1,82 @@
+// One line: its labels, its text as it was written, and the lines before and after it.
+import { useAnswer } from '../api.js';
+import { hasLabel, toggleLabel } from '../filter.js';
+import { count, exactly, nanoseconds } from '../format.js';
+import { marked } from '../lines.js';
+import { Failure, Waiting } from '../parts.js';
+import { html, useEffect, useRef } from '../preact.js';
+import { Cells } from './logs-list.js';
+import { indexOf, parametersOf } from './logs-model.js';
+
+/** @typedef {import('./logs-model.js').Line} Line */
+
+const aroundAtFirst = 3;
+const aroundMax = 1000;
+const day = 86_400; // seconds: what was written does not change
+
+const states = {
+  delivered: 'delivered', waiting: 'waits for its endpoint', refused: 'refused by its endpoint, kept as a dead letter',
+};
+
+/**
+ * What an address needs to show a line again, also when it is no longer among the newest.
+ * @param {Line | null} line
+ * @returns {Record<string, string>}
+ */
+export const placeOf = line => ({
+  stream: line
+    ? `{${Object.entries(line.labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(',')}}` : '',
+  on: line?.node ?? '',
+  around: '',
+});
+
+/**
+ * @param {{ query: URLSearchParams, listed: Line | undefined, marks: RegExp | null,
+ *   go: (change: Record<string, string>) => void, close: () => void }} props
+ */
+export function OpenLine({ query, listed, marks, go, close }) {
+  const [id, filter] = [query.get('line'), query.get('filter') ?? ''];
+  const around = Math.min(Number(query.get('around')) || aroundAtFirst, aroundMax);
+  const at = id.split('-')[0].padStart(19, '0');
+  const { data, failure } = useAnswer(`/api/v1/logs/context?${
+    parametersOf({ stream: query.get('stream'), at, node: query.get('on'), lines: around })}`, day);
+  /** @type {Line[]} */
+  const near = data?.lines ?? [];
+  const exact = indexOf(near, id);
+  // A stage may have changed its text.
+  const index = exact >= 0 ? exact : near.findIndex(line => line.timestamp.padStart(19, '0') === at);
+  const line = near[exact] ?? listed ?? near[index];
+  const shown = index < 0 ? [] : near.slice(Math.max(0, index - around), index + around + 1).reverse();
+  const list = useRef();
+  useEffect(() => {
+    const own = list.current?.querySelector('.active');
+    if (own) list.current.scrollTop = own.offsetTop - list.current.clientHeight / 2;
+  }, [data]);
+  const labels = { ...line?.labels, ...listed?.fields, ...line?.fields };
+  return html`
+    <section class="opened" aria-label="The line">
+      <header>
+        <p>${line && html`<b>${exactly(nanoseconds(line.timestamp))}</b> <span class="soft">${[
+          line.node_name, line.tenant && `tenant ${line.tenant}`, states[line.state],
+        ].filter(Boolean).join(' · ')}</span>`}</p>
+        ${(data?.has_more || shown.length < near.length) && index >= 0 && around < aroundMax && html`
+          <button type="button" onClick=${() => go({ around: `${Math.min(around * 5, aroundMax)}` })}>
+            More around it</button>`}
+        <button type="button" onClick=${close}>Close</button>
+      </header>
+      ${line && html`
+        <pre tabindex="0">${marked(line.line, marks)}</pre>
+        ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
+        <p class="labels">${Object.entries(labels).map(([name, value]) => html`
+          <button type="button" key=${name} aria-pressed=${hasLabel(filter, name, value)}
+            onClick=${() => go({ filter: toggleLabel(filter, name, value) })}><b>${name}</b>${value}</button>`)}</p>`}
+      ${data ? data.searched.missing.map(message => html`<${Failure} key=${message} failure=${{ message }} />`)
+        : html`<${Waiting} failure=${failure} />`}
+      ${data && index < 0 && html`<p class="why">Its node does not keep this line, nor those around it.</p>`}
+      ${shown.length > 0 && html`
+        <ol class="around" ref=${list} tabindex="0" aria-label="Lines after and before it">
+          ${shown.map((one, row) => html`
+            <li key=${row} class=${one === near[index] ? 'row active' : 'row'}>
+              <${Cells} line=${one} marks=${marks} /></li>`)}</ol>`}
+    </section>`;
+}
