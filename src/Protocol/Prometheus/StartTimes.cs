@@ -32,7 +32,7 @@ public sealed class StartTimes(ISampleSink next) : ISampleSink
 
         if (part == MetricPart.Created)
         {
-            var start = Math.Round(sample.Value * 1000);
+            var start = sample.Value * 1000;
             _start = start is > 0 and < MillisecondsMax ? (long)start : 0;
             return HandOver(_start);
         }

@@ -155,7 +155,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     {
         timestamp = 0;
         if (!SampleNumber.TryParse(word, out var number)) return false;
-        if (isOpenMetrics) number = Math.Round(number * 1000);
+        if (isOpenMetrics) number *= 1000; // cut off, not rounded, as Prometheus does it
         if (!(Math.Abs(number) < long.MaxValue / 2.0)) return false;
         timestamp = (long)number;
         return true;

@@ -22,7 +22,7 @@ public sealed class TextPageTests
     private const string OpenMetricsPage = """
         # TYPE acme_http counter
         # UNIT acme_http seconds
-        acme_http_total{path="/"} 17.0 1520879607.789 # {trace_id="a\"b",span="2"} 0.67 1520879607.5
+        acme_http_total{path="/"} 17.0 1520879607.789 # {trace_id="a\"b",span="2"} 0.67 1520879607.5009
         acme_http_created{path="/"} 1520872607.123
         foo_bucket{le="0.1"} 8 # {} 0.054
         # EOF

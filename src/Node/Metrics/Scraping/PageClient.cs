@@ -69,7 +69,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         try
         {
             return target.Address == ExporterPages.Address
-                ? await AskExporterAsync(target, page, either.Token)
+                ? await AskExporterAsync(target, options, page, either.Token)
                 : await AskServerAsync(target, options, page, either.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -86,14 +86,18 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
 
     public void Dispose() => _client.Dispose();
 
-    private async ValueTask<PageAnswer> AskExporterAsync(ScrapeTarget target, TargetPage page, CancellationToken cancel)
+    private async ValueTask<PageAnswer> AskExporterAsync(
+        ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
     {
         var query = PageQuery.Parse(target.Url.Query, target.Timeout, isForeign: false);
         var problem = await exporters.WriteAsync(ExporterPages.IdOf(target.Path), query, page, cancel);
-        return problem.Length == 0
-            ? new PageAnswer(ExpositionFormat.Text, ScrapeFailure.None, "")
-            : PageAnswer.Failed(ScrapeFailure.Connection, problem);
+        if (problem.Length > 0) return PageAnswer.Failed(ScrapeFailure.Connection, problem);
+        return options.BodySizeLimit.Bytes is > 0 and var limit && page.Written.Length > limit
+            ? TooLarge(limit) : new PageAnswer(ExpositionFormat.Text, ScrapeFailure.None, "");
     }
+
+    private static PageAnswer TooLarge(long limit) => PageAnswer.Failed(
+        ScrapeFailure.BodySizeLimit, $"the page has more than {new ByteSize(limit)}, the body_size_limit");
 
     private async ValueTask<PageAnswer> AskServerAsync(
         ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
@@ -108,9 +112,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
         var limit = options.BodySizeLimit.Bytes > 0
             ? Math.Min(options.BodySizeLimit.Bytes, LimitMax) : TargetPage.BytesMax;
-        if (!await page.TryReadAsync(plain, limit, cancel))
-            return PageAnswer.Failed(
-                ScrapeFailure.BodySizeLimit, $"the page has more than {new ByteSize(limit)}, the body_size_limit");
+        if (!await page.TryReadAsync(plain, limit, cancel)) return TooLarge(limit);
         var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
         if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
             return PageAnswer.Failed(ScrapeFailure.Page,

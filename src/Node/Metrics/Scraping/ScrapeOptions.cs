@@ -85,6 +85,7 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     /// seconds, or the interval when that is shorter.</summary>
     [Argument("scrape_timeout")]
     [Range(Min = "1ms")]
+    [Wait]
     public TimeSpan? ScrapeTimeout { get; init; }
 
     /// <summary>Path of the page with the metrics.</summary>

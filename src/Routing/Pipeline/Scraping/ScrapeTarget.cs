@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Time;
 
 namespace Weir.Routing.Pipeline.Scraping;
@@ -50,6 +51,7 @@ public sealed record ScrapeTarget(
         var timeout = ReadTime(labels, "__scrape_timeout__", timeoutMax, ref problem);
         if (problem.Length == 0 && timeout > interval)
             problem = $"{address}: __scrape_timeout__ is longer than __scrape_interval__";
+        if (timeout > WaitAttribute.Max) timeout = WaitAttribute.Max;
         var scheme = ValueOr(labels, "__scheme__", defaults.Scheme);
         if (problem.Length == 0 && scheme.ToLowerInvariant() is not ("http" or "https"))
             problem = $"{address}: __scheme__ is \"{scheme}\", not \"http\" or \"https\"";

@@ -28,6 +28,14 @@ public sealed class ScrapeTargetTests
         Assert.Equal((TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(1.5)), (special.Interval, special.Timeout));
     }
 
+    [Fact]
+    public void A_timeout_is_no_longer_than_a_timer_can_wait()
+    {
+        var target = Create(("__address__", "h:1"), ("__scrape_interval__", "8760h"), ("__scrape_timeout__", "8760h"));
+
+        Assert.Equal(TimeSpan.FromDays(24), target.Timeout);
+    }
+
     [Theory]
     [InlineData("__address__", "", "a target has no __address__")]
     [InlineData("__address__", "http://h:1/metrics", "not a host and a port")]
