@@ -112,7 +112,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         {
             var equals = variable.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0) continue;
-            if (_options.AllowedVariables.Any(start => variable.StartsWith(start, StringComparison.Ordinal)))
+            if (BeginsWithAny(variable, _options.AllowedVariables))
                 yield return ("container_env_" + variable[..equals].ToLowerInvariant(), variable[(equals + 1)..]);
         }
     }
@@ -123,10 +123,13 @@ internal sealed class ContainerExporter : IMetricsExporter
         if (container.Length > 0) return true;
         // Each mount has a cgroup under systemd, and none ever has a process.
         if (path.EndsWith(".mount", StringComparison.Ordinal)) return false;
-        return _options.AllowedCgroups.Count > 0
-            ? _options.AllowedCgroups.Any(begin => path.StartsWith(begin, StringComparison.Ordinal))
-            : !_options.DockerOnly;
+        return _options.AllowedCgroups.Any(prefix => prefix.Length > 0)
+            ? BeginsWithAny(path, _options.AllowedCgroups) : !_options.DockerOnly;
     }
+
+    // [""] is how cAdvisor and Alloy write an empty list. As a prefix it would show every secret of the environment.
+    private static bool BeginsWithAny(string text, IReadOnlyList<string> prefixes) =>
+        prefixes.Any(prefix => prefix.Length > 0 && text.StartsWith(prefix, StringComparison.Ordinal));
 
     private BlockDevices ReadDevices()
     {

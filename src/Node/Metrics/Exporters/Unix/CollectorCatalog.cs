@@ -19,8 +19,7 @@ internal static class CollectorCatalog
         ["fibrechannel"] = parts => new FibrechannelCollector(parts.Host),
         ["filefd"] = parts => new FilefdCollector(parts.Host),
         ["filesystem"] = parts => new FilesystemCollector(
-            parts.Host, parts.Options.Filesystem,
-            new MountStates(LinuxHost.ReadFileSystem, parts.Options.Filesystem.MountTimeout, parts.Time)),
+            parts.Host, parts.Options.Filesystem, LinuxHost.ReadFileSystem, parts.Time),
         ["hwmon"] = parts => new HwmonCollector(parts.Host, parts.Options.Hwmon),
         ["infiniband"] = parts => new InfinibandCollector(parts.Host),
         ["ipvs"] = parts => new IpvsCollector(parts.Host, parts.Options.Ipvs),

@@ -77,18 +77,18 @@ public sealed record DiskOptions : IValidated
     }
 }
 
-/// <summary><c>ethtool</c> sets up the collector of network driver statistics.</summary>
+/// <summary>Has no effect: Weir does not have this collector.</summary>
 public sealed record EthtoolOptions : IValidated
 {
-    /// <summary>Network devices to leave out.</summary>
+    /// <summary>Has no effect.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = "";
 
-    /// <summary>Network devices to expose. When it is empty, all are.</summary>
+    /// <summary>Has no effect.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
-    /// <summary>Statistics to expose.</summary>
+    /// <summary>Has no effect.</summary>
     [Argument("metrics_include")]
     public string MetricsInclude { get; init; } = ".*";
 
@@ -117,6 +117,7 @@ public sealed record FilesystemOptions : IValidated
     /// <summary>How long a mount may take to answer. After that it is left out of the page.</summary>
     [Argument("mount_timeout")]
     [Range(Min = "1ms")]
+    [Wait]
     public TimeSpan MountTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
@@ -149,7 +150,7 @@ public sealed record IpvsOptions : IValidated
     internal static readonly string[] Labels =
         ["local_address", "local_port", "remote_address", "remote_port", "proto", "local_mark"];
 
-    /// <summary>Labels of a backend. Backends with equal labels are added up.</summary>
+    /// <summary>Labels of a backend. Backends with equal labels are added up. When it is empty, all.</summary>
     [Argument("backend_labels")]
     public IReadOnlyList<string> BackendLabels { get; init; } = Labels;
 

@@ -3,7 +3,9 @@ using Weir.Node.Platform.Linux;
 namespace Weir.Node.Metrics.Exporters.Unix;
 
 /// <summary>How full the mounted file systems are.</summary>
-internal sealed class FilesystemCollector(HostPaths host, FilesystemOptions options, MountStates states) : ICollector
+/// <param name="read">Asks one file system.</param>
+internal sealed class FilesystemCollector(
+    HostPaths host, FilesystemOptions options, MountStates.Reader read, TimeProvider time) : ICollector
 {
     private static readonly Family Size = Create("size_bytes", "Filesystem size in bytes.");
     private static readonly Family Free = Create("free_bytes", "Filesystem free space in bytes.");
@@ -22,6 +24,7 @@ internal sealed class FilesystemCollector(HostPaths host, FilesystemOptions opti
 
     private readonly NameFilter _types = new("", options.FsTypesExclude);
     private readonly NameFilter _points = new("", options.MountPointsExclude);
+    private readonly MountStates _states = new(read, options.MountTimeout, time);
     private readonly HostFiles _files = new();
     private readonly List<Mount> _mounts = [];
     private readonly HashSet<(string, string, string)> _seen = [];
@@ -32,7 +35,7 @@ internal sealed class FilesystemCollector(HostPaths host, FilesystemOptions opti
         _mounts.Clear();
         _seen.Clear();
         FindMounts();
-        _answers = _mounts.Count == 0 ? [] : await states.ReadAsync(
+        _answers = _mounts.Count == 0 ? [] : await _states.ReadAsync(
             [.. _mounts.Select(mount => $"{host.Root}{mount.MountPoint}")], cancel);
     }
 

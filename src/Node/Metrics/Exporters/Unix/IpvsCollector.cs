@@ -28,7 +28,8 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
         "node_ipvs_backend_connections_inactive", "The current inactive connections by local and remote address.");
 
     // In the order of the original, whatever that of the option is.
-    private readonly string[] _labels = [.. IpvsOptions.Labels.Where(label => options.BackendLabels.Contains(label))];
+    private readonly string[] _labels = options.BackendLabels.Count == 0
+        ? IpvsOptions.Labels : [.. IpvsOptions.Labels.Intersect(options.BackendLabels)];
     private readonly Dictionary<string, Backend> _backends = new(StringComparer.Ordinal);
 
     public bool Collect(HostFiles files, FamilyPage page)

@@ -57,7 +57,7 @@ public sealed record UnixOptions : IValidated
     [Block("disk")]
     public DiskOptions Disk { get; init; } = new();
 
-    /// <summary>Collector of network driver statistics.</summary>
+    /// <summary>Has no effect.</summary>
     [Block("ethtool")]
     public EthtoolOptions Ethtool { get; init; } = new();
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Weir.Node.Docker;
 using Weir.Node.Metrics.Exporters.Containers;
+using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Docker;
 using Weir.Routing.Configuration.Http;
 using Weir.Support;
@@ -92,9 +93,9 @@ public sealed class ContainerExporterTests : IDisposable
         await using var engine = await FakeEngine.StartAsync();
         Describe(engine.Put(Id, labels: [("com.docker.compose.service", "shop"), ("tier", "front")]));
 
-        var all = await ReadAsync(new ContainerExporterOptions { AllowedVariables = ["APP_"] }, engine.Host);
+        var all = await ReadAsync(Options("env_metadata_allowlist = [`APP_`]"), engine.Host);
         var few = await ReadAsync(
-            new ContainerExporterOptions { StoreLabels = false, AllowedLabels = ["tier"] }, engine.Host);
+            Options("store_container_labels = false\nallowlisted_container_labels = [`tier`]"), engine.Host);
 
         const string Shared = "id=\"/system.slice/docker-" + Id + ".scope\",name=\"shop-1\",image=\"shop:2\"";
         const string Named = Shared + ",container_label_com_docker_compose_service=\"shop\""
@@ -178,20 +179,20 @@ public sealed class ContainerExporterTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, false, "", "/ /docker /docker/ID /system.slice /system.slice/ssh.service")]
-    [InlineData(true, false, "", "/ /docker/ID")]
-    [InlineData(true, true, "", "/docker/ID")]
-    [InlineData(true, false, "/system.slice/ssh", "/ /docker/ID /system.slice/ssh.service")]
-    public async Task Options_choose_the_cgroups(bool dockerOnly, bool disableRoot, string prefix, string expected)
+    [InlineData("", "/ /docker /docker/ID /system.slice /system.slice/ssh.service")]
+    [InlineData("docker_only = true", "/ /docker/ID")]
+    [InlineData("docker_only = true\nraw_cgroup_prefix_allowlist = [``]", "/ /docker/ID")]
+    [InlineData("docker_only = true\ndisable_root_cgroup_stats = true", "/docker/ID")]
+    [InlineData(
+        "docker_only = true\nraw_cgroup_prefix_allowlist = [`/system.slice/ssh`]",
+        "/ /docker/ID /system.slice/ssh.service")]
+    public async Task Options_choose_the_cgroups(string arguments, string expected)
     {
         WriteVersion2("/docker/" + Id);
         Write("/system.slice/ssh.service", "cpu.stat", "usage_usec 1\n");
         Write("/system.slice/dev-hugepages.mount", "cpu.stat", "usage_usec 1\n");
 
-        var page = await ReadAsync(new ContainerExporterOptions
-        {
-            DockerOnly = dockerOnly, DisableRoot = disableRoot, AllowedCgroups = prefix.Length > 0 ? [prefix] : [],
-        });
+        var page = await ReadAsync(Options(arguments));
 
         var paths = page.Split('\n').Where(line => line.StartsWith("container_last_seen{", StringComparison.Ordinal))
             .Select(line => line.Split('"')[1].Replace(Id, "ID", StringComparison.Ordinal));
@@ -204,12 +205,28 @@ public sealed class ContainerExporterTests : IDisposable
         WriteVersion2("/docker/" + Id);
 
         var usual = await ReadAsync(new ContainerExporterOptions());
-        var memory = await ReadAsync(new ContainerExporterOptions { EnabledMetrics = ["memory"] });
+        var memory = await ReadAsync(Options("enabled_metrics = [`memory`]"));
+        var others = await ReadAsync(Options("disabled_metrics = [`memory`]"));
 
         Assert.Contains("container_cpu_usage_seconds_total", usual, StringComparison.Ordinal);
         Assert.DoesNotContain("container_processes", usual, StringComparison.Ordinal);
         Assert.Contains("container_memory_rss", memory, StringComparison.Ordinal);
         Assert.DoesNotContain("container_cpu_usage_seconds_total", memory, StringComparison.Ordinal);
+        Assert.Contains("container_threads", others, StringComparison.Ordinal);
+        Assert.DoesNotContain("container_memory_rss", others, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_empty_prefix_shows_no_variable()
+    {
+        WriteVersion2("/docker/" + Id);
+        await using var engine = await FakeEngine.StartAsync();
+        Describe(engine.Put(Id));
+
+        var page = await ReadAsync(Options("env_metadata_allowlist = [``]"), engine.Host);
+
+        Assert.Contains("name=\"shop-1\"", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("container_env_", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -236,6 +253,9 @@ public sealed class ContainerExporterTests : IDisposable
         Assert.Equal(["containerd_host", "\"resctrl\" in enabled_metrics"], options.Unused);
         Assert.Empty(new ContainerExporterOptions().Unused);
     }
+
+    private static ContainerExporterOptions Options(string arguments) =>
+        ComponentText.Read<ContainerExporterOptions>($"prometheus.exporter.cadvisor \"t\" {{\n{arguments}\n}}");
 
     private static string NetworkOf(string name) =>
         $"""

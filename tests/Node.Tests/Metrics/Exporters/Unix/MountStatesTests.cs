@@ -1,4 +1,5 @@
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Tests.Configuration;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Unix;
@@ -26,6 +27,25 @@ public sealed class MountStatesTests
         Assert.Equal([100UL, 0, 100], answers.Select(answer => answer.State.Blocks));
         Assert.Equal(["mountpoint timeout", ""], again.Select(answer => answer.Problem));
         _server.Set();
+    }
+
+    [Fact]
+    public async Task A_mount_gets_the_time_that_the_configuration_gives_it()
+    {
+        var options = ComponentText.Read<UnixOptions>(
+            "prometheus.exporter.unix \"t\" {\nfilesystem { mount_timeout = \"2s\" }\n}").Filesystem;
+        using var host = new HostTree().With("proc/1/mountinfo", "20 1 0:7 / /gone rw - nfs server:/x rw\n");
+        var paths = HostPaths.Of(host.Options() with { RootfsPath = "/" });
+        var collector = new FilesystemCollector(paths, options, Read, _time);
+
+        var page = HostTree.ReadAsync(new UnixExporter([new("filesystem", collector)], hasOwn: false, _time));
+        await AskedAsync(1);
+        var waited = await _time.ArmedAsync();
+        _time.Advance(waited);
+
+        Assert.Contains("device_error=\"mountpoint timeout\"} 1", await page, StringComparison.Ordinal);
+        _server.Set();
+        Assert.Equal(TimeSpan.FromSeconds(2), waited);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Tests.Configuration;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Unix;
 
@@ -28,6 +29,27 @@ public sealed class SystemdTests : IDisposable
             StringComparison.Ordinal);
         Assert.Contains("node_systemd_service_restart_total{name=\"ssh.service\"} 3\n", page, StringComparison.Ordinal);
         Assert.DoesNotContain("dev-sda", page, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("systemd { enable_restarts = true }", "node_systemd_service_restart_total{name=\"a.service\"} 3", true)]
+    [InlineData("systemd { start_time = true }", "node_systemd_unit_start_time_seconds{name=\"a.service\"}", true)]
+    [InlineData("systemd { task_metrics = true }", "node_systemd_unit_tasks_current{name=\"a.service\"} 3", true)]
+    [InlineData("systemd { unit_exclude = `a.+` }", "name=\"b.device\"", true)]
+    [InlineData("systemd { unit_exclude = `a.+` }", "name=\"a.service\"", false)]
+    [InlineData("systemd { unit_include = `service` }", "name=\"a.service\"", false)] // the whole name has to match
+    public async Task Arguments_choose_units_and_what_is_said_of_them(string block, string part, bool isShown)
+    {
+        async Task<bool> ShowsAsync(string arguments)
+        {
+            using var host = new HostTree();
+            using var systemd = new ScriptedSystemd(host, ("a.service", "active"), ("b.device", "active"));
+            var written = ComponentText.Read<UnixOptions>($"prometheus.exporter.unix \"t\" {{ {arguments} }}");
+            var page = await HostTree.ReadAsync(host.Options("systemd") with { Systemd = written.Systemd });
+            return page.Contains(part, StringComparison.Ordinal);
+        }
+
+        Assert.Equal((!isShown, isShown), (await ShowsAsync(""), await ShowsAsync(block)));
     }
 
     [Fact]
@@ -106,7 +128,7 @@ public sealed class SystemdTests : IDisposable
             {
                 body.WriteString(":1.1");
             }
-            else if (property == "NRestarts")
+            else if (property is "NRestarts" or "TasksCurrent" or "ActiveEnterTimestamp")
             {
                 body.WriteSignature("u");
                 body.WriteUInt32(3);
