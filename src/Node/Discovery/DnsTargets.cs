@@ -44,6 +44,7 @@ public sealed record DnsTargetsOptions : IValidated
     /// <summary>How often the names are looked up.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
+    [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Type of the records.</summary>

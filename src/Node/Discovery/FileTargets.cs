@@ -9,7 +9,7 @@ using Weir.Routing.Pipeline.Discovery;
 namespace Weir.Node.Discovery;
 
 /// <summary><c>discovery.file</c> reads targets from JSON or YAML files and keeps them current. While a file cannot be
-/// read, its last targets stay.</summary>
+/// read, its last targets stay. Those of a file that is removed end.</summary>
 [Component("discovery.file", Exports = typeof(DiscoveredTargets))]
 public sealed record FileTargetsOptions : IValidated
 {
@@ -22,6 +22,7 @@ public sealed record FileTargetsOptions : IValidated
     /// <summary>How often the files are read. Changes are noticed at once when inotify can watch the folder.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
+    [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <inheritdoc/>
@@ -76,7 +77,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
             catch (ComponentException unusable)
             {
                 problem = unusable.Message;
-                if (_known.TryGetValue(file, out var last)) found[file] = last;
+                if (File.Exists(file) && _known.TryGetValue(file, out var last)) found[file] = last;
             }
         }
 

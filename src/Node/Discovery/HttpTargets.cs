@@ -22,6 +22,7 @@ public sealed record HttpTargetsOptions : IValidated
     /// <summary>How often the server is asked.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
+    [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(60);
 
     [Inline]

@@ -19,6 +19,7 @@ public sealed record ProcessTargetsOptions
     /// <summary>How often the processes are listed.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
+    [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Which labels a target gets.</summary>

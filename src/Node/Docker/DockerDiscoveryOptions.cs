@@ -28,6 +28,7 @@ public sealed record DockerDiscoveryOptions : IValidated
     /// <summary>How often all containers are listed. Between lists, the engine's events tell what changed.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "1s")]
+    [Wait]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Filters for containers. All of them have to match.</summary>

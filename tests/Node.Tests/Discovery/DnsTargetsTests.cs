@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Discovery;
+using Weir.Node.Tests.Configuration;
 using Weir.Protocol.Dns;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
@@ -52,6 +53,29 @@ public sealed class DnsTargetsTests
 
         Assert.Equal(target, Text(Assert.Single(targets)));
         Assert.Contains($"udp web. {number}", server.Asked);
+    }
+
+    [Fact]
+    public async Task The_names_are_asked_for_their_type_at_each_interval()
+    {
+        await using var server = new NameServer(_ => (NameServer.Success, [Address]));
+        var (time, options) = (new ManualTime(), ComponentText.Read<DnsTargetsOptions>("""
+            discovery.dns "d" {
+              names            = ["web"]
+              type             = "A"
+              port             = 9100
+              refresh_interval = "2s"
+            }
+            """));
+        var host = new RecordingHost("discovery.dns.d", time);
+        await using var running =
+            await RunningComponent.StartAsync(new DnsTargets(host, Resolver(server.Settings)), options);
+
+        var rest = await RunningComponent.RestOfPollAsync(host, time);
+
+        var target = Assert.Single(((DiscoveredTargets)host.LastExport!).Targets);
+        Assert.Equal("__address__=10.0.0.1:9100 __meta_dns_name=web", Text(target));
+        Assert.InRange(rest.TotalSeconds, 1, 2);
     }
 
     [Fact]

@@ -1,6 +1,11 @@
 using System.Text;
+using Weir.Node.Discovery;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Configuration.Modules;
+using Weir.Node.Tests.Metrics.Exporters.Unix;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Discovery;
 
@@ -58,6 +63,38 @@ public sealed class FileTargetsTests
         Assert.Contains("a.json: the text is no valid JSON", line, StringComparison.Ordinal);
         Assert.Equal(["a:1 a.json", "y:2 one.yml"], Addresses(rig));
         Assert.Equal(HealthState.Unhealthy, rig["discovery.file.d"].Health.State);
+    }
+
+    [Fact]
+    public async Task Targets_of_a_file_that_is_removed_end()
+    {
+        await using var rig = new RunningModules();
+        rig.Write("a.json", """[{"targets": ["a:1"]}]""");
+        rig.Write("one.yml", "- targets: [y:1]\n");
+        await rig.LoadAsync(Configuration);
+        await rig.UntilAsync("both files", () => Addresses(rig).Count() == 2);
+
+        File.Delete(Path.Combine(rig.Folder, "one.yml"));
+        await rig.UntilAsync("one file", () => Addresses(rig).Count() == 1);
+
+        Assert.Equal(["a:1 a.json"], Addresses(rig));
+    }
+
+    [Fact]
+    public async Task Files_are_read_again_at_each_interval()
+    {
+        using var folder = new HostTree().With("a.json", "[]");
+        var (time, options) = (new ManualTime(), ComponentText.Read<FileTargetsOptions>($$"""
+            discovery.file "d" {
+              files            = ["{{folder.Root}}/a.json"]
+              refresh_interval = "2s"
+            }
+            """));
+        var host = new RecordingHost("discovery.file.d", time);
+        using var watches = new FileWatches(host.Log);
+        await using var running = await RunningComponent.StartAsync(new FileTargets(host, watches), options);
+
+        Assert.InRange((await RunningComponent.RestOfPollAsync(host, time)).TotalSeconds, 1, 2);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Discovery;
+using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Components;
@@ -39,6 +40,32 @@ public sealed class HttpTargetsTests
     {
         context.Response.ContentType = type;
         return context.Response.WriteAsync(text);
+    }
+
+    [Fact]
+    public async Task The_server_is_asked_at_each_interval_with_the_credentials_and_headers()
+    {
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = 200;
+            return Json(context, "[]");
+        });
+        var (time, options) = (new ManualTime(), ComponentText.Read<HttpTargetsOptions>($$"""
+            discovery.http "d" {
+              url              = "http://127.0.0.1:{{server.Port}}/sd"
+              refresh_interval = "2s"
+              bearer_token     = "t0ken"
+              http_headers     = { "X-Team" = ["a"] }
+            }
+            """));
+        var host = new RecordingHost("discovery.http.d", time);
+        await using var running = await RunningComponent.StartAsync(new HttpTargets(host), options);
+
+        var rest = await RunningComponent.RestOfPollAsync(host, time);
+
+        var seen = Assert.Single(server.Seen);
+        Assert.Equal("/sd Bearer t0ken a", $"{seen.Path} {seen.Headers.Authorization} {seen.Headers["X-Team"]}");
+        Assert.InRange(rest.TotalSeconds, 1, 2);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Weir.Node.Discovery;
+using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Metrics.Exporters;
 using Weir.Support;
 
@@ -18,15 +19,7 @@ public sealed class ProcessTargetsTests : IDisposable
     {
         Run(10, "/usr/sbin/nginx", "0::/system.slice/nginx.service\n");
 
-        var all = await DiscoverAsync(new ProcessTargetsOptions { Labels = new() { CgroupPath = true } });
-        var few = await DiscoverAsync(new ProcessTargetsOptions
-        {
-            Labels = new()
-            {
-                Exe = false, WorkingFolder = false, CommandLine = false, User = false, UserName = false,
-                ContainerId = false,
-            },
-        });
+        var all = await DiscoverAsync(Options("discover_config { cgroup_path = true }"));
 
         Assert.Equal(
             [
@@ -35,7 +28,36 @@ public sealed class ProcessTargetsTests : IDisposable
                 "__meta_process_username=root", "__process_pid__=10",
             ],
             Assert.Single(all).Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal));
-        Assert.Equal("__process_pid__", Assert.Single(Assert.Single(few)).Key);
+    }
+
+    [Theory]
+    [InlineData("discover_config { exe = false }", "__meta_process_exe")]
+    [InlineData("discover_config { cwd = false }", "__meta_process_cwd")]
+    [InlineData("discover_config { commandline = false }", "__meta_process_commandline")]
+    [InlineData("discover_config { uid = false }", "__meta_process_uid")]
+    [InlineData("discover_config { username = false }", "__meta_process_username")]
+    [InlineData("discover_config { container_id = false }", "__container_id__")]
+    public async Task Each_label_can_be_left_out(string block, string label)
+    {
+        Run(10, "/bin/web", $"0::/system.slice/docker-{Container}.scope\n");
+
+        var all = Assert.Single(await DiscoverAsync(Options("")));
+        var fewer = Assert.Single(await DiscoverAsync(Options(block)));
+
+        Assert.Equal([label], all.Keys.Except(fewer.Keys));
+    }
+
+    [Theory]
+    [InlineData("refresh_interval = \"2s\"", 2)]
+    [InlineData("refresh_interval = \"8760h\"", 24 * 86_400)] // timers take no more
+    public async Task Processes_are_listed_at_each_interval(string argument, int secondsMax)
+    {
+        var time = new ManualTime();
+        var host = new RecordingHost("discovery.process.p", time);
+        await using var running = await RunningComponent.StartAsync(
+            new ProcessTargets(host, _proc.Folder), Options(argument));
+
+        Assert.InRange((await RunningComponent.RestOfPollAsync(host, time)).TotalSeconds, 1, secondsMax);
     }
 
     [Fact]
@@ -58,14 +80,14 @@ public sealed class ProcessTargetsTests : IDisposable
     {
         Run(10, "/bin/web", cgroups.Replace("ID", Container, StringComparison.Ordinal));
         Run(11, "/bin/sh", "0::/\n");
-        IReadOnlyDictionary<string, string>[] others =
-        [
-            new Dictionary<string, string> { ["__meta_docker_container_id"] = Container, ["service"] = "shop" },
-            new Dictionary<string, string> { ["__container_id__"] = "other", ["service"] = "mail" },
-            new Dictionary<string, string> { ["__address__"] = "host:1" },
-        ];
 
-        var targets = await DiscoverAsync(new ProcessTargetsOptions { Join = others });
+        var targets = await DiscoverAsync(Options($$"""
+            join = [
+              { __meta_docker_container_id = "{{Container}}", service = "shop" },
+              { __container_id__ = "other", service = "mail" },
+              { __address__ = "host:1" },
+            ]
+            """));
 
         Assert.Equal(
             [" host:1", " mail", " shop", "10 shop", "11 "],
@@ -73,6 +95,9 @@ public sealed class ProcessTargetsTests : IDisposable
                     + target.GetValueOrDefault("service", target.GetValueOrDefault("__address__", "")))
                 .Order(StringComparer.Ordinal));
     }
+
+    private static ProcessTargetsOptions Options(string arguments) =>
+        ComponentText.Read<ProcessTargetsOptions>($"discovery.process \"p\" {{\n{arguments}\n}}");
 
     private void Run(int id, string program, string cgroups)
     {

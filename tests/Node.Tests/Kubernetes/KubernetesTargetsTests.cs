@@ -133,10 +133,16 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         + "service_port_name=http service_port_number=80 service_port_protocol=TCP service_type=ClusterIP")]
     [InlineData(KubernetesRole.Node, "api/v1/nodes", """
         {"metadata":{"name":"n1"},"spec":{"providerID":"cloud://1"},"status":{
+        "conditions":[{"type":"MemoryPressure","status":"False"}],
         "addresses":[{"type":"Hostname","address":"n1"},{"type":"InternalIP","address":"fd00::1"}],
         "daemonEndpoints":{"kubeletEndpoint":{"Port":10250}}}}
         """, "__address__=[fd00::1]:10250 instance=n1 node_address_Hostname=n1 node_address_InternalIP=fd00::1 "
-        + "node_name=n1 node_provider_id=cloud://1")]
+        + "node_condition_memorypressure=false node_name=n1 node_provider_id=cloud://1")]
+    [InlineData(KubernetesRole.Node, "api/v1/nodes", """
+        {"metadata":{"name":"n1"},"status":{"daemonEndpoints":{"kubeletEndpoint":{"Port":1}},
+        "addresses":[{"type":"ExternalIP","address":"192.0.2.1"},{"type":"InternalDNS","address":"n1.in"}]}}
+        """, "__address__=n1.in:1 instance=n1 node_address_ExternalIP=192.0.2.1 node_address_InternalDNS=n1.in "
+        + "node_name=n1")]
     [InlineData(KubernetesRole.Ingress, "apis/networking.k8s.io/v1/ingresses", """
         {"metadata":{"name":"i","namespace":"shop"},"spec":{"ingressClassName":"nginx","tls":[{"hosts":["*.b.org"]}],
         "rules":[{"host":"a.b.org","http":{"paths":[{"path":"/pay"}]}}]}}

@@ -62,7 +62,10 @@ internal sealed record ClusterNode : KubernetesObject
 
 internal sealed record NodeSpec(string? ProviderId);
 
-internal sealed record NodeStatus(IReadOnlyList<NodeAddress>? Addresses, DaemonEndpoints? DaemonEndpoints);
+internal sealed record NodeStatus(
+    IReadOnlyList<NodeAddress>? Addresses, DaemonEndpoints? DaemonEndpoints, IReadOnlyList<NodeCondition>? Conditions);
+
+internal sealed record NodeCondition(string Type, string Status);
 
 internal sealed record NodeAddress(string Type, string Address);
 

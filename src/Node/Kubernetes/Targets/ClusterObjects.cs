@@ -75,7 +75,7 @@ internal sealed class ClusterObjects
         where T : KubernetesObject
     {
         if (!_options.Reads(role)) return new WatchedObjects<T>([]);
-        var selector = _options.Selectors.FirstOrDefault(one => one.Role == role) ?? new SelectorOptions();
+        var selector = _options.Selectors.LastOrDefault(one => one.Role == role) ?? new SelectorOptions();
         var query = (selector.Label.Length == 0 ? "" : "&labelSelector=" + Uri.EscapeDataString(selector.Label))
             + (selector.Field.Length == 0 ? "" : "&fieldSelector=" + Uri.EscapeDataString(selector.Field));
         return isNamespaced && _namespaces.Count > 0

@@ -33,7 +33,7 @@ public sealed record KubernetesTargetsOptions : IValidated
     [Block("namespaces")]
     public NamespacesOptions Namespaces { get; init; } = new();
 
-    /// <summary>Selects among the objects of a role.</summary>
+    /// <summary>Selects among the objects of a role. Of several for one role, the last counts.</summary>
     [Block("selectors")]
     public IReadOnlyList<SelectorOptions> Selectors { get; init; } = [];
 
@@ -44,12 +44,11 @@ public sealed record KubernetesTargetsOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Selectors.Select(selector => selector.Role).Distinct().Count() != Selectors.Count)
-            problems.Add("selectors", "a role has two of them", "join their conditions with commas in one");
         foreach (var selector in Selectors.Where(selector => !Reads(selector.Role)))
         {
             problems.Add("selectors", $"the role {Word(Role)} reads no objects of the role {Word(selector.Role)}",
-                $"select by the role {Word(Role)}");
+                selector.Role == KubernetesRole.Node && Role == KubernetesRole.Pod
+                    ? "set node = true in attach_metadata" : $"select by the role {Word(Role)}");
         }
     }
 
@@ -95,7 +94,7 @@ public sealed record SelectorOptions
 public sealed record AttachMetadataOptions
 {
     /// <summary>Whether targets get labels and annotations of their node. For the roles pod, endpoints and
-    /// endpointslice.</summary>
+    /// endpointslice. With the role pod, pods of nodes that <c>selectors</c> leaves out are no targets.</summary>
     [Argument("node")]
     public bool Node { get; init; }
 

@@ -1,4 +1,5 @@
 using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Kubernetes.Targets;
 
@@ -6,7 +7,8 @@ namespace Weir.Node.Kubernetes.Targets;
 internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOptions attached)
 {
     // In this order the first address that a node has is its target's.
-    private static readonly string[] NodeAddresses = ["InternalIP", "ExternalIP", "LegacyHostIP", "Hostname"];
+    private static readonly string[] NodeAddresses =
+        ["InternalIP", "InternalDNS", "ExternalIP", "ExternalDNS", "LegacyHostIP", "Hostname"];
 
     public IEnumerable<MetaLabels> Of(KubernetesRole role) => role switch
     {
@@ -46,6 +48,8 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
             .SetPlain("instance", node.Metadata.Name);
         foreach (var same in addresses.GroupBy(one => one.Type))
             labels.Set($"node_address_{same.Key}", same.First().Address);
+        foreach (var (type, status) in node.Status?.Conditions ?? [])
+            labels.Set($"node_condition_{ForeignNames.Sanitise(type.ToLowerInvariant())}", status.ToLowerInvariant());
         yield return labels;
     }
 
@@ -53,6 +57,8 @@ internal sealed class ObjectTargets(ClusterObjects objects, AttachMetadataOption
     {
         // It has no address while it starts, and after it was evicted.
         if (string.IsNullOrEmpty(pod.Status?.PodIp)) yield break;
+        // So a selector of nodes selects their pods.
+        if (attached.Node && objects.Nodes.Find("", pod.Spec?.NodeName) is null) yield break;
         var common = AddNamespace(PodLabels.AddTo(new MetaLabels(), pod), pod.Metadata.Namespace);
         AddNode(common, pod.Spec?.NodeName);
         foreach (var (container, isInit) in PodLabels.ContainersOf(pod))
