@@ -19,9 +19,16 @@ public enum AzureCloud : byte
 /// <summary><c>azuread</c> gets tokens for Azure Monitor.</summary>
 public sealed record AzureAdOptions : IValidated
 {
+    /// <summary>Ends the scope that stands for all of a resource.</summary>
+    private const string Whole = "/.default";
+
     /// <summary>The cloud that the workspace is in.</summary>
     [Argument("cloud")]
     public AzureCloud Cloud { get; init; }
+
+    /// <summary>What tokens are for. When it is empty, Azure Monitor of that cloud.</summary>
+    [Argument("scope")]
+    public string Scope { get; init; } = "";
 
     /// <summary>Uses an identity of the machine that Weir runs on.</summary>
     [Block("managed_identity")]
@@ -42,6 +49,7 @@ public sealed record AzureAdOptions : IValidated
     /// <summary>What tokens are for.</summary>
     public string Resource => Cloud switch
     {
+        _ when Scope.Length > 0 => Scope.EndsWith(Whole, StringComparison.Ordinal) ? Scope[..^Whole.Length] : Scope,
         AzureCloud.Government => "https://monitor.azure.us/",
         AzureCloud.China => "https://monitor.azure.cn/",
         _ => "https://monitor.azure.com/",
@@ -54,7 +62,7 @@ public sealed record AzureAdOptions : IValidated
         ClientId = application.ClientId,
         ClientSecret = application.ClientSecret,
         TokenUrl = $"{Authority}/{Uri.EscapeDataString(application.TenantId)}/oauth2/v2.0/token",
-        Scopes = [$"{Resource}/.default"],
+        Scopes = [Scope.Length > 0 ? Scope : Resource + Whole],
         Proxy = proxy,
     };
 
@@ -109,15 +117,15 @@ public sealed record AzureApplicationOptions
 /// <summary>An identity in Azure of a kind that is not supported.</summary>
 public sealed record AzureOtherOptions
 {
-    /// <summary>Not supported.</summary>
+    /// <summary>Has no effect: the block is refused.</summary>
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
-    /// <summary>Not supported.</summary>
+    /// <summary>Has no effect: the block is refused.</summary>
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Not supported.</summary>
+    /// <summary>Has no effect: the block is refused.</summary>
     [Argument("token_file_path")]
     public string TokenFilePath { get; init; } = "";
 }

@@ -42,6 +42,8 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public LabelSets Labels => labels;
 
+    public TimeProvider Time => context.Time;
+
     /// <summary>A reload replaces the object, and inlets compare the reference.</summary>
     public DestinationSettings Settings => Volatile.Read(ref _settings);
 

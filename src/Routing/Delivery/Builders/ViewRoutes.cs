@@ -17,6 +17,7 @@ internal sealed class ViewRoutes(
     private const int Dropped = -1;
 
     private readonly LabelSetTable<Route> _routes = new();
+    private readonly TimeSpan _ageMax = AgeMaxOf(settings, view);
     private int _tenantsVersion;
     private LabelSet[] _series = new LabelSet[1024];
     private int[] _targets = new int[1024];
@@ -35,7 +36,10 @@ internal sealed class ViewRoutes(
             _tenantsVersion = version;
         }
 
-        var (unwanted, histograms, refused) = (0, 0, 0);
+        var (unwanted, histograms, refused, old) = (0, 0, 0, 0);
+        // A writer drops whole fragments, by their newest sample: what is old already must not get into one.
+        var keptFrom = _ageMax > TimeSpan.Zero
+            ? (destination.Time.GetUtcNow() - _ageMax).ToUnixTimeMilliseconds() : long.MinValue;
         var samples = batch.Samples;
         for (var i = 0; i < samples.Length; i++)
         {
@@ -44,6 +48,13 @@ internal sealed class ViewRoutes(
             {
                 _targets[i] = Dropped;
                 if (sample.IsHistogram) histograms++;
+                continue;
+            }
+
+            if (sample.Timestamp < keptFrom)
+            {
+                _targets[i] = Dropped;
+                if (!sample.IsExemplar) old++;
                 continue;
             }
 
@@ -56,6 +67,7 @@ internal sealed class ViewRoutes(
         if (refused > 0) destination.TenantsRefused(refused);
         destination.Drop(batch, "", DropReason.DroppedSeries, unwanted, 0, hadCome: false, view.Endpoint);
         destination.Drop(batch, "", DropReason.NativeHistogram, histograms, 0, hadCome: false, view.Endpoint);
+        destination.Drop(batch, "", DropReason.TooOld, old, 0, hadCome: false, view.Endpoint);
     }
 
     /// <summary>Forgets all results.</summary>
@@ -79,6 +91,14 @@ internal sealed class ViewRoutes(
         part.Losses = batch.Losses;
         part.Arrival = batch.Arrival;
         return part;
+    }
+
+    /// <summary>The age beyond which none of the view's endpoints wants a sample; zero: there is none.</summary>
+    private static TimeSpan AgeMaxOf(DestinationSettings settings, EndpointView view)
+    {
+        var ages = settings.Endpoints.Where(endpoint => view.Endpoint.Length == 0 || endpoint.Name == view.Endpoint)
+            .Select(endpoint => endpoint.AgeMax).DefaultIfEmpty().ToList();
+        return ages.Contains(TimeSpan.Zero) ? TimeSpan.Zero : ages.Max();
     }
 
     private Route Add(LabelSet labels)

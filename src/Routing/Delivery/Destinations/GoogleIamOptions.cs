@@ -5,7 +5,7 @@ namespace Weir.Routing.Delivery.Destinations;
 /// <summary><c>google_iam</c> is not supported. An endpoint with it is refused with an error.</summary>
 public sealed record GoogleIamOptions
 {
-    /// <summary>Not supported.</summary>
+    /// <summary>Has no effect: the block is refused.</summary>
     [Argument("credentials_file")]
     public string CredentialsFile { get; init; } = "";
 }

@@ -72,6 +72,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     /// <summary>Longest wait for an answer.</summary>
     [Argument("remote_timeout")]
     [Range(Min = "1ms")]
+    [Wait]
     public TimeSpan RemoteTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Version of remote write. Version 2.0 needs more CPU time, because samples are
@@ -198,8 +199,8 @@ public sealed record RemoteWriteQueueOptions : IValidated
     [Argument("retry_on_http_429")]
     public bool RetryOnHttp429 { get; init; } = true;
 
-    /// <summary>Samples that are older when they are sent are dropped and counted. 0: they are kept until
-    /// they are delivered.</summary>
+    /// <summary>Older samples are dropped and counted as <c>too_old</c>: when they come, and before each attempt to
+    /// push them. Those that were stored together go by the newest. 0: all are kept until they are delivered.</summary>
     [Argument("sample_age_limit")]
     [Range(Min = "0s")]
     public TimeSpan SampleAgeLimit { get; init; }

@@ -27,8 +27,8 @@ internal sealed class LaneWriter : LaneRunner
     private readonly RefusalMemory _memory;
     private readonly StreamOrder? _order;
     private readonly List<DeadLetter> _letters = [];
-    private int _dropped; // entries of the current push that are too old
-    private long _keptFrom = long.MinValue; // older entries are dropped
+    private readonly HashSet<Fragment> _old = []; // of the current push: too old to be sent
+    private int _dropped; // their entries
 
     public LaneWriter(
         ILaneQueue lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random)
@@ -51,10 +51,10 @@ internal sealed class LaneWriter : LaneRunner
     {
         Progress.Sending(InFlight.Count);
         _letters.Clear();
+        _old.Clear();
         _dropped = 0;
         AddDamagedLetter();
         var fragments = InFlight.FindAll(PushBody.IsWhole);
-        if (_endpoint.AgeMax > TimeSpan.Zero) DropOld(fragments);
         await DeliverAsync(_order?.Arrange(fragments) ?? fragments, IsInDoubt, cancel);
         Acknowledge();
         if (_letters.Count > 0 && _kind == FragmentKind.RemoteWrite)
@@ -63,6 +63,7 @@ internal sealed class LaneWriter : LaneRunner
 
     private async ValueTask DeliverAsync(List<Fragment> fragments, bool isInDoubt, CancellationToken cancel)
     {
+        var agesAt = _endpoint.AgeMax > TimeSpan.Zero ? DropOld(fragments) : null;
         if (fragments.Count == 0) return;
         var body = PushBody.Join(fragments, isInDoubt);
         if (fragments.Count > 1 && IsTooLarge(body.Facts))
@@ -78,8 +79,9 @@ internal sealed class LaneWriter : LaneRunner
             return;
         }
 
-        var settled = await _sender.SettleAsync(body, Patience.Usual, cancel);
+        var settled = await _sender.SettleAsync(body, Patience.Usual with { AgesAt = agesAt }, cancel);
         if (settled.Verdict == Verdict.Accepted) _order?.NoteAccepted(fragments);
+        else if (settled.HasAged) await DeliverAsync(fragments, settled.IsInDoubt, cancel);
         else if (fragments.Count > 1 && settled is { Verdict: Verdict.TooLarge, Rest: null })
             await DeliverHalvesAsync(fragments, settled.IsInDoubt, cancel);
         else if (settled is not { Verdict: Verdict.Refused, Rest: null } && Decode(fragments) is { } entries)
@@ -110,21 +112,25 @@ internal sealed class LaneWriter : LaneRunner
         _ => new EntrySearch(entries, _sender, _memory),
     };
 
-    private void DropOld(List<Fragment> fragments)
+    /// <returns>When the first of those that stay is too old.</returns>
+    private DateTimeOffset? DropOld(List<Fragment> fragments)
     {
-        _keptFrom = UnixNanoseconds.Of(_context.Time.GetUtcNow() - _endpoint.AgeMax);
+        var keptFrom = UnixNanoseconds.Of(_context.Time.GetUtcNow() - _endpoint.AgeMax);
         foreach (var fragment in fragments)
         {
-            if (!IsOld(fragment)) continue;
+            if (fragment.Facts.TimestampMax >= keptFrom) continue;
+            _old.Add(fragment);
             _dropped += fragment.Facts.Entries;
             _context.LaneEvents.EntriesDropped(_lane.Key.Destination, _endpoint.Host, _sender.Tenant,
                 DropReason.TooOld, fragment.Facts.Entries, fragment.Facts.LineBytes);
         }
 
         fragments.RemoveAll(IsOld);
+        return fragments.Count == 0 ? null
+            : UnixNanoseconds.ToTime(fragments.Min(fragment => fragment.Facts.TimestampMax)) + _endpoint.AgeMax;
     }
 
-    private bool IsOld(Fragment fragment) => fragment.Facts.TimestampMax < _keptFrom && PushBody.IsWhole(fragment);
+    private bool IsOld(Fragment fragment) => _old.Contains(fragment);
 
     private void AddDamagedLetter()
     {

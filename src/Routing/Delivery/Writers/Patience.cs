@@ -16,4 +16,7 @@ internal readonly record struct Patience(int Attempts, TimeSpan Time)
 
     /// <summary>Of earlier attempts with the same entries: backoff and retry limit go on from there.</summary>
     public int Failures { get; init; }
+
+    /// <summary>After this no attempt is repeated, because entries of the push are too old; null: never.</summary>
+    public DateTimeOffset? AgesAt { get; init; }
 }

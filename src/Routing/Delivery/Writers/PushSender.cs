@@ -105,6 +105,8 @@ internal sealed class PushSender
                     Settled(decision, attempts);
                     return attempts.End(decision, answer);
             }
+
+            if (_time.GetUtcNow() > patience.AgesAt) return attempts.End(decision, answer) with { HasAged = true };
         }
     }
 

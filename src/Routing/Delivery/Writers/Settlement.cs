@@ -14,6 +14,9 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
     /// <summary>An earlier attempt may have been stored.</summary>
     public bool IsInDoubt { get; init; }
 
+    /// <summary>The endpoint has not decided: <see cref="Patience.AgesAt"/> has passed.</summary>
+    public bool HasAged { get; init; }
+
     /// <summary>Attempts that failed.</summary>
     public int Failures { get; init; }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
 using Weir.Node.Sources.Push;
+using Weir.Node.Tests.Configuration;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
@@ -87,7 +88,12 @@ public sealed class ReceiveHttpTests : IAsyncLifetime
     [Fact]
     public async Task A_request_that_unpacks_to_more_than_the_limit_is_refused()
     {
-        _options = _options with { MessageSizeMax = new(1024) };
+        _options = ComponentText.Read<ReceiveHttpOptions>("""
+            prometheus.receive_http "t" {
+              forward_to            = []
+              max_send_message_size = "1KiB"
+            }
+            """) with { Http = _options.Http };
         await StartAsync();
 
         using var answer = await PostAsync([0x12, 0x80, 0x10, .. new byte[2048]]);
