@@ -144,6 +144,7 @@ internal sealed class PatternCompiler
         public bool Equals(RuneRanges? one, RuneRanges? other) =>
             ReferenceEquals(one, other) || one!.Ranges.SequenceEqual(other!.Ranges);
 
-        public int GetHashCode(RuneRanges set) => HashCode.Combine(set.Ranges.Count, set.Ranges[0], set.Ranges[^1]);
+        public int GetHashCode(RuneRanges set) =>
+            (set.Ranges[0].Low * 31 + set.Ranges[^1].High) * 31 + set.Ranges.Count;
     }
 }

@@ -52,7 +52,7 @@ public sealed class StageArgumentTests
         + "stage.structured_metadata {\n values = {a = \"\"}\n keep_differing_labels = true\n}", "l {a=1 b=2} [a=9]")]
     [InlineData("stage.structured_metadata { values = {m = \"a\"} }\n"
         + "stage.labels {\n values = {n = \"m\"}\n source_type = \"structured_metadata\"\n}", "l {b=2 n=1} [m=1]")]
-    [InlineData("stage.structured_metadata { regex = \".\" }\nstage.structured_metadata_drop { values = [\"a\"] }",
+    [InlineData("stage.structured_metadata { regex = \".\" }\n stage.structured_metadata_drop { values = [\"a\"] }",
         "l [b=2]")]
     [InlineData("stage.tenant { value = \"t\" }", "l {__tenant_id__=t a=1 b=2}")]
     [InlineData("stage.tenant { label = \"b\" }", "l {__tenant_id__=2 a=1 b=2}")]
