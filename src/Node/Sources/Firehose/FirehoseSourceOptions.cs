@@ -9,7 +9,7 @@ namespace Weir.Node.Sources.Firehose;
 
 /// <summary><c>loki.source.awsfirehose</c> receives records from Amazon Data Firehose over HTTP.</summary>
 [Component("loki.source.awsfirehose")]
-public sealed record FirehoseSourceOptions : IPushListenerOptions
+public sealed record FirehoseSourceOptions : LineListenerOptions, IPushListenerOptions
 {
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
@@ -30,19 +30,6 @@ public sealed record FirehoseSourceOptions : IPushListenerOptions
     /// they get the time of their arrival.</summary>
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
-
-    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
-    [Range(Min = "0s")]
-    [Argument("graceful_shutdown_timeout")]
-    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>Address and limits of the listener.</summary>
-    [Block("http")]
-    public ApiHttpOptions Http { get; init; } = new();
-
-    /// <summary>Has no effect: Firehose sends over HTTP.</summary>
-    [Block("grpc")]
-    public ApiGrpcOptions? Grpc { get; init; }
 
     /// <inheritdoc/>
     public bool AsksWho => !AccessKey.IsEmpty || Http.AsksWho;

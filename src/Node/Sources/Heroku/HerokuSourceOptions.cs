@@ -9,7 +9,7 @@ namespace Weir.Node.Sources.Heroku;
 
 /// <summary><c>loki.source.heroku</c> receives lines from Heroku's HTTPS drains.</summary>
 [Component("loki.source.heroku")]
-public sealed record HerokuSourceOptions : IPushListenerOptions
+public sealed record HerokuSourceOptions : LineListenerOptions, IPushListenerOptions
 {
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
@@ -27,19 +27,6 @@ public sealed record HerokuSourceOptions : IPushListenerOptions
     /// <summary>Whether lines keep the timestamps of Heroku. Otherwise they get the time of their arrival.</summary>
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
-
-    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
-    [Range(Min = "0s")]
-    [Argument("graceful_shutdown_timeout")]
-    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>Address and limits of the listener.</summary>
-    [Block("http")]
-    public ApiHttpOptions Http { get; init; } = new();
-
-    /// <summary>Has no effect: Heroku sends over HTTP.</summary>
-    [Block("grpc")]
-    public ApiGrpcOptions? Grpc { get; init; }
 
     /// <inheritdoc/>
     public ByteSize MessageSizeMax => new(16 * 1024 * 1024);

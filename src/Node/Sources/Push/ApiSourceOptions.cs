@@ -22,9 +22,26 @@ internal interface IPushListenerOptions
     bool AsksWho => Http.AsksWho;
 }
 
+/// <summary>What the listeners for lines have in common.</summary>
+public abstract record LineListenerOptions
+{
+    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
+    [Range(Min = "0s")]
+    [Argument("graceful_shutdown_timeout")]
+    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Address and limits of the listener.</summary>
+    [Block("http")]
+    public ApiHttpOptions Http { get; init; } = new();
+
+    /// <summary>Has no effect: clients push over HTTP.</summary>
+    [Block("grpc")]
+    public ApiGrpcOptions? Grpc { get; init; }
+}
+
 /// <summary><c>loki.source.api</c> receives lines over HTTP, as Loki does.</summary>
 [Component("loki.source.api")]
-public sealed record ApiSourceOptions : IPushListenerOptions
+public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOptions
 {
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
@@ -48,24 +65,11 @@ public sealed record ApiSourceOptions : IPushListenerOptions
     [Argument("max_send_message_size")]
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
 
-    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
-    [Range(Min = "0s")]
-    [Argument("graceful_shutdown_timeout")]
-    public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
-
     /// <summary>Most tenants at the same time. Further ones get status 429. A tenant that sent nothing for ten
     /// minutes does not count.</summary>
     [Range(Min = "1", Max = "100000")]
     [Argument("max_tenants")]
     public int TenantsMax { get; init; } = 1000;
-
-    /// <summary>Address and limits of the listener.</summary>
-    [Block("http")]
-    public ApiHttpOptions Http { get; init; } = new();
-
-    /// <summary>Has no effect: clients push over HTTP.</summary>
-    [Block("grpc")]
-    public ApiGrpcOptions? Grpc { get; init; }
 }
 
 /// <summary><c>http</c> sets up the listener.</summary>

@@ -1,7 +1,6 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Configuration.Values;
 using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -45,28 +44,13 @@ public sealed record OtlpGrpcOptions : IOtlpExporterOptions
 }
 
 /// <summary>Block <c>client</c> of <c>otelcol.exporter.otlp</c>.</summary>
-public sealed record OtlpGrpcClientOptions : IValidated
+public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
 {
     private const string DnsScheme = "dns:///";
 
     /// <summary><c>host:port</c>.</summary>
     [Argument("endpoint", Required = true)]
     public string Endpoint { get; init; } = "";
-
-    /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
-    [Argument("auth")]
-    public IAuthenticationHandler? Authentication { get; init; }
-
-    /// <summary>How requests are packed.</summary>
-    [Argument("compression")]
-    public OtlpCompression Compression { get; init; }
-
-    /// <summary>Sent with each request.</summary>
-    [Argument("headers")]
-    public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
-
-    [Block("tls")]
-    public ClientTlsOptions? Tls { get; init; }
 
     /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. When it is empty, the
     /// endpoint.</summary>
@@ -80,14 +64,6 @@ public sealed record OtlpGrpcClientOptions : IValidated
     /// <summary>Has no effect: requests wait in the spool until the endpoint is ready.</summary>
     [Argument("wait_for_ready")]
     public bool WaitForReady { get; init; }
-
-    /// <summary>Has no effect: buffers size themselves.</summary>
-    [Argument("read_buffer_size")]
-    public ByteSize ReadBufferSize { get; init; }
-
-    /// <summary>Has no effect: buffers size themselves.</summary>
-    [Argument("write_buffer_size")]
-    public ByteSize WriteBufferSize { get; init; }
 
     [Block("keepalive")]
     public GrpcKeepAliveOptions? KeepAlive { get; init; }

@@ -1,7 +1,6 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
-using Weir.Routing.Configuration.Values;
 using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -101,24 +100,12 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
 }
 
 /// <summary>Block <c>client</c> of <c>otelcol.exporter.otlphttp</c>.</summary>
-public sealed record OtlpHttpClientOptions : IValidated
+public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
 {
     /// <summary>Without the path of a signal. Where the signals have endpoints of their own, it may be left out or be
     /// any word.</summary>
     [Argument("endpoint")]
     public string? Endpoint { get; init; }
-
-    /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
-    [Argument("auth")]
-    public IAuthenticationHandler? Authentication { get; init; }
-
-    /// <summary>How requests are packed.</summary>
-    [Argument("compression")]
-    public OtlpCompression Compression { get; init; }
-
-    /// <summary>Sent with each request.</summary>
-    [Argument("headers")]
-    public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Longest wait for an answer; 0: without end.</summary>
     [Argument("timeout")]
@@ -129,17 +116,6 @@ public sealed record OtlpHttpClientOptions : IValidated
     /// <summary>The proxy. When it is empty, that of the environment.</summary>
     [Argument("proxy_url")]
     public string ProxyUrl { get; init; } = "";
-
-    [Block("tls")]
-    public ClientTlsOptions? Tls { get; init; }
-
-    /// <summary>Has no effect: buffers size themselves.</summary>
-    [Argument("read_buffer_size")]
-    public ByteSize ReadBufferSize { get; init; }
-
-    /// <summary>Has no effect: buffers size themselves.</summary>
-    [Argument("write_buffer_size")]
-    public ByteSize WriteBufferSize { get; init; }
 
     /// <summary>Has no effect: a lane has one request under way, so few connections are idle.</summary>
     [Argument("max_idle_conns")]

@@ -1,0 +1,32 @@
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Pipeline.Telemetry;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>What the clients of OTLP over gRPC and over HTTP have in common.</summary>
+public abstract record OtlpClientOptions
+{
+    /// <summary>The <c>handler</c> of an <c>otelcol.auth</c> component.</summary>
+    [Argument("auth")]
+    public IAuthenticationHandler? Authentication { get; init; }
+
+    /// <summary>How requests are packed.</summary>
+    [Argument("compression")]
+    public OtlpCompression Compression { get; init; }
+
+    /// <summary>Sent with each request.</summary>
+    [Argument("headers")]
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Has no effect: buffers size themselves.</summary>
+    [Argument("read_buffer_size")]
+    public ByteSize ReadBufferSize { get; init; }
+
+    /// <summary>Has no effect: buffers size themselves.</summary>
+    [Argument("write_buffer_size")]
+    public ByteSize WriteBufferSize { get; init; }
+
+    [Block("tls")]
+    public ClientTlsOptions? Tls { get; init; }
+}
