@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
@@ -12,14 +13,10 @@ internal sealed class SpanDimensions
     private const string Status = "status.code";
     private const string Instance = "collector.instance.id";
 
-    private static readonly byte[][] Kinds =
-    [
-        .. "UNSPECIFIED INTERNAL SERVER CLIENT PRODUCER CONSUMER".Split(' ')
-            .Select(kind => Encoding.ASCII.GetBytes($"SPAN_KIND_{kind}")),
-    ];
+    private static readonly byte[][] Kinds = [.. SpanWords.KindConstants.Select(one => Encoding.ASCII.GetBytes(one))];
 
     private static readonly byte[][] Statuses =
-        [.. "UNSET OK ERROR".Split(' ').Select(status => Encoding.ASCII.GetBytes($"STATUS_CODE_{status}"))];
+        [.. SpanWords.Statuses.Select(status => Encoding.ASCII.GetBytes($"STATUS_CODE_{status}"))];
 
     private readonly PointAttributes _attributes = new();
     private readonly Dimension[] _all;

@@ -1,3 +1,4 @@
+using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Connectors;
@@ -110,23 +111,4 @@ internal ref struct SpanReader(ReadOnlySpan<byte> request)
         var fields = new FieldReader(status);
         return TryFind(ref fields, 3) && fields.Number <= (ulong)SpanStatus.Error ? (SpanStatus)fields.Number : default;
     }
-}
-
-/// <summary>As OTLP numbers them.</summary>
-internal enum SpanKind : byte
-{
-    Unspecified,
-    Internal,
-    Server,
-    Client,
-    Producer,
-    Consumer,
-}
-
-/// <summary>As OTLP numbers them.</summary>
-internal enum SpanStatus : byte
-{
-    Unset,
-    Ok,
-    Error,
 }

@@ -1,3 +1,4 @@
+using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Pipeline.Ottl;
@@ -53,8 +54,6 @@ public sealed record ProbabilisticPolicyOptions
 /// <summary><c>status_code</c> looks at the status of spans.</summary>
 public sealed record StatusCodeOptions : IValidated
 {
-    internal static readonly string[] Names = ["UNSET", "OK", "ERROR"]; // by number
-
     /// <summary><c>OK</c>, <c>ERROR</c> and <c>UNSET</c>.</summary>
     [Argument("status_codes", Required = true)]
     public IReadOnlyList<string> Codes { get; init; } = [];
@@ -62,7 +61,7 @@ public sealed record StatusCodeOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        foreach (var code in Codes.Where(code => !Names.Contains(code)))
+        foreach (var code in Codes.Where(code => !SpanWords.Statuses.Contains(code)))
             problems.Add("status_codes", $"a span has no status {code}", "use OK, ERROR and UNSET");
     }
 }

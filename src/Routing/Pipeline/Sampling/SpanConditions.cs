@@ -56,7 +56,7 @@ internal static class SpanConditions
 
     private static Predicate<OttlRecord> OfStatus(StatusCodeOptions status)
     {
-        ulong[] codes = [.. status.Codes.Select(code => (ulong)Array.IndexOf(StatusCodeOptions.Names, code))];
+        ulong[] codes = [.. status.Codes.Select(code => (ulong)Array.IndexOf(SpanWords.Statuses, code))];
         return record => Array.IndexOf(codes, record.Item.Message(StatusField)?.Number(CodeField) ?? 0) >= 0;
     }
 
