@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace Weir.Routing.Expressions.LogQl;
 
@@ -12,6 +13,8 @@ public static class LabelFilterEvaluation
         EitherFilter either => either.Left.IsMatch(valueOf) || either.Right.IsMatch(valueOf),
         TextFilter text => text.Matcher.IsMatch(valueOf(text.Matcher.Name)),
         NumberFilter number => TryRead(valueOf(number.Label), number.Unit, out var value) && Compares(value, number),
+        AddressFilter address => valueOf(address.Label) is { Length: > 0 } text
+            && address.Range.IsIn(Encoding.UTF8.GetBytes(text)) != address.IsNegated,
         _ => false,
     };
 

@@ -3,7 +3,8 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>A condition on a line: it has, or has not, any of these texts or patterns. Allocates nothing.</summary>
+/// <summary>A condition on a line: it has, or has not, any of these texts, patterns or addresses. Allocates only
+/// for addresses.</summary>
 public sealed class LineFilter
 {
     private readonly byte[][] _texts;
@@ -19,6 +20,12 @@ public sealed class LineFilter
 
     public bool IsNegated { get; }
 
+    internal AddressRange[] Addresses { get; init; } = [];
+
+    /// <summary>What each line that matches holds; empty when there is no such text.</summary>
+    internal ReadOnlySpan<byte> Required =>
+        !IsNegated && _texts.Length == 1 && _patterns.Length + Addresses.Length == 0 ? _texts[0] : [];
+
     public bool IsMatch(ReadOnlySpan<byte> line) => HasAny(line) != IsNegated;
 
     private bool HasAny(ReadOnlySpan<byte> line)
@@ -27,6 +34,8 @@ public sealed class LineFilter
             if (line.IndexOf(text) >= 0) return true;
         foreach (var pattern in _patterns)
             if (pattern.IsMatch(line)) return true;
+        foreach (var range in Addresses)
+            if (range.IsIn(line)) return true;
         return false;
     }
 }

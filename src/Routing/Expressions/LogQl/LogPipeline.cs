@@ -1,7 +1,8 @@
+using System.Buffers;
 using System.Text;
-using System.Text.Json;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
@@ -9,13 +10,14 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <remarks>Not thread-safe. What it keeps of a line is valid until the next one.</remarks>
 public sealed class LogPipeline(LogQuery query)
 {
-    /// <summary>Nesting of a JSON line that <c>| json</c> follows.</summary>
-    private const int JsonDepthMax = 64;
-
-    /// <summary>Label of a line that a parser could not read, as Loki names it.</summary>
+    /// <summary>Label of a line that a stage could not work on, as Loki names it.</summary>
     private const string ErrorLabel = "__error__";
 
+    private const string JsonError = "JSONParserErr";
+
     private readonly Dictionary<string, string> _labels = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _given = new(StringComparer.Ordinal); // names of the stream and the metadata
+    private readonly TemplateChance _chance = new(new Random(0));
     private byte[]? _formatted;
 
     /// <summary>Labels after the stages: the stream's, its metadata and the extracted ones.</summary>
@@ -23,6 +25,9 @@ public sealed class LogPipeline(LogQuery query)
 
     /// <summary>What <c>unwrap</c> has read of the line; NaN: no number.</summary>
     public double Number { get; private set; }
+
+    /// <summary>Of the next line, ns since the epoch: formats may ask for it.</summary>
+    internal long Timestamp { get; set; }
 
     /// <summary>The line after the stages.</summary>
     public ReadOnlySpan<byte> LineOf(ReadOnlySpan<byte> line) => _formatted is null ? line : _formatted;
@@ -33,8 +38,10 @@ public sealed class LogPipeline(LogQuery query)
     {
         (_formatted, Number) = (null, double.NaN);
         _labels.Clear();
+        _given.Clear();
         foreach (var (name, value) in stream.Labels) _labels[name] = value;
         foreach (var (name, value) in metadata) _labels[name] = value;
+        foreach (var name in _labels.Keys) _given.Add(name);
         foreach (var stage in query.Stages)
             if (!Run(stage, LineOf(line))) return false;
         return true;
@@ -46,12 +53,14 @@ public sealed class LogPipeline(LogQuery query)
         {
             case LineFilterStage filter: return filter.Filter.IsMatch(line);
             case LabelFilterStage filter: return filter.Filter.IsMatch(ValueOf);
-            case JsonLineStage json: ParseJson(json, line.ToArray()); break;
-            case LogfmtLineStage logfmt: ParseLogfmt(logfmt, Encoding.UTF8.GetString(line)); break;
+            case JsonLineStage json: ParseJson(json, line); break;
+            case LogfmtLineStage logfmt: ParseLogfmt(logfmt, line); break;
+            case UnpackStage: Unpack(line); break;
+            case DecolorizeLineStage when TerminalEscapes.MayBeIn(line): Decolorize(line); break;
             case RegexpCaptureStage regexp: Capture(regexp.Pattern, line); break;
             case PatternCaptureStage pattern: Capture(pattern.Pattern, line); break;
-            case LineFormatStage format: _formatted = Encoding.UTF8.GetBytes(Format(format.Parts)); break;
-            case LabelFormatStage format: FormatLabels(format); break;
+            case LineFormatStage format: FormatLine(format, line); break;
+            case LabelFormatStage format: FormatLabels(format, line); break;
             case UnwrapStage unwrap: return TryUnwrap(unwrap);
             case LabelListStage list: KeepOrDrop(list); break;
         }
@@ -61,66 +70,51 @@ public sealed class LogPipeline(LogQuery query)
 
     private string ValueOf(string label) => _labels.GetValueOrDefault(label, "");
 
-    private void ParseJson(JsonLineStage stage, byte[] line)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(line, new JsonDocumentOptions { MaxDepth = JsonDepthMax });
-            if (document.RootElement.ValueKind != JsonValueKind.Object) _labels[ErrorLabel] = "JSONParserErr";
-            else if (stage.Wanted.Count == 0) Flatten("", document.RootElement);
-            else
-                foreach (var (name, path) in stage.Wanted)
-                    if (TryFollow(document.RootElement, path, out var found)) Extract(name, TextOf(found));
-        }
-        // InvalidOperationException: a string of the line holds half a surrogate pair.
-        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
-        {
-            _labels[ErrorLabel] = "JSONParserErr";
-        }
-    }
-
-    private void Flatten(string prefix, JsonElement element)
-    {
-        foreach (var property in element.EnumerateObject())
-        {
-            var name = prefix.Length == 0 ? property.Name : $"{prefix}_{property.Name}";
-            if (property.Value.ValueKind == JsonValueKind.Object) Flatten(name, property.Value);
-            else if (property.Value.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
-                Extract(Sanitize(name), TextOf(property.Value));
-        }
-    }
-
-    private static bool TryFollow(JsonElement element, string path, out JsonElement found)
-    {
-        found = element;
-        foreach (var step in path.Split('.'))
-            if (found.ValueKind != JsonValueKind.Object || !found.TryGetProperty(step, out found)) return false;
-        return true;
-    }
-
-    private static string TextOf(JsonElement element) =>
-        element.ValueKind == JsonValueKind.String ? element.GetString()! : element.GetRawText();
-
-    private static string Sanitize(string name)
-    {
-        var text = new StringBuilder(name.Length);
-        foreach (var c in name) text.Append(char.IsAsciiLetterOrDigit(c) || c == '_' ? c : '_');
-        return text.Length > 0 && char.IsAsciiDigit(text[0]) ? $"_{text}" : text.ToString();
-    }
-
-    private void ParseLogfmt(LogfmtLineStage stage, string line)
-    {
-        foreach (var (key, value) in Logfmt.Pairs(line))
-        {
-            if (stage.Wanted.Count == 0) Extract(Sanitize(key), value);
-            foreach (var (name, wanted) in stage.Wanted)
-                if (wanted == key) Extract(name, value);
-        }
-    }
-
     /// <summary>A label of the stream wins; the extracted one gets a name of its own, as Loki does it.</summary>
-    private void Extract(string name, string value) =>
-        _labels[_labels.ContainsKey(name) ? $"{name}_extracted" : name] = value;
+    private string NameFor(string name) => _given.Contains(name) ? $"{name}_extracted" : name;
+
+    /// <summary>Of two fields with one name the first counts.</summary>
+    private void Extract(string name, string value)
+    {
+        if (name.Length > 0) _labels.TryAdd(NameFor(name), value);
+    }
+
+    private void ParseJson(JsonLineStage stage, ReadOnlySpan<byte> line)
+    {
+        var isJson = stage.Wanted.Count == 0
+            ? LineFields.TryReadJson(line, Extract)
+            : LineFields.TryReadJson(line, stage.Paths, (name, value) =>
+            {
+                if (value.Length > 0 || !_labels.ContainsKey(name)) _labels[NameFor(name)] = value;
+            });
+        if (!isJson) _labels[ErrorLabel] = JsonError;
+    }
+
+    private void ParseLogfmt(LogfmtLineStage stage, ReadOnlySpan<byte> line)
+    {
+        foreach (var (name, _) in stage.Wanted)
+            if (!_given.Contains(name)) _labels[name] = "";
+        var isWhole = LineFields.TryReadLogfmt(line, stage.IsStrict, (key, value) =>
+        {
+            if (stage.Wanted.Count == 0 && (value.Length > 0 || stage.KeepsEmpty))
+                Extract(LineFields.NameOf(key), value);
+            foreach (var (name, wanted) in stage.Wanted)
+                if (wanted == key || wanted == LineFields.NameOf(key)) _labels[NameFor(name)] = value;
+        });
+        if (stage.IsStrict && !isWhole) _labels[ErrorLabel] = "LogfmtParserErr";
+    }
+
+    private void Unpack(ReadOnlySpan<byte> line)
+    {
+        if (!LineFields.TryUnpack(line, Extract, out var packed)) _labels[ErrorLabel] = JsonError;
+        else if (packed is not null) _formatted = Encoding.UTF8.GetBytes(packed);
+    }
+
+    private void Decolorize(ReadOnlySpan<byte> line)
+    {
+        var plain = new byte[line.Length];
+        _formatted = plain[..TerminalEscapes.Strip(line, plain)];
+    }
 
     private void Capture(GoRegex pattern, ReadOnlySpan<byte> line)
     {
@@ -128,7 +122,7 @@ public sealed class LogPipeline(LogQuery query)
         if (!pattern.TryMatch(line, bounds)) return;
         for (var i = 1; i < pattern.GroupNames.Count; i++)
         {
-            if (pattern.GroupNames[i].Length > 0 && bounds[i * 2] >= 0)
+            if (bounds[i * 2] >= 0)
                 Extract(pattern.GroupNames[i], Encoding.UTF8.GetString(line[bounds[i * 2]..bounds[i * 2 + 1]]));
         }
     }
@@ -141,16 +135,33 @@ public sealed class LogPipeline(LogQuery query)
             Extract(pattern.Names[i], Encoding.UTF8.GetString(line[bounds[i * 2]..bounds[i * 2 + 1]]));
     }
 
-    private string Format(IReadOnlyList<string> parts) =>
-        string.Concat(parts.Select((part, i) => i % 2 == 0 ? part : ValueOf(part)));
-
-    private void FormatLabels(LabelFormatStage stage)
+    private void FormatLine(LineFormatStage stage, ReadOnlySpan<byte> line)
     {
-        foreach (var (label, parts, isRename) in stage.Labels)
+        if (Format(stage.Parts, stage.Template, line) is { } text) _formatted = Encoding.UTF8.GetBytes(text);
+    }
+
+    private void FormatLabels(LabelFormatStage stage, ReadOnlySpan<byte> line)
+    {
+        foreach (var format in stage.Labels)
         {
-            _labels[label] = Format(parts);
-            if (isRename) _labels.Remove(parts[1]);
+            var text = format.IsRename
+                ? _labels.Remove(format.Parts[1], out var renamed) ? renamed : null
+                : Format(format.Parts, format.Template, line);
+            if (text is not null) _labels[format.Label] = text;
         }
+    }
+
+    /// <returns>Null when the template fails; the line is marked then.</returns>
+    private string? Format(IReadOnlyList<string> parts, GoTemplate? template, ReadOnlySpan<byte> line)
+    {
+        if (template is null) return string.Concat(parts.Select((part, i) => i % 2 == 0 ? part : ValueOf(part)));
+        var (text, written) = (Encoding.UTF8.GetString(line), new ArrayBufferWriter<byte>());
+        var surroundings = new TemplateSurroundings(
+            Timestamp, TimeZoneInfo.Utc, name => name == FormatFunctions.Line ? text : null, _chance);
+        if (template.TryExecute(new FormatData(_labels), surroundings, written, out _))
+            return Encoding.UTF8.GetString(written.WrittenSpan);
+        _labels[ErrorLabel] = "TemplateFormatErr";
+        return null;
     }
 
     /// <returns>False: the line has no such label, so it is not in the answer.</returns>
@@ -164,7 +175,24 @@ public sealed class LogPipeline(LogQuery query)
 
     private void KeepOrDrop(LabelListStage stage)
     {
-        foreach (var name in _labels.Keys.Where(name => stage.Names.Contains(name) != stage.IsKeep).ToList())
-            _labels.Remove(name);
+        foreach (var (name, value) in _labels)
+        {
+            var isNamed = stage.Names.Contains(name)
+                || stage.Matchers.Any(matcher => matcher.Name == name && matcher.IsMatch(value));
+            if (stage.IsKeep ? !isNamed && name != ErrorLabel : isNamed) _labels.Remove(name);
+        }
+    }
+
+    /// <summary>A label that is not there is the empty text.</summary>
+    private sealed class FormatData(Dictionary<string, string> labels) : ITemplateData
+    {
+        public bool TryGet(string name, out object? value)
+        {
+            value = labels.GetValueOrDefault(name, "");
+            return true;
+        }
+
+        public SortedDictionary<string, object?> All() =>
+            new(labels.ToDictionary(label => label.Key, label => (object?)label.Value), StringComparer.Ordinal);
     }
 }

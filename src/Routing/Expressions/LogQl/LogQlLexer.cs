@@ -24,7 +24,7 @@ internal static class LogQlLexer
     // Longer signs first: "|=" must not be read as "|".
     private static readonly string[] Signs =
     [
-        "|=", "|~", "|>", "!=", "!~", "!>", "=~", "==", ">=", "<=",
+        "--strict", "--keep-empty", "|=", "|~", "|>", "!=", "!~", "!>", "=~", "==", ">=", "<=",
         "|", "=", ">", "<", "{", "}", "(", ")", "[", "]", ",", "+", "-", "*", "/", "%", "^",
     ];
 

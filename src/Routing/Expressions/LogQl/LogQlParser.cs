@@ -7,12 +7,13 @@ namespace Weir.Routing.Expressions.LogQl;
 /// <remarks>Recursive descent with a depth limit; this type knows selectors and metric queries.</remarks>
 public sealed class LogQlParser : LogStageParser
 {
-    private static readonly string[] LineFunctions = ["count_over_time", "rate", "bytes_over_time", "bytes_rate"];
+    private static readonly string[] LineFunctions =
+        ["count_over_time", "rate", "bytes_over_time", "bytes_rate", "absent_over_time"];
 
     private static readonly string[] NumberFunctions =
     [
         "rate", "sum_over_time", "avg_over_time", "min_over_time", "max_over_time", "first_over_time", "last_over_time",
-        "stddev_over_time", "stdvar_over_time", "quantile_over_time",
+        "stddev_over_time", "stdvar_over_time", "quantile_over_time", "absent_over_time",
     ];
 
     private static readonly string[] RangeFunctions = [.. LineFunctions.Union(NumberFunctions)];
@@ -22,7 +23,12 @@ public sealed class LogQlParser : LogStageParser
         [["or"], ["and", "unless"], ["==", "!=", ">", ">=", "<", "<="], ["+", "-"], ["*", "/", "%"], ["^"]];
 
     private const int ComparisonLevel = 2;
-    private static readonly string[] Aggregations = ["sum", "avg", "min", "max", "count", "topk", "bottomk"];
+
+    private static readonly string[] Aggregations =
+        ["sum", "avg", "min", "max", "count", "stddev", "stdvar", "topk", "bottomk", "sort", "sort_desc"];
+
+    private static readonly string[] LeftOut =
+        ["rate_counter", "approx_topk", "variants", "on", "ignoring", "group_left", "group_right"];
 
     private LogQlParser(string query) : base(query)
     {
@@ -89,7 +95,8 @@ public sealed class LogQlParser : LogStageParser
         var sign = Take();
         var isBool = level == ComparisonLevel && Current.IsName("bool");
         if (isBool) Take();
-        var right = ParseBinary(level + 1);
+        // 2 ^ 3 ^ 2 is 2 ^ 9.
+        var right = ParseBinary(sign.Is("^") ? level : level + 1);
         if (left is LogQuery || right is LogQuery)
             throw Fault($"{sign.Text} takes numbers, not lines: put count_over_time or rate around them", sign);
         if (left is NumberQuery && right is NumberQuery)
@@ -104,6 +111,10 @@ public sealed class LogQlParser : LogStageParser
         LogQlTokenKind.Sign when Current.Is("{") => ParseLogQuery(),
         LogQlTokenKind.Sign when Current.Is("(") => ParseParenthesized(),
         LogQlTokenKind.Number => new NumberQuery(ParseNumber()),
+        LogQlTokenKind.Sign when Current.Is("-") && Next.Kind == LogQlTokenKind.Number => ParseNegative(),
+        LogQlTokenKind.Name when Current.IsName("label_replace") => ParseLabelReplace(),
+        LogQlTokenKind.Name when LeftOut.Contains(Current.Text) =>
+            throw Fault($"{Current.Text} is not answered here: query Loki for it"),
         LogQlTokenKind.Name when Current.IsName("vector") => ParseVector(),
         LogQlTokenKind.Name when RangeFunctions.Contains(Current.Text) => ParseRangeQuery(),
         LogQlTokenKind.Name when Aggregations.Contains(Current.Text) => ParseAggregate(),
@@ -119,6 +130,33 @@ public sealed class LogQlParser : LogStageParser
         Expect(")");
         return new VectorQuery(value);
     }
+
+    private NumberQuery ParseNegative()
+    {
+        Take();
+        return new NumberQuery(-ParseNumber());
+    }
+
+    private LabelReplaceQuery ParseLabelReplace()
+    {
+        var function = Take().Text;
+        Expect("(");
+        var inner = ParseSeries(function);
+        var texts = new string[3];
+        for (var i = 0; i < texts.Length; i++)
+        {
+            Expect(",");
+            texts[i] = TakeText();
+        }
+
+        Expect(",");
+        var pattern = TakePattern(isAnchored: true);
+        Expect(")");
+        return new LabelReplaceQuery(inner, texts[0], new GoReplacement(texts[1]), texts[2], pattern);
+    }
+
+    private LogQlQuery ParseSeries(string function) => ParseQuery() is not (LogQuery or NumberQuery) and var inner
+        ? inner : throw Fault($"{function} takes series of numbers: put count_over_time or rate around lines");
 
     private double ParseNumber() => Current.Kind == LogQlTokenKind.Number
         ? double.Parse(Take().Text, NumberStyles.Float, CultureInfo.InvariantCulture)
@@ -188,9 +226,7 @@ public sealed class LogQlParser : LogStageParser
             Expect(",");
         }
 
-        var inner = ParseQuery();
-        if (inner is LogQuery or NumberQuery)
-            throw Fault($"{function} takes series of numbers: put count_over_time or rate around lines");
+        var inner = ParseSeries(function);
         Expect(")");
         grouping ??= ParseGrouping();
         return new AggregateQuery(function, inner, grouping?.Names, grouping?.IsWithout ?? false, count);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
@@ -28,18 +29,37 @@ public abstract class LogStageParser : LogQlReader
     private protected LineFilterStage ParseLineFilter()
     {
         var sign = Take().Text;
-        var (texts, patterns) = (new List<string>(), new List<GoRegex>());
+        var (texts, patterns, addresses) = (new List<string>(), new List<GoRegex>(), new List<AddressRange>());
         do
         {
-            if (texts.Count + patterns.Count > 0) Take();
-            var value = Current;
-            var text = TakeText();
-            if (sign is "|=" or "!=") texts.Add(text);
-            else if (GoRegex.TryCompile(text, out var pattern, out var error)) patterns.Add(pattern);
-            else throw Fault(error, value);
+            if (texts.Count + patterns.Count + addresses.Count > 0) Take();
+            if (sign is "|~" or "!~") patterns.Add(TakePattern(isAnchored: false));
+            else if (Current.IsName("ip")) addresses.Add(ParseAddress());
+            else texts.Add(TakeText());
         }
         while (Current.IsName("or"));
-        return new LineFilterStage(new LineFilter(sign[0] == '!', texts, patterns));
+        return new LineFilterStage(new LineFilter(sign[0] == '!', texts, patterns) { Addresses = [.. addresses] });
+    }
+
+    private protected GoRegex TakePattern(bool isAnchored)
+    {
+        var token = Current;
+        var text = TakeText();
+        var isOne = isAnchored
+            ? GoRegex.TryCompileAnchored(text, out var pattern, out var error)
+            : GoRegex.TryCompile(text, out pattern, out error);
+        return isOne ? pattern! : throw Fault(error, token);
+    }
+
+    private AddressRange ParseAddress()
+    {
+        Take();
+        Expect("(");
+        var token = Current;
+        var range = AddressRange.Parse(TakeText())
+            ?? throw Fault("ip takes an address, a network such as 10.0.0.0/8, or two addresses with a dash", token);
+        Expect(")");
+        return range;
     }
 
     /// <summary><c>|> "&lt;_> took &lt;_>"</c>: texts with anything between them, over the whole line.</summary>
@@ -73,13 +93,14 @@ public abstract class LogStageParser : LogQlReader
         {
             case "json":
                 Take();
-                return new JsonLineStage(ParseWanted());
+                return new JsonLineStage(ParseWanted(isJson: true));
             case "logfmt":
                 Take();
-                return new LogfmtLineStage(ParseWanted());
+                return ParseLogfmt();
             case "line_format":
                 Take();
-                return new LineFormatStage(ParseTemplate());
+                var (parts, template) = ParseTemplate();
+                return new LineFormatStage(parts) { Template = template };
             case "label_format":
                 Take();
                 return ParseLabelFormat();
@@ -91,15 +112,26 @@ public abstract class LogStageParser : LogQlReader
                 return ParseUnwrap();
             case "drop" or "keep":
                 Take();
-                return new LabelListStage(ParseNames(), name == "keep");
+                return ParseLabelList(name == "keep");
             case "unpack" or "decolorize":
-                throw Fault($"the stage {name} is not answered here: query Loki for it");
+                Take();
+                return name == "unpack" ? new UnpackStage() : new DecolorizeLineStage();
             default:
                 return new LabelFilterStage(ParseEither());
         }
     }
 
-    private List<KeyValuePair<string, string>> ParseWanted()
+    private LogfmtLineStage ParseLogfmt()
+    {
+        var flags = new List<string>();
+        while (Current.Is("--strict") || Current.Is("--keep-empty")) flags.Add(Take().Text);
+        return new LogfmtLineStage(ParseWanted(isJson: false))
+        {
+            IsStrict = flags.Contains("--strict"), KeepsEmpty = flags.Contains("--keep-empty"),
+        };
+    }
+
+    private List<KeyValuePair<string, string>> ParseWanted(bool isJson)
     {
         var wanted = new List<KeyValuePair<string, string>>();
         while (Current.Kind == LogQlTokenKind.Name)
@@ -109,7 +141,10 @@ public abstract class LogStageParser : LogQlReader
             if (Current.Is("="))
             {
                 Take();
+                var token = Current;
                 path = TakeText();
+                if (isJson && JsonPath.Parse(path) is null)
+                    throw Fault("a path in JSON is written as a.b, a[0] or a[\"b c\"]", token);
             }
 
             wanted.Add(new(name, path));
@@ -120,23 +155,33 @@ public abstract class LogStageParser : LogQlReader
         return wanted;
     }
 
-    private List<string> ParseNames()
+    private LabelListStage ParseLabelList(bool isKeep)
     {
-        var names = new List<string> { TakeName("a label name") };
-        while (Current.Is(","))
+        var (names, matchers) = (new List<string>(), new List<LabelMatcher>());
+        do
         {
-            Take();
-            names.Add(TakeName("a label name"));
+            if (names.Count + matchers.Count > 0) Take();
+            var name = TakeName("a label name");
+            if (Current.Is("=") || Current.Is("=~") || Current.Is("!=") || Current.Is("!~"))
+                matchers.Add(ParseLabelMatcher(name));
+            else names.Add(name);
         }
-
-        return names;
+        while (Current.Is(","));
+        return new LabelListStage(names, isKeep) { Matchers = matchers };
     }
 
-    /// <summary>Texts with <c>{{.label}}</c> between them; Go's other actions are refused by name.</summary>
-    private List<string> ParseTemplate()
+    private (List<string> Parts, GoTemplate? Template) ParseTemplate()
     {
         var token = Current;
-        var template = TakeText();
+        var text = TakeText();
+        if (CutAtLabels(text) is { } parts) return (parts, null);
+        return GoTemplate.TryCompile(text, FormatFunctions.Find, out var template, out var error)
+            ? ([], template) : throw Fault(error, token);
+    }
+
+    /// <returns>Null unless it is texts with <c>{{.label}}</c> between them, which need no template.</returns>
+    private static List<string>? CutAtLabels(string template)
+    {
         var parts = new List<string>();
         var at = 0;
         while (true)
@@ -148,7 +193,7 @@ public abstract class LogStageParser : LogQlReader
             var action = close < 0 ? "" : template[(open + 2)..close].Trim();
             var isLabel = action.Length > 1 && action[0] == '.'
                 && action.AsSpan(1).IndexOfAnyExcept(NameCharacters) < 0;
-            if (!isLabel) throw Fault("a format takes {{.label}} here; for other actions query Loki", token);
+            if (!isLabel) return null;
             parts.Add(action[1..]);
             at = close + 2;
         }
@@ -162,9 +207,9 @@ public abstract class LogStageParser : LogQlReader
             if (labels.Count > 0) Take();
             var label = TakeName("a label name");
             Expect("=");
-            labels.Add(Current.Kind == LogQlTokenKind.Name
-                ? new LabelFormat(label, ["", Take().Text, ""], IsRename: true)
-                : new LabelFormat(label, ParseTemplate(), IsRename: false));
+            var isRename = Current.Kind == LogQlTokenKind.Name;
+            var (parts, template) = isRename ? (["", Take().Text, ""], null) : ParseTemplate();
+            labels.Add(new LabelFormat(label, parts, isRename) { Template = template });
         }
         while (Current.Is(","));
         return new LabelFormatStage(labels);
@@ -245,6 +290,8 @@ public abstract class LogStageParser : LogQlReader
         var sign = Take();
         if (sign.Kind != LogQlTokenKind.Sign || sign.Text is not ("=" or "==" or "!=" or ">" or ">=" or "<" or "<="))
             throw Fault($"unexpected {sign}: {name} is compared here", sign);
+        if (Current.IsName("ip") && sign.Text is "=" or "!=")
+            return new AddressFilter(name, ParseAddress(), IsNegated: sign.Text == "!=");
         return ParseNumberFilter(name, sign.Text == "=" ? "==" : sign.Text);
     }
 
@@ -274,11 +321,9 @@ public abstract class LogStageParser : LogQlReader
             "!~" => MatchKind.NotRegex,
             _ => throw Fault($"unexpected {sign}: {name} is compared with =, !=, =~ or !~", sign),
         };
-        var value = Current;
-        var text = TakeText();
-        if (kind is MatchKind.Equal or MatchKind.NotEqual) return new LabelMatcher(name, kind, text, null);
-        if (!GoRegex.TryCompileAnchored(text, out var pattern, out var error)) throw Fault(error, value);
-        return new LabelMatcher(name, kind, text, pattern);
+        return kind is MatchKind.Equal or MatchKind.NotEqual
+            ? new LabelMatcher(name, kind, TakeText(), null)
+            : new LabelMatcher(name, kind, Current.Text, TakePattern(isAnchored: true));
     }
 
     private static readonly System.Buffers.SearchValues<char> NameCharacters =

@@ -1,4 +1,5 @@
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Routing.Expressions.LogQl;
 
@@ -15,6 +16,13 @@ public sealed record LogQuery(StreamSelector Selector, IReadOnlyList<LogStage> S
             if (stage is LineFilterStage filter && !filter.Filter.IsMatch(line)) return false;
         return true;
     }
+
+    /// <summary>The filters before the first other stage: they see the line as it is stored.</summary>
+    internal IEnumerable<LineFilter> LeadingFilters =>
+        Stages.TakeWhile(stage => stage is LineFilterStage).Select(stage => ((LineFilterStage)stage).Filter);
+
+    /// <summary>Whether lines with the same labels and metadata may come out differently.</summary>
+    internal bool ReadsLines => !Stages.All(stage => stage is LabelFilterStage or LabelListStage);
 }
 
 /// <summary><c>rate({app="x"}[5m])</c>, <c>max_over_time({app="x"} | json | unwrap took [5m]) by (path)</c></summary>
@@ -33,11 +41,15 @@ public sealed record RangeQuery(string Function, LogQuery Lines, TimeSpan Range,
 }
 
 /// <summary><c>sum by (app) (rate(…))</c></summary>
-/// <param name="Function">sum, avg, min, max, count, topk or bottomk.</param>
+/// <param name="Function">sum, avg, min, max, count, stddev, stdvar, topk, bottomk, sort or sort_desc.</param>
 /// <param name="By">Labels kept, or where <paramref name="IsWithout"/>, taken away; null: all are merged.</param>
 /// <param name="Count">The k of topk and bottomk.</param>
 public sealed record AggregateQuery(
     string Function, LogQlQuery Inner, IReadOnlyList<string>? By, bool IsWithout, int Count) : LogQlQuery;
+
+/// <summary><c>label_replace(rate(…), "to", "$1", "from", "(.*):.*")</c></summary>
+internal sealed record LabelReplaceQuery(
+    LogQlQuery Inner, string Target, GoReplacement Replacement, string Source, GoRegex Pattern) : LogQlQuery;
 
 /// <summary>A number; only within arithmetic.</summary>
 public sealed record NumberQuery(double Value) : LogQlQuery;
@@ -58,24 +70,49 @@ public sealed record LineFilterStage(LineFilter Filter) : LogStage;
 
 /// <summary><c>| json</c> or <c>| json status="response.status"</c>.</summary>
 /// <param name="Wanted">Label and path; empty: everything.</param>
-public sealed record JsonLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage;
+public sealed record JsonLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage
+{
+    internal IReadOnlyList<(string Label, JsonPath Path)> Paths { get; } =
+        [.. Wanted.Select(one => (one.Key, JsonPath.Parse(one.Value) ?? new JsonPath([(one.Value, 0)])))];
+}
 
 /// <summary><c>| logfmt</c> or <c>| logfmt status, code="status"</c>.</summary>
-public sealed record LogfmtLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage;
+public sealed record LogfmtLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage
+{
+    /// <summary><c>--strict</c>: it ends at a word that is no pair, and marks the line.</summary>
+    internal bool IsStrict { get; init; }
+
+    /// <summary><c>--keep-empty</c>: a key without a value becomes a label too.</summary>
+    internal bool KeepsEmpty { get; init; }
+}
+
+/// <summary><c>| unpack</c> undoes <c>stage.pack</c>.</summary>
+internal sealed record UnpackStage : LogStage;
+
+/// <summary><c>| decolorize</c></summary>
+internal sealed record DecolorizeLineStage : LogStage;
 
 /// <summary><c>| level="error" and duration > 10s</c></summary>
 public sealed record LabelFilterStage(LabelFilter Filter) : LogStage;
 
-/// <summary><c>| line_format "{{.method}} {{.path}}"</c>: text and labels, nothing else.</summary>
+/// <summary><c>| line_format "{{.method}} {{.path}}"</c></summary>
 /// <param name="Parts">Texts, and at odd places names of labels.</param>
-public sealed record LineFormatStage(IReadOnlyList<string> Parts) : LogStage;
+public sealed record LineFormatStage(IReadOnlyList<string> Parts) : LogStage
+{
+    /// <summary>In the place of the parts, where it has more than texts and labels.</summary>
+    internal GoTemplate? Template { get; init; }
+}
 
 /// <summary><c>| label_format a=b, c="{{.d}}!"</c></summary>
 public sealed record LabelFormatStage(IReadOnlyList<LabelFormat> Labels) : LogStage;
 
 /// <param name="Parts">As those of <see cref="LineFormatStage"/>.</param>
 /// <param name="IsRename">The label of the second part is gone afterwards.</param>
-public sealed record LabelFormat(string Label, IReadOnlyList<string> Parts, bool IsRename);
+public sealed record LabelFormat(string Label, IReadOnlyList<string> Parts, bool IsRename)
+{
+    /// <inheritdoc cref="LineFormatStage.Template"/>
+    internal GoTemplate? Template { get; init; }
+}
 
 /// <summary><c>| regexp "(?P&lt;status>\d+)"</c></summary>
 public sealed record RegexpCaptureStage(GoRegex Pattern) : LogStage;
@@ -87,7 +124,11 @@ public sealed record PatternCaptureStage(LinePattern Pattern) : LogStage;
 public sealed record UnwrapStage(string Label, NumberUnit Unit) : LogStage;
 
 /// <summary><c>| drop a, b</c> and <c>| keep a, b</c>.</summary>
-public sealed record LabelListStage(IReadOnlyList<string> Names, bool IsKeep) : LogStage;
+public sealed record LabelListStage(IReadOnlyList<string> Names, bool IsKeep) : LogStage
+{
+    /// <summary>Further labels, which count only with such a value.</summary>
+    internal IReadOnlyList<LabelMatcher> Matchers { get; init; } = [];
+}
 
 /// <summary>A condition on labels.</summary>
 public abstract record LabelFilter;
@@ -101,5 +142,8 @@ public sealed record TextFilter(LabelMatcher Matcher) : LabelFilter;
 
 /// <summary>Compares a label's number; durations are seconds, sizes bytes.</summary>
 public sealed record NumberFilter(string Label, string Comparison, double Value, NumberUnit Unit) : LabelFilter;
+
+/// <summary><c>client = ip("10.0.0.0/8")</c></summary>
+internal sealed record AddressFilter(string Label, AddressRange Range, bool IsNegated) : LabelFilter;
 
 public enum NumberUnit : byte { None, Duration, Bytes }

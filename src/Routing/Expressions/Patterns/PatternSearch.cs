@@ -28,7 +28,7 @@ public ref struct PatternSearch
 
     /// <summary>Finds the next match; an empty one right behind another does not count.</summary>
     /// <param name="bounds">As for <see cref="GoRegex.TryMatch"/>; empty when only asked whether there is one.</param>
-    public bool TryNext(Span<int> bounds)
+    public bool TryNext(scoped Span<int> bounds)
     {
         if (bounds.Length == 0) return _scratch.TryMatch(_clean, _at, bounds);
         while (_at <= _clean.Length && _scratch.TryMatch(_clean, _at, bounds))

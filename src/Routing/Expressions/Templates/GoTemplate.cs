@@ -41,13 +41,19 @@ public sealed class GoTemplate
     /// <param name="text">Go's syntax.</param>
     /// <param name="template">Null when refused.</param>
     /// <param name="error">Why.</param>
-    public static bool TryCompile(string text, [NotNullWhen(true)] out GoTemplate? template, out string error)
+    public static bool TryCompile(string text, [NotNullWhen(true)] out GoTemplate? template, out string error) =>
+        TryCompile(text, TemplateFunctions.Find, out template, out error);
+
+    /// <param name="find">Gives a function by its name, or throws.</param>
+    internal static bool TryCompile(
+        string text, Func<string, TemplateFunction> find, [NotNullWhen(true)] out GoTemplate? template,
+        out string error)
     {
         template = null;
         error = "";
         try
         {
-            template = new GoTemplate(text, TemplateParser.Parse(text));
+            template = new GoTemplate(text, TemplateParser.Parse(text, find));
             return true;
         }
         catch (TemplateException refused)

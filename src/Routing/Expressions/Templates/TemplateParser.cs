@@ -6,6 +6,7 @@ internal sealed class TemplateParser
     /// <summary>Blocks and parentheses within each other.</summary>
     public const int DepthMax = 100;
 
+    private readonly Func<string, TemplateFunction> _find;
     private readonly IReadOnlyList<TemplatePiece> _pieces;
     private readonly List<string> _variables = ["$"];
     private readonly SortedSet<string> _fields = new(StringComparer.Ordinal);
@@ -20,15 +21,16 @@ internal sealed class TemplateParser
     private int _dots;
     private bool _readsAll;
 
-    private TemplateParser(string text) => _pieces = TemplatePiece.Cut(text);
+    private TemplateParser(string text, Func<string, TemplateFunction> find) =>
+        (_pieces, _find) = (TemplatePiece.Cut(text), find);
 
     private TemplateToken Token => _tokens[_at];
 
     /// <param name="text">The template.</param>
     /// <exception cref="TemplateException">Not a template.</exception>
-    public static TemplateSyntax Parse(string text)
+    public static TemplateSyntax Parse(string text, Func<string, TemplateFunction> find)
     {
-        var parser = new TemplateParser(text);
+        var parser = new TemplateParser(text, find);
         var node = parser.Block(out var ending);
         if (ending != "") throw new TemplateException($"unexpected {{{{{ending}}}}}");
         parser._definitions.TryAdd(TemplateSyntax.MainName, node);
@@ -241,7 +243,7 @@ internal sealed class TemplateParser
         if (Token.Kind == TemplateTokenKind.Word && Token.Text is not ("true" or "false" or "nil"))
         {
             if (HasFields(_at + 1)) return Behind(Operand(), piped != null);
-            var function = TemplateFunctions.Find(_tokens[_at++].Text);
+            var function = _find(_tokens[_at++].Text);
             var readsAll = _readsAll;
             var arguments = Arguments();
             // These ask the data for one name: it need not be made into a map.
@@ -330,7 +332,7 @@ internal sealed class TemplateParser
     /// <summary>A function without arguments, and what is read of its value.</summary>
     private TemplateExpression Call(string name)
     {
-        var call = Call(TemplateFunctions.Find(name), []);
+        var call = Call(_find(name), []);
         if (!HasFields(_at)) return call;
         return new TemplateExpression.Nested(new TemplatePipeline([call], [], IsDeclaration: false), Fields());
     }

@@ -4,6 +4,7 @@ using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Json;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Pipeline.Stages;
 

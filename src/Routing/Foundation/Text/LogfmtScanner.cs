@@ -1,4 +1,4 @@
-namespace Weir.Routing.Pipeline.Stages;
+namespace Weir.Routing.Foundation.Text;
 
 /// <summary>A pair's places in its text; a quoted value's is without the quotes.</summary>
 internal readonly record struct LogfmtPair(
@@ -47,6 +47,14 @@ internal ref struct LogfmtScanner(ReadOnlySpan<byte> text)
 
         pair = new LogfmtPair(key, keyLength, value, _at - value, false);
         return true;
+    }
+
+    /// <summary>Goes on behind the word at which the walk has ended.</summary>
+    /// <returns>False when nothing is left.</returns>
+    public bool TrySkipWord()
+    {
+        while (_at < _text.Length && _text[_at] > ' ') _at++;
+        return _at < _text.Length;
     }
 
     private bool TryKey()
