@@ -59,5 +59,8 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt stat
 
     public byte[] Blob(int column) => raw.sqlite3_column_blob(statement, column).ToArray();
 
+    /// <summary>Without a copy: it is valid until the next step or reset.</summary>
+    public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(statement, column);
+
     public void Dispose() => statement.manual_close();
 }

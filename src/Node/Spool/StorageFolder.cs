@@ -38,7 +38,8 @@ internal static partial class StorageFolder
 
     private static readonly string[] Kept =
     [
-        Spool, "store.db", "store.db-wal", "store.db-shm", CopyOfRemote, CopyOfRemote + ".before", Served,
+        Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
+        "store.db-index-shm", CopyOfRemote, CopyOfRemote + ".before", Served,
         Cluster.Enrolment.Membership.FolderName,
     ];
 

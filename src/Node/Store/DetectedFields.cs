@@ -7,11 +7,13 @@ namespace Weir.Node.Store;
 
 /// <summary>A field of lines.</summary>
 /// <param name="Type">string, int, float, boolean, duration or bytes.</param>
-/// <param name="Parser">json or logfmt; null: it is structured metadata.</param>
 /// <param name="Path">In a JSON line, from the outermost object in.</param>
-internal sealed record DetectedField(string Type, string? Parser, IReadOnlyList<string> Path)
+internal sealed record DetectedField(string Type, IReadOnlyList<string> Path)
 {
-    public HashSet<string> Values { get; } = new(StringComparer.Ordinal);
+    /// <summary>json, logfmt, or both; none where it is structured metadata.</summary>
+    public SortedSet<string> Parsers { get; init; } = new(StringComparer.Ordinal);
+
+    public HashSet<string> Values { get; init; } = new(StringComparer.Ordinal);
 }
 
 /// <summary>Finds the fields that lines have, as Loki's <c>detected_fields</c> does.</summary>
@@ -44,11 +46,11 @@ internal sealed class DetectedFields
         }
     }
 
-    private void AddPairs(FoundEntry entry)
-    {
-        foreach (var (key, value) in Logfmt.Pairs(entry.Line))
+    private void AddPairs(FoundEntry entry) =>
+        LineFields.TryReadLogfmt(Encoding.UTF8.GetBytes(entry.Line), isStrict: false, (key, value) =>
+        {
             if (value.Length > 0) Note(entry, key, value, "logfmt", []);
-    }
+        });
 
     private void AddObject(FoundEntry entry, JsonElement element, IReadOnlyList<string> path)
     {
@@ -63,11 +65,13 @@ internal sealed class DetectedFields
 
     private void Note(FoundEntry entry, string field, string value, string? parser, IReadOnlyList<string> path)
     {
-        var name = string.Concat(field.Select(unit => char.IsAsciiLetterOrDigit(unit) ? unit : '_'));
+        var name = LineFields.NameOf(field);
         // As a query names it: the label of the stream has the name itself.
         if (parser is not null && entry.Stream!.TryGet(name, out _)) name += "_extracted";
         if (!Fields.TryGetValue(name, out var known))
-            Fields[name] = known = new DetectedField(TypeOf(value), parser, path);
+            Fields[name] = known = new DetectedField(TypeOf(value), path);
+        else if (path.Count > 0) Fields[name] = known with { Path = path };
+        if (parser is not null) known.Parsers.Add(parser);
         known.Values.Add(value);
     }
 

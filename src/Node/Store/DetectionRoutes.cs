@@ -46,16 +46,8 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
 
     private async Task LabelsAsync(HttpContext context)
     {
-        var selectors = await LokiAnswer.ParametersAsync(context, "query");
-        if (!QueryRoutes.TryParseSelectors(selectors, out var matches, out var fault))
-        {
-            await LokiAnswer.RefuseAsync(context, fault);
-            return;
-        }
-
-        var labels = store.Streams(StoreRoutes.TenantOf(context))
-            .Where(stream => matches.Any(match => match(stream.Labels)))
-            .SelectMany(stream => stream.Labels.Labels.ToArray()).Distinct()
+        if (await StreamSelection.ReadAsync(context, store, time, "query") is not { } streams) return;
+        var labels = streams.SelectMany(stream => stream.Labels.Labels.ToArray()).Distinct()
             .CountBy(label => label.Name).OrderBy(label => label.Key, StringComparer.Ordinal)
             .Select(label => new JsonObject { ["label"] = label.Key, ["cardinality"] = label.Value });
         await AdminServer.JsonAsync(context, new JsonObject { ["detectedLabels"] = new JsonArray([.. labels]) });
@@ -77,8 +69,8 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
             if (LogQlParser.Parse(request.Query) is not LogQuery query)
                 throw new LogQlException(request.Query, 0, "fields are detected in lines, not in numbers");
             var lines = new LineSelection(isForward: false, await NumberAsync(context, LinesDefault, "line_limit"));
-            reader.Read(StoreRoutes.TenantOf(context), query, request.From, request.To, lines.Add,
-                context.RequestAborted, request.DetectsLevel);
+            var entries = new EntryQuery(query, request.From, request.To) { DetectsLevel = request.DetectsLevel };
+            reader.Select(StoreRoutes.TenantOf(context), entries, lines, context.RequestAborted);
             var detected = new DetectedFields();
             foreach (var entry in lines.Streams().SelectMany(stream => stream)) detected.Add(entry);
             await AdminServer.JsonAsync(context, answer(
@@ -96,7 +88,7 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
         ["label"] = field.Key,
         ["type"] = field.Value.Type,
         ["cardinality"] = field.Value.Values.Count,
-        ["parsers"] = field.Value.Parser is { } parser ? new JsonArray(parser) : null,
+        ["parsers"] = field.Value.Parsers.Count > 0 ? new JsonArray([.. field.Value.Parsers]) : null,
         ["jsonPath"] = field.Value.Path is { } path ? new JsonArray([.. path]) : null,
     };
 

@@ -14,21 +14,26 @@ internal sealed class LineSelection(bool isForward, int limit)
     public const long BytesMax = 64 * 1024 * 1024;
 
     private readonly SortedSet<Selected> _kept = new(Comparer<Selected>.Create(
-        (one, other) => (one.Rank, one.Arrival).CompareTo((other.Rank, other.Arrival))));
+        (one, other) =>
+            one.Rank != other.Rank ? one.Rank.CompareTo(other.Rank) : one.Arrival.CompareTo(other.Arrival)));
 
     private readonly HashSet<(string Stream, long Timestamp, string Line)> _seen = [];
     private readonly int _sign = isForward ? 1 : -1;
     private long _arrivals;
     private long _bytes;
 
+    public bool IsForward => isForward;
+
+    /// <summary>Whether an entry of this time could still be among them.</summary>
+    public bool Wants(long timestamp) => _kept.Count < limit || _sign * timestamp <= _kept.Max!.Rank;
+
     /// <exception cref="StoreLimitException">The lines are too long to be answered at once.</exception>
     public void Add(FoundEntry entry)
     {
-        var rank = _sign * entry.Timestamp;
-        if (_kept.Count == limit && rank > _kept.Max!.Rank) return;
+        if (!Wants(entry.Timestamp)) return;
         var stream = StoreSeries.KeyOf(entry.Labels);
         if (!_seen.Add((stream, entry.Timestamp, entry.Line))) return;
-        _kept.Add(new Selected(entry, stream, rank, _sign * ++_arrivals));
+        _kept.Add(new Selected(entry, stream, _sign * entry.Timestamp, (_sign * entry.Push, _sign * ++_arrivals)));
         _bytes += Encoding.UTF8.GetByteCount(entry.Line);
         if (_kept.Count > limit) RemoveLast();
         if (_bytes > BytesMax)
@@ -47,5 +52,5 @@ internal sealed class LineSelection(bool isForward, int limit)
         _bytes -= Encoding.UTF8.GetByteCount(last.Entry.Line);
     }
 
-    private sealed record Selected(FoundEntry Entry, string Stream, long Rank, long Arrival);
+    private sealed record Selected(FoundEntry Entry, string Stream, long Rank, (long Push, long Place) Arrival);
 }

@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Globalization;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
+using Weir.Node.Store.Indexing;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
 
@@ -9,16 +11,13 @@ namespace Weir.Node.Store;
 /// <summary>A stream that the store has seen.</summary>
 internal sealed record StreamRow(long Id, string Tenant, LabelSet Labels);
 
-/// <summary>One push as it was stored.</summary>
-/// <param name="Body">A Snappy block of a <c>PushRequest</c>.</param>
-internal readonly record struct StoredPush(long Id, byte[] Body);
-
-/// <summary>A push with the times of its oldest and newest entry.</summary>
-internal readonly record struct PushTimes(long Id, long Oldest, long Newest);
+/// <summary>A push of the store, with the times of its oldest and newest entry.</summary>
+/// <param name="Bytes">Compressed.</param>
+internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, long Newest, int Bytes);
 
 /// <summary>The most recent logs of the node, compressed as they came, in one SQLite file.</summary>
 /// <remarks>
-/// A preview and a test double, not a Loki: bounded by size, oldest pushes go first. Safe from any thread; one lock,
+/// For some days, not a Loki: bounded by size, oldest pushes go first. Safe from any thread; one lock,
 /// since a query reads whole pushes and spends its time decoding outside of it.
 /// </remarks>
 internal sealed class LogStore : IDisposable
@@ -32,6 +31,8 @@ internal sealed class LogStore : IDisposable
 
     /// <summary>What a push takes beyond its body: rows, and the rest of pages.</summary>
     private const int PushOverheadBytes = 64 * 1024;
+
+    private const string OfTime = "FROM pushes WHERE tenant = ? AND newest >= ? AND oldest < ?";
 
     private static readonly DatabaseLayout Layout = new("the embedded store (store.db)");
 
@@ -50,6 +51,7 @@ internal sealed class LogStore : IDisposable
     private readonly SqliteStatement _read;
     private readonly Dictionary<(string Tenant, LabelSet Labels), StreamRow> _streams = [];
     private readonly Dictionary<long, StreamRow> _streamsById = [];
+    private readonly SummaryFile _summaries;
     private readonly LabelSets _labelSets;
     private readonly long _bytesMax;
     private long _bytes;
@@ -83,8 +85,12 @@ internal sealed class LogStore : IDisposable
         _pushOfStream = _database.Prepare("SELECT push FROM occurrences WHERE stream = ? LIMIT 1");
         _deleteStream = _database.Prepare("DELETE FROM streams WHERE id = ?");
         _read = _database.Prepare("SELECT body FROM pushes WHERE id = ?");
+        _summaries = new SummaryFile($"{path}-index", _database.Number("SELECT COALESCE(MIN(id), 0) FROM pushes"));
+        Index = new StoreIndex(this, _summaries, labelSets);
         Recall();
     }
+
+    public StoreIndex Index { get; }
 
     public IReadOnlyList<string> Tenants
     {
@@ -108,31 +114,39 @@ internal sealed class LogStore : IDisposable
     /// <exception cref="DatabaseException">The disk is full or failed; nothing of it is stored.</exception>
     public void Add(string tenant, DecodedPush push)
     {
+        long id;
         lock (_gate)
         {
             try
             {
-                Insert(tenant, push);
+                id = Insert(tenant, push);
             }
             catch (DatabaseException fault) when (fault.IsDiskFull && TryMakeRoom(push.Body.Length))
             {
-                Insert(tenant, push);
+                id = Insert(tenant, push);
             }
 
             _reserve.Keep();
         }
+
+        Index.Add(new StoredPush(id, tenant, push.Oldest, push.Newest, push.Body.Length), push.Body.Span);
     }
 
-    private void Insert(string tenant, DecodedPush push) => Change(() =>
+    private long Insert(string tenant, DecodedPush push)
     {
-        _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
-            .Bind(5, push.Unpacked).Bind(6, push.Entries).Bind(7, push.Body.Span).Run();
-        var id = _database.InsertedId;
-        foreach (var labels in push.Streams)
-            _insertOccurrence.Bind(1, StreamOf(tenant, labels).Id).Bind(2, id).Run();
-        _bytes += push.Body.Length;
-        Trim(_bytesMax);
-    });
+        var id = 0L;
+        Change(() =>
+        {
+            _insertPush.Bind(1, tenant).Bind(2, push.Oldest).Bind(3, push.Newest).Bind(4, push.Body.Length)
+                .Bind(5, push.Unpacked).Bind(6, push.Entries).Bind(7, push.Body.Span).Run();
+            id = _database.InsertedId;
+            foreach (var labels in push.Streams)
+                _insertOccurrence.Bind(1, StreamOf(tenant, labels).Id).Bind(2, id).Run();
+            _bytes += push.Body.Length;
+            Trim(_bytesMax);
+        });
+        return id;
+    }
 
     /// <returns>False when there is too little to remove, or even that does not fit the disk.</returns>
     private bool TryMakeRoom(int bytes)
@@ -173,41 +187,60 @@ internal sealed class LogStore : IDisposable
         lock (_gate) return [.. _streams.Values.Where(stream => stream.Tenant == tenant)];
     }
 
-    /// <summary>Pushes that may hold entries of these streams in this time range, oldest first.</summary>
-    /// <param name="from">Inclusive, ns since the epoch.</param>
-    /// <param name="to">Exclusive.</param>
-    public IEnumerable<StoredPush> Find(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
+    /// <summary>Those of them that are in a push of this time range.</summary>
+    public IReadOnlyList<StreamRow> Streams(string tenant, long from, long to)
     {
-        // Ids first, bodies one by one: memory holds one push at a time, and the lock is never held for long.
-        foreach (var push in List(tenant, streams, from, to))
-            if (Read(push.Id) is { } body) yield return new StoredPush(push.Id, body);
+        var streams = new List<StreamRow>();
+        lock (_gate)
+        {
+            using var query = _database.Query(
+                $"SELECT DISTINCT stream FROM occurrences WHERE push IN (SELECT id {OfTime}) ORDER BY stream");
+            query.Bind(1, tenant).Bind(2, from).Bind(3, to);
+            while (query.Step())
+                if (_streamsById.TryGetValue(query.Long(0), out var stream)) streams.Add(stream);
+        }
+
+        return streams;
     }
 
-    /// <inheritdoc cref="Find"/>
-    public List<PushTimes> List(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
+    public StreamRow? FindStream(string tenant, LabelSet pushed)
     {
-        var pushes = new List<PushTimes>();
+        lock (_gate) return _streams.GetValueOrDefault((tenant, ServiceName.AddTo(pushed, _labelSets)));
+    }
+
+    /// <summary>Pushes that may hold entries of these streams in this time range, by their newest entry.</summary>
+    /// <param name="from">Inclusive, ns since the epoch.</param>
+    /// <param name="to">Exclusive.</param>
+    public List<StoredPush> List(string tenant, IReadOnlyCollection<StreamRow> streams, long from, long to)
+    {
+        var pushes = new List<StoredPush>();
         if (streams.Count == 0) return pushes;
         lock (_gate)
         {
-            using var query = _database.Query($"SELECT id, oldest, newest {Condition(streams)} ORDER BY newest, id");
+            using var query = _database.Query(
+                $"SELECT id, oldest, newest, bytes {Condition(streams)} ORDER BY newest, id");
             query.Bind(1, tenant).Bind(2, from).Bind(3, to);
-            while (query.Step()) pushes.Add(new PushTimes(query.Long(0), query.Long(1), query.Long(2)));
+            while (query.Step()) pushes.Add(new(query.Long(0), tenant, query.Long(1), query.Long(2), query.Int(3)));
         }
 
         return pushes;
     }
 
-    /// <returns>Null when it has made room for newer ones.</returns>
-    public byte[]? Read(long push)
+    /// <summary>One push at a time, and decoded outside the lock: a query never holds up a push for long.</summary>
+    /// <returns>Empty when it has made room for newer ones.</returns>
+    public StoredRequest Read(StoredPush push)
     {
+        var body = ArrayPool<byte>.Shared.Rent(push.Bytes);
+        bool isThere;
         lock (_gate)
         {
-            if (!_read.Bind(1, push).Step()) return null;
-            var body = _read.Blob(0);
+            isThere = _read.Bind(1, push.Id).Step() && _read.Bytes(0).TryCopyTo(body);
             _read.Reset();
-            return body;
         }
+
+        var request = isThere ? StoredRequest.Unpack(body.AsSpan(0, push.Bytes)) : default;
+        ArrayPool<byte>.Shared.Return(body);
+        return request;
     }
 
     /// <summary>Removes the pushes whose entries are all older than a time, ns since the epoch.</summary>
@@ -230,14 +263,14 @@ internal sealed class LogStore : IDisposable
     public void Dispose()
     {
         lock (_gate) _database.Dispose();
+        _summaries.Dispose();
     }
 
     private static string Condition(IReadOnlyCollection<StreamRow> streams)
     {
-        const string ofTime = "FROM pushes WHERE tenant = ? AND newest >= ? AND oldest < ?";
-        if (streams.Count > StreamsListedMax) return ofTime;
+        if (streams.Count > StreamsListedMax) return OfTime;
         var list = string.Join(',', streams.Select(stream => stream.Id.ToString(CultureInfo.InvariantCulture)));
-        return $"{ofTime} AND id IN (SELECT push FROM occurrences WHERE stream IN ({list}))";
+        return $"{OfTime} AND id IN (SELECT push FROM occurrences WHERE stream IN ({list}))";
     }
 
     private StreamRow StreamOf(string tenant, LabelSet pushed)
@@ -274,6 +307,7 @@ internal sealed class LogStore : IDisposable
         _deletePush.Bind(1, push).Run();
         _deleteOccurrences.Bind(1, push).Run();
         _bytes -= bytes;
+        if (bytes >= StoreIndex.PushBytesMin) _summaries.Remove(push);
         foreach (var stream in streams) ForgetIfUnused(stream);
     }
 

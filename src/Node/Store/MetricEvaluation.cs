@@ -4,8 +4,7 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Node.Store;
 
 /// <summary>Answers metric queries by counting: each step looks at the entries of its range.</summary>
-/// <param name="read">Reads the entries of a log query from (inclusive) to (exclusive), ns since the epoch.</param>
-internal sealed class MetricEvaluation(Action<LogQuery, long, long, Action<FoundEntry>> read)
+internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> read)
 {
     /// <summary>Steps of one answer, as Loki has it.</summary>
     public const int StepsMax = 11_000;
@@ -25,8 +24,14 @@ internal sealed class MetricEvaluation(Action<LogQuery, long, long, Action<Found
     /// <exception cref="StoreLimitException">The answer has too many series.</exception>
     public IReadOnlyList<StoreSeries> Evaluate(LogQlQuery query, IReadOnlyList<long> steps) => query switch
     {
+        RangeQuery { Function: "absent_over_time" } range => EvaluateAbsence(range, steps),
         RangeQuery range => EvaluateRange(range, steps),
-        AggregateQuery aggregate => EvaluateAggregate(aggregate, Evaluate(aggregate.Inner, steps), steps.Count),
+        // Counts are added up as they come: with | json each line may have labels of its own.
+        AggregateQuery { Function: "sum", Inner: RangeQuery { IsUnwrapped: false } range } sum
+            when range.Function != "absent_over_time" =>
+            EvaluateRange(range with { By = sum.By ?? [], IsWithout = sum.IsWithout }, steps),
+        AggregateQuery aggregate => SeriesAggregation.Apply(aggregate, Evaluate(aggregate.Inner, steps), steps.Count),
+        LabelReplaceQuery replace => SeriesAggregation.Replace(replace, Evaluate(replace.Inner, steps)),
         VectorQuery vector => [Constant(vector.Value, steps.Count)],
         BinaryQuery binary => EvaluateBinary(binary, steps),
         _ => throw new InvalidOperationException("a log query has no numbers"),
@@ -44,13 +49,26 @@ internal sealed class MetricEvaluation(Action<LogQuery, long, long, Action<Found
         if (query.IsUnwrapped)
         {
             var samples = new RangeSamples(query, steps, Reserve);
-            read(query.Lines, from, to, samples.Add);
+            read(new EntryQuery(query.Lines, from, to), samples.Add);
             return samples.Sum();
         }
 
         var counts = new RangeCounts(query, steps, Reserve);
-        read(query.Lines, from, to, counts.Add);
+        read(new EntryQuery(query.Lines, from, to) { CountsAlike = counts.CountsAlike }, counts.Add);
         return counts.Sum();
+    }
+
+    /// <summary>1 at the steps without a line, with the labels that the selector names once and exactly.</summary>
+    private List<StoreSeries> EvaluateAbsence(RangeQuery query, IReadOnlyList<long> steps)
+    {
+        var present = EvaluateRange(query with { By = [], IsWithout = false }, steps).FirstOrDefault();
+        var labels = query.Lines.Selector.Matchers.GroupBy(matcher => matcher.Name, StringComparer.Ordinal)
+            .Where(same => same.Count() == 1 && same.First().Kind == MatchKind.Equal)
+            .ToDictionary(same => same.Key, same => same.First().Value, StringComparer.Ordinal);
+        var absent = StoreSeries.Empty(labels, steps.Count);
+        for (var i = 0; i < steps.Count; i++)
+            if (present is null || double.IsNaN(present.Values[i])) absent.Values[i] = 1;
+        return absent.HasValues ? [absent] : [];
     }
 
     private void Reserve(int steps)
@@ -128,66 +146,6 @@ internal sealed class MetricEvaluation(Action<LogQuery, long, long, Action<Found
         "<" => left < right,
         _ => left <= right,
     };
-
-    private static List<StoreSeries> EvaluateAggregate(
-        AggregateQuery query, IReadOnlyList<StoreSeries> inner, int steps)
-    {
-        if (query.Function is "topk" or "bottomk") return Select(query, inner, steps);
-        var groups = new Dictionary<string, (StoreSeries Result, int[] Counts)>(StringComparer.Ordinal);
-        foreach (var series in inner)
-        {
-            var labels = Group(query, series.Labels);
-            var key = StoreSeries.KeyOf(labels);
-            if (!groups.TryGetValue(key, out var group))
-                groups[key] = group = (StoreSeries.Empty(labels, steps), new int[steps]);
-            for (var i = 0; i < steps; i++)
-            {
-                if (double.IsNaN(series.Values[i])) continue;
-                ref var value = ref group.Result.Values[i];
-                value = Merge(query.Function, group.Counts[i]++, value, series.Values[i]);
-            }
-        }
-
-        if (query.Function == "avg")
-        {
-            foreach (var (result, counts) in groups.Values)
-                for (var i = 0; i < steps; i++) result.Values[i] /= counts[i]; // 0 of them: NaN, and stays so
-        }
-
-        return [.. groups.Values.Select(group => group.Result)];
-    }
-
-    private static double Merge(string function, int count, double before, double value) => function switch
-    {
-        "count" => count + 1,
-        _ when count == 0 => value,
-        "min" => Math.Min(before, value),
-        "max" => Math.Max(before, value),
-        _ => before + value,
-    };
-
-    private static List<StoreSeries> Select(AggregateQuery query, IReadOnlyList<StoreSeries> inner, int steps)
-    {
-        var sign = query.Function == "topk" ? -1 : 1;
-        var selected = inner.Select(series => StoreSeries.Empty(series.Labels, steps)).ToList();
-        var groups = Enumerable.Range(0, inner.Count)
-            .GroupBy(i => StoreSeries.KeyOf(Group(query, inner[i].Labels)), StringComparer.Ordinal)
-            .Select(group => group.ToList()).ToList();
-        for (var step = 0; step < steps; step++)
-        {
-            foreach (var group in groups)
-            {
-                foreach (var i in group.Where(i => !double.IsNaN(inner[i].Values[step]))
-                    .OrderBy(i => sign * inner[i].Values[step]).Take(query.Count))
-                    selected[i].Values[step] = inner[i].Values[step];
-            }
-        }
-
-        return [.. selected.Where(series => series.HasValues)];
-    }
-
-    private static Dictionary<string, string> Group(AggregateQuery query, IReadOnlyDictionary<string, string> labels) =>
-        StoreSeries.Group(labels, query.By ?? [], query.IsWithout);
 
     private static StoreSeries Constant(double value, int steps)
     {

@@ -8,6 +8,8 @@ namespace Weir.Node.Store;
 /// <summary>Parameters of a query, from the URL or a form. Times are ns since the epoch; -1 where malformed.</summary>
 internal sealed class QueryRequest
 {
+    public const string MalformedTime = "start, end, time and since are seconds, nanoseconds, RFC 3339 or a duration";
+
     /// <summary>Steps that a range is cut into where the request names no step.</summary>
     private const int StepsDefault = 250;
 
@@ -58,7 +60,7 @@ internal sealed class QueryRequest
     public bool TryCheckRange(out string fault)
     {
         fault = Query.Length == 0 ? "the parameter query is missing"
-            : From < 0 || To < 0 ? "start, end, time and since are seconds, nanoseconds, RFC 3339 or a duration"
+            : From < 0 || To < 0 ? MalformedTime
             : From > To ? "start lies behind end"
             : "";
         return fault.Length == 0;

@@ -1,5 +1,5 @@
+using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Server;
-using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.LogQl;
 
@@ -23,24 +23,22 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
     {
         routes.MapMethods("/loki/api/v1/query", ["GET", "POST"], context => AnswerAsync(context, isRange: false));
         routes.MapMethods("/loki/api/v1/query_range", ["GET", "POST"], context => AnswerAsync(context, isRange: true));
+        routes.MapMethods("/loki/api/v1/format_query", ["GET", "POST"], FormatAsync);
     }
 
-    /// <summary>Selectors of <c>match[]</c>; none matches every stream.</summary>
-    public static bool TryParseSelectors(
-        IReadOnlyList<string> texts, out IReadOnlyList<Func<LabelSet, bool>> matches, out string fault)
+    private static async Task FormatAsync(HttpContext context)
     {
-        (matches, fault) = ([_ => true], "");
-        texts = [.. texts.Where(text => text.Length > 0)];
-        if (texts.Count == 0) return true;
+        var query = await LokiAnswer.ParametersAsync(context, "query") is [var text, ..] ? text : "";
         try
         {
-            matches = [.. texts.Select(text => (Func<LabelSet, bool>)LogQlParser.ParseSelectorAlone(text).IsMatch)];
-            return true;
+            var formatted = LogQlText.Format(query);
+            await LokiAnswer.WriteAsync(context, json => json.WriteStringValue(formatted));
         }
         catch (LogQlException malformed)
         {
-            fault = malformed.Message;
-            return false;
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            await AdminServer.JsonAsync(
+                context, new JsonObject { ["status"] = "invalid-query", ["error"] = malformed.Message });
         }
     }
 
@@ -70,8 +68,8 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
         // An instant query looks back as far as there is something: it asks for the newest lines.
         var (from, to) = isRange ? (request.From, request.To) : (0, QueryRequest.Behind(request.To));
         var selection = new LineSelection(request.IsForward, request.Limit);
-        reader.Read(StoreRoutes.TenantOf(context), query, from, to, selection.Add, context.RequestAborted,
-            request.DetectsLevel);
+        reader.Select(StoreRoutes.TenantOf(context), new(query, from, to) { DetectsLevel = request.DetectsLevel },
+            selection, context.RequestAborted);
         var isCategorized = context.Request.Headers[EncodingFlags].ToString()
             .Contains(Categorize, StringComparison.Ordinal);
         return LokiAnswer.WriteResultAsync(context, "streams", json =>
@@ -84,8 +82,8 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
     {
         var steps = isRange ? MetricEvaluation.Steps(request.From, request.To, request.Step) : [request.To];
         var tenant = StoreRoutes.TenantOf(context);
-        var evaluation = new MetricEvaluation((lines, from, to, found) =>
-            reader.Read(tenant, lines, from, to, found, context.RequestAborted, request.DetectsLevel));
+        var evaluation = new MetricEvaluation((entries, found) =>
+            reader.Read(tenant, entries with { DetectsLevel = request.DetectsLevel }, found, context.RequestAborted));
         var series = evaluation.Evaluate(query, steps);
         return LokiAnswer.WriteResultAsync(context, isRange ? "matrix" : "vector", json =>
         {

@@ -20,20 +20,24 @@ internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, A
     /// <exception cref="StoreLimitException">The answer has too many series.</exception>
     public void Add(FoundEntry entry)
     {
-        var key = StoreSeries.KeyOf(entry.Labels);
+        var labels = query.By is null ? entry.Labels : StoreSeries.Group(entry.Labels, query.By, query.IsWithout);
+        var key = StoreSeries.KeyOf(labels);
         if (!_series.TryGetValue(key, out var counts))
         {
             reserve(steps.Count);
-            _series[key] = counts = new Counts(entry.Labels, new long[steps.Count + 1], new long[steps.Count + 1]);
+            _series[key] = counts = new Counts(labels, new long[steps.Count + 1], new long[steps.Count + 1]);
         }
 
-        var amount = _isBytes ? Encoding.UTF8.GetByteCount(entry.Line) : 1L;
-        var (first, end) = (FirstStep(entry.Timestamp + _offset), FirstStep(entry.Timestamp + _offset + _range));
+        var amount = _isBytes ? entry.Group?.Bytes ?? Encoding.UTF8.GetByteCount(entry.Line) : entry.Group?.Lines ?? 1;
+        var (first, end) = StepsOf(entry.Timestamp);
         counts.Amounts[first] += amount;
         counts.Amounts[end] -= amount;
         counts.Entries[first]++;
         counts.Entries[end]--;
     }
+
+    /// <summary>Whether the same steps see all entries between two times.</summary>
+    public bool CountsAlike(long oldest, long newest) => StepsOf(oldest) == StepsOf(newest);
 
     public List<StoreSeries> Sum() => [.. _series.Values.Select(SeriesOf).Where(series => series.HasValues)];
 
@@ -50,6 +54,9 @@ internal sealed class RangeCounts(RangeQuery query, IReadOnlyList<long> steps, A
 
         return series;
     }
+
+    private (int First, int End) StepsOf(long timestamp) =>
+        (FirstStep(timestamp + _offset), FirstStep(timestamp + _offset + _range));
 
     /// <summary>The first step at or behind an instant; the number of steps when there is none.</summary>
     private int FirstStep(long at)

@@ -65,7 +65,7 @@ internal sealed class RangeSamples(RangeQuery query, IReadOnlyList<long> steps, 
         _ => Quantile([.. values.Order()], query.Quantile),
     };
 
-    private static double Variance(ArraySegment<double> values)
+    public static double Variance(IReadOnlyCollection<double> values)
     {
         var mean = values.Average();
         return values.Average(value => (value - mean) * (value - mean));

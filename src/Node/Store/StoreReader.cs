@@ -1,9 +1,8 @@
-using System.Buffers;
 using System.Text;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Store.Indexing;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
-using Weir.Protocol.Snappy;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
@@ -21,6 +20,12 @@ internal sealed record FoundEntry(IReadOnlyDictionary<string, string> Labels, lo
 
     /// <summary>What the query unwraps; NaN: no number.</summary>
     public double Number { get; init; } = double.NaN;
+
+    /// <summary>Id of the push that it came with.</summary>
+    public long Push { get; init; }
+
+    /// <summary>The lines that it stands for, when they are only counted; it has no text then.</summary>
+    public LineGroup? Group { get; init; }
 }
 
 /// <summary>What a selector finds.</summary>
@@ -28,129 +33,133 @@ internal sealed record FoundEntry(IReadOnlyDictionary<string, string> Labels, lo
 /// <param name="Bytes">Of lines.</param>
 internal sealed record StoreStatistics(int Streams, long Pushes, long Bytes, long Entries);
 
-/// <summary>Runs a log query over the pushes of the store, oldest push first.</summary>
+/// <summary>Which entries a query of Loki's API reads.</summary>
+/// <param name="From">Inclusive, ns since the epoch.</param>
+/// <param name="To">Exclusive.</param>
+internal sealed record EntryQuery(LogQuery Lines, long From, long To)
+{
+    /// <summary>Give each line its level: that takes a look at all of it.</summary>
+    public bool DetectsLevel { get; init; }
+
+    /// <summary>Whether all lines between two times count alike, so that groups can stand for them; null: each line is
+    /// wanted.</summary>
+    public Func<long, long, bool>? CountsAlike { get; init; }
+}
+
+/// <summary>Runs a log query over the pushes of the store. The index spares it those that it can.</summary>
 internal sealed class StoreReader(LogStore store, LabelSets labelSets)
 {
-    /// <param name="from">Inclusive, ns since the epoch.</param>
-    /// <param name="to">Exclusive.</param>
     /// <param name="found">Gets each entry, in no order of time.</param>
-    /// <param name="detectsLevel">Give each line its level: that takes a look at all of it.</param>
-    public void Read(
-        string tenant, LogQuery query, long from, long to, Action<FoundEntry> found, CancellationToken cancel,
-        bool detectsLevel = false)
-    {
-        var streams = StreamsOf(tenant, query.Selector);
-        var wanted = streams.Select(stream => stream.Labels).ToHashSet();
-        foreach (var push in store.Find(tenant, streams, from, to))
-        {
-            cancel.ThrowIfCancellationRequested();
-            ReadPush(push.Body, query, wanted, from, to, found, detectsLevel);
-        }
-    }
+    public void Read(string tenant, EntryQuery query, Action<FoundEntry> found, CancellationToken cancel) =>
+        Read(tenant, query, null, found, cancel);
+
+    /// <summary>Begins at the end that is asked for, and stops when nothing nearer can come.</summary>
+    public void Select(string tenant, EntryQuery query, LineSelection selection, CancellationToken cancel) =>
+        Read(tenant, query, selection, selection.Add, cancel);
 
     /// <summary>Counts what a selector finds in a time range. A push may hold more than that.</summary>
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
-        var streams = StreamsOf(tenant, selector);
-        var wanted = streams.Select(stream => stream.Labels).ToHashSet();
-        var (pushes, bytes, entries) = (0L, 0L, 0L);
-        foreach (var push in store.Find(tenant, streams, from, to))
+        var (pushes, last, bytes, entries) = (0L, 0L, 0L, 0L);
+        Read(tenant, new EntryQuery(new LogQuery(selector, []), from, to) { CountsAlike = (_, _) => true }, entry =>
+        {
+            if (entry.Push != last) (pushes, last) = (pushes + 1, entry.Push);
+            bytes += entry.Group?.Bytes ?? Encoding.UTF8.GetByteCount(entry.Line);
+            entries += entry.Group?.Lines ?? 1;
+        }, cancel);
+        return new StoreStatistics(
+            store.Streams(tenant).Count(stream => selector.IsMatch(stream.Labels)), pushes, bytes, entries);
+    }
+
+    /// <summary>Runs a log query over a push as it arrives.</summary>
+    public void ReadPush(ReadOnlySpan<byte> body, LogQuery query, Action<FoundEntry> found)
+    {
+        using var request = StoredRequest.Unpack(body);
+        Walk(request.Bytes, 0, new EntryQuery(query, long.MinValue, long.MaxValue), null, found, default);
+    }
+
+    private void Read(
+        string tenant, EntryQuery query, LineSelection? selection, Action<FoundEntry> found, CancellationToken cancel)
+    {
+        var streams = store.Streams(tenant).Where(stream => query.Lines.Selector.IsMatch(stream.Labels))
+            .ToDictionary(stream => stream.Id);
+        var required = RequiredTexts.Of(query.Lines);
+        var pushes = store.List(tenant, streams.Values, query.From, query.To);
+        foreach (var push in selection is null ? pushes
+            : selection.IsForward ? pushes.OrderBy(push => push.Oldest) : Enumerable.Reverse(pushes))
         {
             cancel.ThrowIfCancellationRequested();
-            var (pushBytes, pushEntries) = MeasurePush(push.Body, wanted, from, to);
-            if (pushEntries > 0) pushes++;
-            bytes += pushBytes;
-            entries += pushEntries;
-        }
-
-        return new StoreStatistics(streams.Count, pushes, bytes, entries);
-    }
-
-    /// <summary>Runs a log query over one push.</summary>
-    /// <param name="wanted">The streams that the selector matches; null: it is asked.</param>
-    public void ReadPush(
-        ReadOnlySpan<byte> body, LogQuery query, HashSet<LabelSet>? wanted, long from, long to,
-        Action<FoundEntry> found, bool detectsLevel = false)
-    {
-        var request = Unpack(body, out var written);
-        try
-        {
-            Walk(request.AsSpan(0, written), query, wanted, from, to, found, detectsLevel);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(request);
+            if (selection?.Wants(selection.IsForward ? push.Oldest : push.Newest) == false) return;
+            if (TryCount(push, query, streams, found)) continue;
+            if (required.HasWords && store.Index.Find(push) is { } summary && !required.MayBeIn(summary)) continue;
+            using var request = store.Read(push);
+            if (required.MayBeIn(request.Bytes)) Walk(request.Bytes, push.Id, query, selection, found, cancel);
         }
     }
 
-    private List<StreamRow> StreamsOf(string tenant, StreamSelector selector) =>
-        [.. store.Streams(tenant).Where(stream => selector.IsMatch(stream.Labels))];
-
-    private (long Bytes, long Entries) MeasurePush(
-        ReadOnlySpan<byte> body, HashSet<LabelSet> wanted, long from, long to)
+    /// <returns>False when the lines of the push have to be read.</returns>
+    private bool TryCount(
+        StoredPush push, EntryQuery query, Dictionary<long, StreamRow> streams, Action<FoundEntry> found)
     {
-        var request = Unpack(body, out var written);
-        try
+        if (query.Lines.ReadsLines || push.Oldest < query.From || push.Newest >= query.To
+            || query.CountsAlike?.Invoke(push.Oldest, push.Newest) != true
+            || store.Index.Find(push) is not { Groups.Length: > 0, HasMetadata: false } summary) return false;
+        var pipeline = new LogPipeline(query.Lines);
+        foreach (var group in summary.Groups)
         {
-            var (bytes, entries, isWanted) = (0L, 0L, false);
-            var reader = new PushRequestReader(request.AsSpan(0, written));
-            for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+            Label[] level = query.DetectsLevel ? [new(DetectedLevel.Name, LineLevels.NameOf(group.Level))] : [];
+            if (!streams.TryGetValue(group.Stream, out var stream) || !pipeline.Run(stream.Labels, level, [])) continue;
+            found(new FoundEntry(pipeline.Labels.ToDictionary(StringComparer.Ordinal), push.Newest, "")
             {
-                if (token == PushToken.Stream) isWanted = StreamOf(reader.Labels) is { } set && wanted.Contains(set);
-                else if (isWanted && reader.Timestamp >= from && reader.Timestamp < to)
-                    (bytes, entries) = (bytes + reader.Line.Length, entries + 1);
-            }
-
-            return (bytes, entries);
+                Stream = stream.Labels, Push = push.Id, Group = group,
+            });
         }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(request);
-        }
-    }
 
-    /// <returns>A rented array; nothing is written of a body that is no Snappy block.</returns>
-    private static byte[] Unpack(ReadOnlySpan<byte> body, out int written)
-    {
-        written = 0;
-        if (!SnappyDecoder.TryGetUncompressedLength(body, out var length)) return [];
-        var request = ArrayPool<byte>.Shared.Rent(length);
-        if (!SnappyDecoder.TryDecompress(body, request, out written)) written = 0;
-        return request;
+        return true;
     }
-
-    private LabelSet? StreamOf(ReadOnlySpan<byte> labels) =>
-        PushDecoder.ParseLabels(Encoding.UTF8.GetString(labels), labelSets) is { } stream
-            ? ServiceName.AddTo(stream, labelSets) : null;
 
     private void Walk(
-        ReadOnlySpan<byte> request, LogQuery query, HashSet<LabelSet>? wanted, long from, long to,
-        Action<FoundEntry> found, bool detectsLevel)
+        ReadOnlySpan<byte> request, long push, EntryQuery query, LineSelection? selection, Action<FoundEntry> found,
+        CancellationToken cancel)
     {
-        var pipeline = new LogPipeline(query);
+        var pipeline = new LogPipeline(query.Lines);
+        LineFilter[] leading = [.. query.Lines.LeadingFilters];
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
         for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
         {
+            cancel.ThrowIfCancellationRequested();
             if (token == PushToken.Stream)
             {
-                stream = StreamOf(reader.Labels);
-                var isWanted = stream is not null && (wanted?.Contains(stream) ?? query.Selector.IsMatch(stream));
-                if (!isWanted) stream = null;
+                stream = Select(reader.Labels, query.Lines.Selector);
                 continue;
             }
 
-            if (stream is null || reader.Timestamp < from || reader.Timestamp >= to) continue;
+            var time = pipeline.Timestamp = reader.Timestamp;
+            if (stream is null || time < query.From || time >= query.To || selection?.Wants(time) == false
+                || !AreMatch(leading, reader.Line)) continue;
             var metadata = MetadataOf(reader.Metadata);
-            if (detectsLevel && !metadata.Exists(label => label.Name == DetectedLevel.Name))
+            if (query.DetectsLevel && !metadata.Exists(label => label.Name == DetectedLevel.Name))
                 metadata.Add(new Label(DetectedLevel.Name, DetectedLevel.Of(stream, metadata, reader.Line)));
             if (!pipeline.Run(stream, metadata, reader.Line)) continue;
-            var labels = new Dictionary<string, string>(pipeline.Labels, StringComparer.Ordinal);
-            found(new FoundEntry(labels, reader.Timestamp, Encoding.UTF8.GetString(pipeline.LineOf(reader.Line)))
+            var labels = pipeline.Labels.ToDictionary(StringComparer.Ordinal);
+            found(new FoundEntry(labels, time, Encoding.UTF8.GetString(pipeline.LineOf(reader.Line)))
             {
-                Stream = stream, Metadata = metadata, Number = pipeline.Number,
+                Stream = stream, Metadata = metadata, Number = pipeline.Number, Push = push,
             });
         }
+    }
+
+    /// <returns>Null when the selector does not match.</returns>
+    private LabelSet? Select(ReadOnlySpan<byte> text, StreamSelector selector) =>
+        PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), labelSets) is { } pushed
+        && ServiceName.AddTo(pushed, labelSets) is var stream && selector.IsMatch(stream) ? stream : null;
+
+    private static bool AreMatch(LineFilter[] filters, ReadOnlySpan<byte> line)
+    {
+        foreach (var filter in filters)
+            if (!filter.IsMatch(line)) return false;
+        return true;
     }
 
     private static List<Label> MetadataOf(MetadataReader metadata)

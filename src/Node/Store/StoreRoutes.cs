@@ -50,7 +50,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         new DetectionRoutes(store, reader, time).Map(routes);
         new TailRoutes(_tails, reader).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-            $"the embedded store does not answer {context.Request.Path}: it is a preview, not a Loki"));
+            $"the embedded store does not answer {context.Request.Path}: query Loki for it"));
     }
 
     private static Action<Utf8JsonWriter> WriteNone(string what) => json =>
@@ -105,7 +105,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
 
     private async Task ListAsync(HttpContext context, Func<StreamRow, IEnumerable<string>> valuesOf)
     {
-        if (await SelectAsync(context, "query") is not { } streams) return;
+        if (await StreamSelection.ReadAsync(context, store, time, "query") is not { } streams) return;
         var values = new SortedSet<string>(streams.SelectMany(valuesOf), StringComparer.Ordinal);
         await LokiAnswer.WriteAsync(context, json =>
         {
@@ -122,24 +122,13 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
 
     private async Task SeriesAsync(HttpContext context)
     {
-        if (await SelectAsync(context, "match[]", "match") is not { } streams) return;
+        if (await StreamSelection.ReadAsync(context, store, time, "match[]", "match") is not { } streams) return;
         await LokiAnswer.WriteAsync(context, json =>
         {
             json.WriteStartArray();
             foreach (var stream in streams) LokiAnswer.WriteLabels(json, stream.Labels);
             json.WriteEndArray();
         });
-    }
-
-    /// <summary>The tenant's streams that any selector of these parameters matches; without one, all.</summary>
-    /// <returns>Null when a selector is malformed: the answer is given.</returns>
-    private async Task<IReadOnlyList<StreamRow>?> SelectAsync(HttpContext context, params string[] parameters)
-    {
-        var selectors = await LokiAnswer.ParametersAsync(context, parameters);
-        if (QueryRoutes.TryParseSelectors(selectors, out var matches, out var fault))
-            return [.. store.Streams(TenantOf(context)).Where(stream => matches.Any(match => match(stream.Labels)))];
-        await LokiAnswer.RefuseAsync(context, fault);
-        return null;
     }
 
     private static readonly SearchValues<char> TenantCharacters = SearchValues.Create(

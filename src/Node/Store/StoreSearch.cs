@@ -1,36 +1,71 @@
+using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store;
 
-/// <summary>Searches the store by reading its pushes.</summary>
+/// <summary>Searches the store. It reads only the pushes that their summaries cannot answer for.</summary>
 internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineStore
 {
     public long Oldest => store.Oldest;
 
     public void Find(LineQuery query, NearestLines lines, CancellationToken cancel)
     {
+        var (streams, pushes) = List(query);
+        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
-        var pushes = List(query);
-        foreach (var (tenant, push) in lines.IsForward
-            ? pushes.OrderBy(one => one.Push.Oldest) : pushes.OrderByDescending(one => one.Push.Newest))
+        foreach (var push in lines.IsForward
+            ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
         {
+            cancel.ThrowIfCancellationRequested();
             if (!lines.Wants(push.Oldest, push.Newest)) return;
-            scan.Find(
-                store.Read(push.Id), new LineOrigin(tenant == StoreRoutes.DefaultTenant ? "" : tenant, push.Id), lines);
+            if (IsRuledOut(push, query, required)) continue;
+            using var request = store.Read(push);
+            var origin = new LineOrigin(push.Tenant == StoreRoutes.DefaultTenant ? "" : push.Tenant, push.Id);
+            if (required.MayBeIn(request.Bytes)) scan.Walk(request.Bytes, origin, lines, null);
         }
     }
 
     public void Count(LineQuery query, LineCounts counts, CancellationToken cancel)
     {
+        var (streams, pushes) = List(query);
+        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
+        var isByLevel = streams.Values.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
-        foreach (var (_, push) in List(query).OrderByDescending(one => one.Push.Newest))
-            scan.Count(store.Read(push.Id), counts);
+        foreach (var push in pushes.OrderByDescending(one => one.Newest))
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (isByLevel && push.Oldest >= query.From && push.Newest < query.To
+                && counts.BucketOf(push.Oldest) == counts.BucketOf(push.Newest)
+                && store.Index.Find(push) is { Groups: [_, ..] groups })
+            {
+                foreach (var group in groups.Where(one => query.Filter.Wants(one.Level)))
+                {
+                    if (streams.TryGetValue(group.Stream, out var stream))
+                        counts.Add(stream.Labels, group.Level, push.Newest, group.Lines);
+                }
+            }
+            else if (!IsRuledOut(push, query, required))
+            {
+                using var request = store.Read(push);
+                if (required.MayBeIn(request.Bytes)) scan.Walk(request.Bytes, default, null, counts);
+            }
+        }
     }
 
-    private IEnumerable<(string Tenant, PushTimes Push)> List(LineQuery query) =>
-        from tenant in query.Tenant is null ? store.Tenants : [query.Tenant]
-        let streams = store.Streams(tenant).Where(stream => query.Filter.Selects(stream.Labels)).ToList()
-        from push in store.List(tenant, streams, query.From, query.To)
-        select (tenant, push);
+    private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required) =>
+        (required.HasWords || query.Filter.Levels != LogFilter.AllLevels)
+        && store.Index.Find(push) is { } summary
+        && (!required.MayBeIn(summary)
+            || (summary.Groups.Length > 0 && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
+
+    private (Dictionary<long, StreamRow> Streams, List<StoredPush> Pushes) List(LineQuery query)
+    {
+        var streams = (query.Tenant is null ? store.Tenants : [query.Tenant]).SelectMany(store.Streams)
+            .Where(stream => query.Filter.Selects(stream.Labels)).ToDictionary(stream => stream.Id);
+        var pushes = streams.Values.GroupBy(stream => stream.Tenant, StringComparer.Ordinal)
+            .SelectMany(tenant => store.List(tenant.Key, [.. tenant], query.From, query.To));
+        return (streams, [.. pushes]);
+    }
 }

@@ -80,7 +80,7 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader) : IAdminRoutes
     private ReadOnlyMemory<byte> Render(DecodedPush push, LogQuery query, int dropped)
     {
         var entries = new List<FoundEntry>();
-        reader.ReadPush(push.Body.Span, query, null, long.MinValue, long.MaxValue, entries.Add);
+        reader.ReadPush(push.Body.Span, query, entries.Add);
         if (entries.Count == 0 && dropped == 0) return default;
         var buffer = new ArrayBufferWriter<byte>(4096);
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JsonText.Encoder }))

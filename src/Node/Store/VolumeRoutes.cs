@@ -38,8 +38,8 @@ internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdm
             var steps = isRange ? MetricEvaluation.Steps(request.From, request.To, request.Step) : [request.To];
             var span = TimeSpan.FromTicks(
                 (isRange ? request.Step : request.To - request.From) / TimeSpan.NanosecondsPerTick);
-            var evaluation = new MetricEvaluation((lines, from, to, found) => reader.Read(
-                StoreRoutes.TenantOf(context), lines, from, to,
+            var evaluation = new MetricEvaluation((entries, found) => reader.Read(
+                StoreRoutes.TenantOf(context), entries,
                 entry => Regroup(entry, names, isByLabel, found), context.RequestAborted));
             var volumes = evaluation.Evaluate(
                 new RangeQuery("bytes_over_time", new LogQuery(selector, []), span, TimeSpan.Zero), steps);

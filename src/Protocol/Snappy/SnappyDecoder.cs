@@ -39,6 +39,12 @@ public static unsafe class SnappyDecoder
         return true;
     }
 
+    /// <summary>Decompresses a block that <see cref="TryDecompress"/> has accepted before, in one pass instead of two.
+    /// It does not tell whether the block is safe to join.</summary>
+    /// <param name="destination">As long as the block states.</param>
+    internal static bool TryDecompressAgain(ReadOnlySpan<byte> block, Span<byte> destination) =>
+        destination.IsEmpty || TryDecode(block, destination);
+
     /// <summary>Whether the elements end with the body and yield exactly what is stated.</summary>
     /// <remarks>Snappier reads blocks as streams: it takes a last element that is cut short. Joined with another body,
     /// that element would take in the other's bytes.</remarks>
@@ -79,10 +85,10 @@ public static unsafe class SnappyDecoder
         {
             try
             {
+                var target = new PinnedBytes(output, destination.Length);
                 Snappier.Snappy.Decompress(
-                    new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory),
-                    new PinnedBytes(output, destination.Length));
-                return true;
+                    new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory), target);
+                return target.IsFull;
             }
             catch (InvalidDataException)
             {
@@ -95,6 +101,8 @@ public static unsafe class SnappyDecoder
     private sealed class PinnedBytes(byte* start, int length) : MemoryManager<byte>, IBufferWriter<byte>
     {
         private int _written;
+
+        public bool IsFull => _written == length;
 
         public override Span<byte> GetSpan() => new(start, length);
 

@@ -142,7 +142,7 @@ public sealed class LogStoreTests : IDisposable
     {
         var count = 0;
         var query = (LogQuery)LogQlParser.Parse("{service_name=~\".+\"}");
-        new StoreReader(store, _labels).Read(tenant, query, 0, long.MaxValue, _ => count++, default);
+        new StoreReader(store, _labels).Read(tenant, new EntryQuery(query, 0, long.MaxValue), _ => count++, default);
         return count;
     }
 

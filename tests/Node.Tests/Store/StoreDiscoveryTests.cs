@@ -90,7 +90,7 @@ public sealed class StoreDiscoveryTests
 
         var version = await server.GetAsync("/loki/api/v1/status/buildinfo");
         var unknown = new List<HttpStatusCode>();
-        foreach (var path in new[] { "format_query", "index/shards", "rules" })
+        foreach (var path in new[] { "delete", "index/shards", "rules" })
             unknown.Add((await server.GetAsync($"/loki/api/v1/{path}")).Status);
 
         Assert.StartsWith("{\"version\":\"", version.Text, StringComparison.Ordinal);

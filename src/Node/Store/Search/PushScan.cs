@@ -45,7 +45,8 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         }
     }
 
-    private void Walk(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
+    /// <summary>The same for a request that is decoded.</summary>
+    public void Walk(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
     {
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
@@ -58,7 +59,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
                 continue;
             }
 
-            var time = reader.Timestamp;
+            var time = _matcher.Timestamp = reader.Timestamp;
             if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false
                 || !_matcher.IsMatch(stream, reader.EntryContent, reader.Line)
                 || IsCounted?.Invoke(stream, time, reader.Line) == false) continue;

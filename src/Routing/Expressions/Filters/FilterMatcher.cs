@@ -14,9 +14,7 @@ internal sealed class FilterMatcher(LogFilter filter)
     private readonly List<Label> _metadata = [];
 
     // Those before the first other stage spare most lines the pipeline.
-    private readonly LineFilter[] _leading =
-        [.. (filter.Query?.Stages ?? []).TakeWhile(stage => stage is LineFilterStage)
-            .Select(stage => ((LineFilterStage)stage).Filter)];
+    private readonly LineFilter[] _leading = [.. filter.Query?.LeadingFilters ?? []];
 
     private readonly LogPipeline? _pipeline =
         filter.Query is { } query && !query.Stages.All(stage => stage is LineFilterStage) ? new(query) : null;
@@ -30,6 +28,9 @@ internal sealed class FilterMatcher(LogFilter filter)
     /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
     public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
 
+    /// <inheritdoc cref="LogPipeline.Timestamp"/>
+    public long Timestamp { get; set; }
+
     /// <param name="stream">One that the filter selects.</param>
     /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
     public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
@@ -42,6 +43,7 @@ internal sealed class FilterMatcher(LogFilter filter)
         foreach (var field in _undecided)
             if (!field.IsMatch(metadata, line)) return false;
         if (filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line))) return false;
+        _pipeline?.Timestamp = Timestamp;
         return _pipeline is null
             || (MayRunStages?.Invoke() != false && _pipeline.Run(stream, Collect(stream, metadata, line), line));
     }

@@ -23,7 +23,8 @@ internal sealed record AddressRange(bool IsVersion6, UInt128 First, UInt128 Last
                     ? first with { Last = last.First } : null;
         }
 
-        if (!byte.TryParse(parts[1], out var fixedBits) || (first.IsVersion6 ? 128 : 32) - fixedBits is not (>= 0 and var free))
+        if (!byte.TryParse(parts[1], out var fixedBits)
+            || (first.IsVersion6 ? 128 : 32) - fixedBits is not (>= 0 and var free))
             return null;
         var mask = free == 128 ? UInt128.MaxValue : (UInt128.One << free) - 1;
         return first with { First = first.First & ~mask, Last = first.First | mask };

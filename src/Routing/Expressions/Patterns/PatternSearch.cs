@@ -56,7 +56,7 @@ public ref struct PatternSearch
         return length;
     }
 
-    private void Translate(Span<int> bounds)
+    private void Translate(scoped Span<int> bounds)
     {
         var cleanEnd = bounds[1];
         for (var i = 0; i < bounds.Length; i++)

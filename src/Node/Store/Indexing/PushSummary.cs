@@ -1,0 +1,84 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Indexing;
+
+/// <summary>The lines of one stream and level in a push.</summary>
+/// <param name="Stream">Its id in the store.</param>
+[StructLayout(LayoutKind.Sequential, Pack = 1)]
+internal readonly record struct LineGroup(long Stream, LineLevel Level, int Lines, int Bytes);
+
+/// <summary>What is known of a push without decoding it. It can be made again from the push.</summary>
+/// <param name="Groups">Empty when they would take too much room.</param>
+/// <param name="HasMetadata">Lines of one group may differ in it.</param>
+/// <seealso href="docs/formats/store-index.md"/>
+internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool HasMetadata)
+{
+    /// <summary>Another layout, hash or rule for levels gets another one, and summaries are made again.</summary>
+    private const byte Version = 1;
+
+    // Of the stored push. With the rows around them they stay below 15 %.
+    private const double WordsShareMax = 0.11;
+    private const double GroupsShareMax = 0.02;
+
+    private const int HeadBytes = 10;
+
+    private static readonly int GroupBytes = System.Runtime.CompilerServices.Unsafe.SizeOf<LineGroup>();
+
+    /// <param name="storedBytes">Of the request, compressed.</param>
+    /// <param name="find">Gives a stream by its text; null when the store has none.</param>
+    public static PushSummary Of(
+        ReadOnlySpan<byte> request, int storedBytes, Func<ReadOnlySpan<byte>, (long Id, LabelSet Labels)?> find)
+    {
+        var words = WordFilter.Create((int)(storedBytes * WordsShareMax));
+        var counts = new Dictionary<(long Stream, LineLevel Level), (int Lines, int Bytes)>();
+        var (stream, streamLevel, hasMetadata, isKnown) = (0L, (LineLevel?)null, false, true);
+        var reader = new PushRequestReader(request);
+        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+        {
+            if (token == PushToken.Stream)
+            {
+                if (find(reader.Labels) is var (id, labels)) (stream, streamLevel) = (id, LineLevels.OfStream(labels));
+                else isKnown = false;
+                continue;
+            }
+
+            words.Add(reader.Line);
+            for (var metadata = reader.Metadata; metadata.Read(); hasMetadata = true) words.Add(metadata.Value);
+            var level = LineLevels.Of(streamLevel, reader.EntryContent, reader.Line);
+            ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(counts, (stream, level), out _);
+            count = (count.Lines + 1, count.Bytes + reader.Line.Length);
+        }
+
+        LineGroup[] groups = isKnown && counts.Count * GroupBytes <= storedBytes * GroupsShareMax
+            ? [.. counts.Select(one => new LineGroup(one.Key.Stream, one.Key.Level, one.Value.Lines, one.Value.Bytes))]
+            : [];
+        return new PushSummary(words.Shrink(), groups, hasMetadata);
+    }
+
+    /// <param name="seal">As it was written with.</param>
+    /// <returns>Null when it is damaged, of another push, or of another version.</returns>
+    public static PushSummary? Read(ReadOnlySpan<byte> bytes, uint seal)
+    {
+        if (bytes.Length <= HeadBytes || bytes[4] != Version
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Crc32C.Append(seal, bytes[4..])) return null;
+        var wordsAt = HeadBytes + BinaryPrimitives.ReadInt32LittleEndian(bytes[6..]) * GroupBytes;
+        return new PushSummary(
+            new WordFilter(MemoryMarshal.Cast<byte, ulong>(bytes[wordsAt..]).ToArray()),
+            MemoryMarshal.Cast<byte, LineGroup>(bytes[HeadBytes..wordsAt]).ToArray(), bytes[5] != 0);
+    }
+
+    /// <param name="seal">Tells its push from another one with the same id.</param>
+    public byte[] Write(uint seal)
+    {
+        byte[] bytes = [.. new byte[HeadBytes], .. MemoryMarshal.AsBytes(Groups.AsSpan()), .. Words.Bytes];
+        (bytes[4], bytes[5]) = (Version, HasMetadata ? (byte)1 : (byte)0);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(6), Groups.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32C.Append(seal, bytes.AsSpan(4)));
+        return bytes;
+    }
+}

@@ -1,0 +1,91 @@
+using System.Numerics;
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Store.Indexing;
+
+/// <summary>Texts that each line of an answer holds. A push without one of them is not read line by line.</summary>
+internal sealed class RequiredTexts
+{
+    /// <summary>It makes the two cases of an ASCII letter one.</summary>
+    private const byte CaseBit = 0x20;
+
+    private readonly List<ulong> _words = [];
+    private readonly List<byte[]> _texts = [];
+
+    /// <summary>Whether a summary can rule a push out.</summary>
+    public bool HasWords => _words.Count > 0;
+
+    public static RequiredTexts Of(LogQuery? query)
+    {
+        var required = new RequiredTexts();
+        foreach (var filter in query?.LeadingFilters ?? []) required.Add(filter.Required, isWhole: false);
+        return required;
+    }
+
+    /// <param name="streams">Those that the filter selects.</param>
+    public static RequiredTexts Of(LogFilter filter, IEnumerable<LabelSet> streams)
+    {
+        var required = Of(filter.Query);
+        // Letters beyond ASCII have other cases than a bit tells.
+        foreach (var term in filter.Texts.Where(term => !term.IsNegated && Ascii.IsValid(term.Text)))
+            required.Add(Encoding.ASCII.GetBytes(term.Text), term.IsWhole);
+        foreach (var field in filter.Fields)
+        {
+            if (field.Required is { } value && streams.All(stream => field.Decide(stream) is null))
+                required.Add(Encoding.UTF8.GetBytes(value), isWhole: true);
+        }
+
+        return required;
+    }
+
+    public bool MayBeIn(PushSummary summary) => _words.TrueForAll(summary.Words.MayHave);
+
+    /// <param name="request">A whole push, decoded.</param>
+    public bool MayBeIn(ReadOnlySpan<byte> request)
+    {
+        foreach (var text in _texts)
+            if (!IsIn(request, text)) return false;
+        return true;
+    }
+
+    private void Add(ReadOnlySpan<byte> text, bool isWhole)
+    {
+        if (text.IsEmpty) return;
+        _words.AddRange(WordFilter.FindWords(text, isWhole));
+        _texts.Add(text.ToArray());
+    }
+
+    /// <summary>In any case. Compares its first, middle and last byte at many places at once.</summary>
+    private static bool IsIn(ReadOnlySpan<byte> request, ReadOnlySpan<byte> text)
+    {
+        var (middle, last, width) = (text.Length / 2, text.Length - 1, Vector<byte>.Count);
+        var fold = new Vector<byte>(CaseBit);
+        var (a, b, c) = (
+            new Vector<byte>(text[0]) | fold, new Vector<byte>(text[middle]) | fold,
+            new Vector<byte>(text[last]) | fold);
+        var at = 0;
+        for (; at + last + width <= request.Length; at += width)
+        {
+            var hits = Vector.Equals(new Vector<byte>(request[at..]) | fold, a)
+                & Vector.Equals(new Vector<byte>(request[(at + middle)..]) | fold, b)
+                & Vector.Equals(new Vector<byte>(request[(at + last)..]) | fold, c);
+            if (hits == Vector<byte>.Zero) continue;
+            for (var i = 0; i < width; i++)
+                if (hits[i] != 0 && Begins(request[(at + i)..], text)) return true;
+        }
+
+        for (; at + last < request.Length; at++)
+            if (Begins(request[at..], text)) return true;
+        return false;
+    }
+
+    private static bool Begins(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> text)
+    {
+        for (var i = 0; i < text.Length; i++)
+            if (((bytes[i] ^ text[i]) & ~CaseBit) != 0) return false;
+        return true;
+    }
+}

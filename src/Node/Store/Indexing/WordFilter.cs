@@ -1,0 +1,91 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+
+namespace Weir.Node.Store.Indexing;
+
+/// <summary>A Bloom filter of the words of a push: it tells for sure that a word is not there.</summary>
+/// <remarks>A word is a run of ASCII letters, digits and underscores, in any case. Its five bits lie in one cell.
+/// Hashes are stored: another one needs another <see cref="PushSummary"/> version.</remarks>
+/// <param name="cells">A power of two of them.</param>
+internal sealed class WordFilter(ulong[] cells)
+{
+    /// <summary>A filter is halved while at most this share of its bits is set then. It is wrong for one word in a
+    /// hundred.</summary>
+    private const double FillMax = 0.35;
+
+    private const ulong Start = 0x9e3779b97f4a7c15;
+
+    /// <summary>Of each byte its lower case; 0 where it parts words.</summary>
+    private static readonly byte[] Letters =
+    [
+        .. Enumerable.Range(0, 256).Select(code =>
+            char.IsAsciiLetterOrDigit((char)code) || code == '_' ? (byte)char.ToLowerInvariant((char)code) : (byte)0),
+    ];
+
+    public ReadOnlySpan<byte> Bytes => MemoryMarshal.AsBytes(cells.AsSpan());
+
+    public static WordFilter Create(int bytesMax) =>
+        new(new ulong[1 << BitOperations.Log2((uint)Math.Max(bytesMax / sizeof(ulong), 1))]);
+
+    /// <summary>The words that each line with this text has.</summary>
+    /// <param name="isWhole">No word goes on beyond the ends of the text.</param>
+    public static List<ulong> FindWords(ReadOnlySpan<byte> text, bool isWhole)
+    {
+        var (words, hash, start) = (new List<ulong>(), Start, 0);
+        for (var i = 0; i <= text.Length; i++)
+        {
+            if (i < text.Length && Letters[text[i]] != 0)
+            {
+                hash = Step(hash, Letters[text[i]]);
+                continue;
+            }
+
+            if (i > start && (isWhole || (start > 0 && i < text.Length))) words.Add(hash);
+            (hash, start) = (Start, i + 1);
+        }
+
+        return words;
+    }
+
+    /// <summary>Adds all words of a text.</summary>
+    public void Add(ReadOnlySpan<byte> text)
+    {
+        var (letters, hash) = (Letters, Start);
+        foreach (var code in text)
+        {
+            if (letters[code] is not 0 and var letter) hash = Step(hash, letter);
+            else if (hash != Start)
+            {
+                CellOf(hash, out var bits) |= bits;
+                hash = Start;
+            }
+        }
+
+        if (hash != Start) CellOf(hash, out var last) |= last;
+    }
+
+    /// <param name="word">Of <see cref="FindWords"/>.</param>
+    public bool MayHave(ulong word) => (CellOf(word, out var bits) & bits) == bits;
+
+    /// <summary>The same words in as few cells as will do.</summary>
+    public WordFilter Shrink()
+    {
+        if (cells.Length == 1) return this;
+        var (half, set) = (new ulong[cells.Length / 2], 0);
+        for (var i = 0; i < half.Length; i++)
+            set += BitOperations.PopCount(half[i] = cells[i] | cells[i + half.Length]);
+        return set <= FillMax * 64 * half.Length ? new WordFilter(half).Shrink() : this;
+    }
+
+    private static ulong Step(ulong hash, byte letter) => BitOperations.RotateLeft(hash, 7) * 9 + letter;
+
+    private ref ulong CellOf(ulong hash, out ulong bits)
+    {
+        hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
+        hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93;
+        // A shift takes six bits of its count.
+        bits = 1UL << (int)(hash >> 58) | 1UL << (int)(hash >> 52) | 1UL << (int)(hash >> 46) | 1UL << (int)(hash >> 40)
+            | 1UL << (int)(hash >> 34);
+        return ref cells[(int)(hash >> 8) & (cells.Length - 1)];
+    }
+}

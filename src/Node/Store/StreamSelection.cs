@@ -1,0 +1,40 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Store;
+
+/// <summary>The streams that a request for labels or series is about.</summary>
+internal static class StreamSelection
+{
+    /// <summary>The tenant's streams that any selector of these parameters matches; without one, all. Without a start
+    /// they are those of all times.</summary>
+    /// <returns>Null when the request is malformed: the answer is given.</returns>
+    public static async Task<IReadOnlyList<StreamRow>?> ReadAsync(
+        HttpContext context, LogStore store, TimeProvider time, params string[] parameters)
+    {
+        var request = await QueryRequest.ReadAsync(context, time, span: 0);
+        var hasStart = await LokiAnswer.ParametersAsync(context, "start", "since") is [{ Length: > 0 }, ..];
+        var hasEnd = await LokiAnswer.ParametersAsync(context, "end") is [{ Length: > 0 }, ..];
+        var texts = await LokiAnswer.ParametersAsync(context, parameters);
+        var fault = QueryRequest.MalformedTime;
+        try
+        {
+            var selectors = texts.Where(text => text.Length > 0).Select(LogQlParser.ParseSelectorAlone).ToList();
+            if (request is { From: >= 0, To: >= 0 })
+            {
+                var (tenant, to) = (StoreRoutes.TenantOf(context), QueryRequest.Behind(request.To));
+                var streams = hasStart || hasEnd
+                    ? store.Streams(tenant, hasStart ? request.From : long.MinValue, to) : store.Streams(tenant);
+                return [.. streams.Where(stream =>
+                    selectors.Count == 0 || selectors.Exists(selector => selector.IsMatch(stream.Labels)))];
+            }
+        }
+        catch (LogQlException malformed)
+        {
+            fault = malformed.Message;
+        }
+
+        await LokiAnswer.RefuseAsync(context, fault);
+        return null;
+    }
+}
