@@ -42,8 +42,11 @@ public sealed class PushRequestTests
         long[] seconds = [(1L << 28) - 1, 1L << 28, 1_800_000_000, uint.MaxValue, 1L << 32, 9_000_000_000];
         long[] nanoseconds = [0, 1, 127, 128, 16_383, 16_384, (1 << 21) - 1, 1 << 21, 1 << 28, 999_999_999];
         int[] lengths = [0, 1, 5, 127, 128, 16_383, 16_384];
-        var expected = (from second in seconds from nanosecond in nanoseconds from length in lengths
-                        select (Timestamp: second * 1_000_000_000 + nanosecond, Line: new string('x', length))).ToList();
+        var expected =
+            from second in seconds
+            from nanosecond in nanoseconds
+            from length in lengths
+            select (Timestamp: second * 1_000_000_000 + nanosecond, Line: new string('x', length));
 
         var streams = Read(Request(new Stream("{}", [.. expected.Select(one => new Entry(one.Timestamp, one.Line))])));
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Fragments;
@@ -58,12 +59,7 @@ internal sealed class StreamOrder(SnappyEncoders encoders, TimeProvider time)
         foreach (var fragment in fragments) _known.UnionWith(StreamsOf(fragment));
     }
 
-    private static int HashOf(ReadOnlySpan<byte> labels)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(labels);
-        return hash.ToHashCode();
-    }
+    private static int HashOf(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);
 
     /// <summary>A fragment that was read back, from the disk or a broker, is decoded for it.</summary>
     private static int[] StreamsOf(Fragment fragment) => fragment.StreamHashes ??= fragment.Streams.Count > 0

@@ -31,7 +31,7 @@ public class Fragment(
     /// <summary>Its entries by stream and hour, for whoever stores it first; else empty.</summary>
     public IReadOnlyList<StreamCount> Streams { get; init; } = [];
 
-    /// <summary>Of the names of its streams, for this process only; null until somebody has looked.</summary>
+    /// <summary>Of the names of its streams; null until somebody has looked.</summary>
     internal int[]? StreamHashes { get; set; }
 
     public FragmentKey Key => key;
