@@ -59,8 +59,10 @@ internal readonly record struct GoVerb(char Letter, string Flags, int Width, int
     public string Real(double number, int plainMax)
     {
         var (sign, size) = (Sign(number < 0), Math.Abs(number));
-        if (Letter is 'g' or 'G') return sign + GoNumber.Shortest(size, plainMax);
-        var decimals = Math.Min(Precision < 0 ? 6 : Precision, DecimalsMax).ToString(CultureInfo.InvariantCulture);
+        var isGeneral = Letter is 'g' or 'G';
+        if (isGeneral && Precision < 0) return sign + GoNumber.Shortest(size, plainMax);
+        var decimals = Math.Clamp(Precision < 0 ? 6 : Precision, isGeneral ? 1 : 0, DecimalsMax)
+            .ToString(CultureInfo.InvariantCulture);
         var text = size.ToString(Letter + decimals, CultureInfo.InvariantCulture);
         // .NET writes three digits of an exponent, Go two at least.
         return sign + (Letter is 'e' or 'E' && text is [.., '+' or '-', '0', _, _] ? text[..^3] + text[^2..] : text);
