@@ -1,4 +1,7 @@
+using System.Text;
 using Weir.Routing.Expressions.Patterns;
+using static Weir.Routing.Pipeline.Ottl.OttlFunction;
+using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
@@ -6,172 +9,109 @@ namespace Weir.Routing.Pipeline.Ottl;
 internal static class OttlEditors
 {
     public static IReadOnlyDictionary<string, OttlFunction> All { get; } =
-        new Dictionary<string, OttlFunction>(StringComparer.Ordinal)
-        {
-            ["set"] = new(["target", "value"], 2, Set, IsEditor: true),
-            ["append"] = new(["target", "value", "values"], 1, Append, IsEditor: true),
-            ["delete_key"] = OfMap(["target", "key"], 2, (map, values) => values[0] is string key && map.Remove(key)),
-            ["delete_matching_keys"] = OfMap(["target", OttlPatterns.Parameter], 2,
-                (map, values) => RemoveAll(map, key => OttlPatterns.Of(values[0])?.IsMatch(key) == true)),
-            ["keep_keys"] = OfMap(["target", "keys"], 2,
-                (map, values) => values[0] is List<object?> keys && RemoveAll(map, key => !keys.Contains(key))),
-            ["keep_matching_keys"] = OfMap(["target", OttlPatterns.Parameter], 2,
-                (map, values) => RemoveAll(map, key => OttlPatterns.Of(values[0])?.IsMatch(key) == false)),
-            ["merge_maps"] = OfMap(["target", "source", "strategy"], 2, Merge),
-            ["limit"] = OfMap(["target", "limit", "priority_keys"], 2, Limit),
-            ["truncate_all"] = OfMap(["target", "limit"], 2, Truncate),
-            ["flatten"] = OfMap(["target", "prefix", "depth"], 1, Flatten),
-            ["replace_pattern"] = new(["target", OttlPatterns.Parameter, "replacement"], 3, Replace, IsEditor: true),
-            ["replace_all_patterns"] = OfMap(["target", "mode", OttlPatterns.Parameter, "replacement"], 4, ReplaceAll),
-            ["replace_match"] = new(["target", OttlPatterns.Parameter, "replacement"], 3, ReplaceMatch,
-                IsEditor: true, TakesGlob: true),
-            ["replace_all_matches"] = OfMap(["target", OttlPatterns.Parameter, "replacement"], 3, ReplaceAllMatches)
-                with { TakesGlob = true },
-            ["convert_sum_to_gauge"] = new([], 0, OttlMetrics.ConvertToGauge),
-            ["convert_gauge_to_sum"] = new(["aggregation_temporality", "is_monotonic"], 2, OttlMetrics.ConvertToSum),
-            ["set_semconv_span_name"] = OttlSpanName.Function,
-        };
+        OttlTable.Join(Own, OttlReplacements.Editors, OttlMetrics.Editors);
 
-    /// <summary>Changes a map in place; where nothing is changed, nothing is written.</summary>
-    /// <param name="change">Given the map and the values of the arguments behind it.</param>
-    private static OttlFunction OfMap(
-        string[] parameters, int required, Func<Dictionary<string, object?>, object?[], bool> change) => new(
-        parameters, required, (record, arguments) =>
-        {
-            var values = arguments.Skip(1).Select(argument => argument.Get(record)).ToArray();
-            if (Array.Find(values, value => value is OttlFault) is { } fault) return fault;
-            if (arguments[0].Get(record) is Dictionary<string, object?> map && change(map, values))
-                arguments[0].Set(record, map);
-            return null;
-        }, IsEditor: true);
-
-    /// <summary>What has no value sets nothing.</summary>
-    private static object? Set(OttlRecord record, OttlNode[] arguments)
+    private static OttlTable Own => new()
     {
-        var value = arguments[1].Get(record);
-        if (value is not (null or OttlFault)) arguments[0].Set(record, value);
-        return value as OttlFault;
+        ["set"] = new([Any("target") with { IsTarget = true }, Any("value")],
+            (record, arguments) => Write(record, arguments[0], arguments[1].Get(record))),
+        ["append"] = new([Any("target") with { IsTarget = true }, Any("value").OrNone(), List("values").OrNone()],
+            (record, arguments) => Write(record, arguments[0], Append(record, arguments)))
+        {
+            Verify = arguments => arguments[1] == OttlNode.Absent && arguments[2] == OttlNode.Absent
+                ? "append needs value or values" : null,
+        },
+        ["delete_index"] = Editor([List("target"), Whole("start_index"), Whole("end_index").OrNone()], DeleteIndex),
+        ["delete_key"] = Editor([Map("target"), Text("key")],
+            values => Keep(values[0], key => key != (string)values[1]!)),
+        ["delete_matching_keys"] = Editor([Map("target"), Pattern("pattern")],
+            values => Keep(values[0], key => !((GoRegex)values[1]!).IsMatch(key))),
+        ["keep_keys"] = Editor([Map("target"), Texts("keys")],
+            values => Keep(values[0], key => ((string[])values[1]!).Contains(key))),
+        ["keep_matching_keys"] = Editor([Map("target"), Pattern("pattern")],
+            values => Keep(values[0], ((GoRegex)values[1]!).IsMatch)),
+        ["merge_maps"] = Editor(
+            [Map("target"), Map("source"), Choice("strategy", "insert", "update", "upsert").Or("upsert")], Merge),
+        ["limit"] = Editor(
+            [Map("target"), Whole("limit", min: 0), Texts("priority_keys").Or(new List<object?>())], Limit) with
+        {
+            Verify = arguments => arguments is [_, { Constant: long limit }, { Constant: string[] keys }]
+                && limit < keys.Length ? "the limit is less than the number of priority keys" : null,
+        },
+        ["truncate_all"] = Editor([Map("target"), Whole("limit", min: 0), Truth("utf8_safe").Or(true)], Truncate),
+        ["flatten"] = OttlFlattening.Function,
+        ["set_semconv_span_name"] = OttlSpanName.Function,
+    };
+
+    /// <summary>Changes the strings among the values of a map.</summary>
+    /// <param name="change">Gives another string or a fault; null where it stays.</param>
+    /// <returns>The new map, or the first fault; null where nothing changes.</returns>
+    public static object? ChangeTexts(object? target, Func<string, object?> change)
+    {
+        Dictionary<string, object?>? changed = null;
+        foreach (var (key, value) in (Dictionary<string, object?>)target!)
+        {
+            if (value is not string text || change(text) is not { } other) continue;
+            if (other is OttlFault) return other;
+            (changed ??= OttlValues.Copy(target))[key] = other;
+        }
+
+        return changed;
     }
 
-    private static object? Append(OttlRecord record, OttlNode[] arguments)
+    private static object Append(OttlRecord record, OttlNode[] arguments)
     {
-        var list = arguments[0].Get(record) switch
+        List<object?> list = arguments[0].Get(record) switch
         {
             null => [],
-            List<object?> known => known,
-            var one => (List<object?>)[one],
+            List<object?> known => [.. known],
+            var one => [one],
         };
-        var (value, values) = (arguments[1].Get(record), arguments[2].Get(record));
-        if ((value as OttlFault ?? values as OttlFault) is { } fault) return fault;
-        if (value is not null) list.Add(OttlTime.Stored(value));
+        if (arguments[1] != OttlNode.Absent) list.Add(arguments[1].Get(record));
+        var values = arguments[2].Get(record);
         if (values is List<object?> more) list.AddRange(more);
-        arguments[0].Set(record, list);
-        return null;
+        return values as OttlFault ?? list.Find(element => element is OttlFault) ?? list;
     }
 
-    private static object? Replace(OttlRecord record, OttlNode[] arguments)
+    private static object? DeleteIndex(object?[] values)
     {
-        if (arguments[0].Get(record) is not string text) return null;
-        if (OttlPatterns.Of(arguments[1].Get(record)) is not { } pattern)
-            return new OttlFault("replace_pattern needs a pattern");
-        if (arguments[2].Get(record) is not string template) return new OttlFault("a replacement is a string");
-        var replaced = pattern.ReplaceAll(text, new GoReplacement(template));
-        if (replaced != text) arguments[0].Set(record, replaced);
-        return null;
+        var (list, start) = ((List<object?>)values[0]!, (long)values[1]!);
+        var end = values[2] as long? ?? start + 1;
+        if (start < 0 || start >= Math.Max(list.Count, 1) || end < start || end > list.Count)
+            return new OttlFault("the index is outside the list");
+        return (List<object?>)[.. list[..(int)start], .. list[(int)end..]];
     }
 
-    private static bool ReplaceAll(Dictionary<string, object?> map, object?[] values)
+    /// <returns>Null where all stay.</returns>
+    private static Dictionary<string, object?>? Keep(object? target, Func<string, bool> isWanted)
     {
-        if (values is not [string mode, var pattern, string template] || OttlPatterns.Of(pattern) is not { } regex)
-            return false;
-        var replacement = new GoReplacement(template);
-        var before = map.ToArray();
-        if (mode == "key") map.Clear();
-        foreach (var (key, value) in before)
-        {
-            if (mode == "key") map[regex.ReplaceAll(key, replacement)] = value;
-            else if (value is string text) map[key] = regex.ReplaceAll(text, replacement);
-        }
-
-        return true;
+        var map = (Dictionary<string, object?>)target!;
+        var kept = map.Where(pair => isWanted(pair.Key)).ToDictionary(StringComparer.Ordinal);
+        return kept.Count < map.Count ? kept : null;
     }
 
-    /// <summary>The replacement takes the place of the whole text.</summary>
-    private static object? ReplaceMatch(OttlRecord record, OttlNode[] arguments)
+    private static Dictionary<string, object?> Merge(object?[] values)
     {
-        var (pattern, replacement) = (arguments[1].Get(record), arguments[2].Get(record));
-        if ((pattern as OttlFault ?? replacement as OttlFault) is { } fault) return fault;
-        if (replacement is string && arguments[0].Get(record) is string text
-            && OttlPatterns.Of(pattern, isGlob: true)?.IsMatch(text) == true) arguments[0].Set(record, replacement);
-        return null;
+        var map = OttlValues.Copy(values[0]);
+        foreach (var (key, value) in (Dictionary<string, object?>)values[1]!)
+            if (values[2] is "upsert" || map.ContainsKey(key) == (values[2] is "update")) map[key] = value;
+        return map;
     }
 
-    private static bool ReplaceAllMatches(Dictionary<string, object?> map, object?[] values)
+    private static Dictionary<string, object?>? Limit(object?[] values)
     {
-        if (values is not [var pattern, string replacement] || OttlPatterns.Of(pattern, isGlob: true) is not { } glob)
-            return false;
-        var matches = map.Where(pair => pair.Value is string text && glob.IsMatch(text)).ToList();
-        foreach (var (key, _) in matches) map[key] = replacement;
-        return matches.Count > 0;
+        var first = (string[])values[2]!;
+        var room = (long)values[1]! - ((Dictionary<string, object?>)values[0]!).Keys.Count(key => first.Contains(key));
+        return Keep(values[0], key => first.Contains(key) || room-- > 0);
     }
 
-    private static bool RemoveAll(Dictionary<string, object?> map, Func<string, bool> isUnwanted)
+    /// <summary>The limit counts bytes.</summary>
+    private static object? Truncate(object?[] values) => ChangeTexts(values[0], text =>
     {
-        var unwanted = map.Keys.Where(isUnwanted).ToList();
-        foreach (var key in unwanted) map.Remove(key);
-        return unwanted.Count > 0;
-    }
-
-    private static bool Merge(Dictionary<string, object?> map, object?[] values)
-    {
-        if (values[0] is not Dictionary<string, object?> source) return false;
-        foreach (var (key, value) in source)
-        {
-            var isWanted = values[1] switch
-            {
-                "insert" => !map.ContainsKey(key),
-                "update" => map.ContainsKey(key),
-                _ => true,
-            };
-            if (isWanted) map[key] = value;
-        }
-
-        return source.Count > 0;
-    }
-
-    private static bool Limit(Dictionary<string, object?> map, object?[] values)
-    {
-        if (values[0] is not long limit || map.Count <= limit) return false;
-        var first = values[1] as List<object?> ?? [];
-        var kept = map.Keys.OrderBy(key => first.Contains(key) ? 0 : 1).Take((int)Math.Max(limit, 0)).ToHashSet();
-        return RemoveAll(map, key => !kept.Contains(key));
-    }
-
-    private static bool Truncate(Dictionary<string, object?> map, object?[] values)
-    {
-        if (values[0] is not long limit) return false;
-        var longer = map.Where(pair => pair.Value is string text && text.Length > limit).ToList();
-        foreach (var (key, value) in longer) map[key] = ((string)value!)[..(int)Math.Max(limit, 0)];
-        return longer.Count > 0;
-    }
-
-    private static bool Flatten(Dictionary<string, object?> map, object?[] values)
-    {
-        var flat = new Dictionary<string, object?>(StringComparer.Ordinal);
-        var depthMax = values[1] as long? ?? long.MaxValue;
-        Add(values[0] is string { Length: > 0 } prefix ? $"{prefix}." : "", map, 0);
-        map.Clear();
-        foreach (var (key, value) in flat) map[key] = value;
-        return true;
-
-        void Add(string before, Dictionary<string, object?> part, long depth)
-        {
-            foreach (var (key, value) in part)
-            {
-                if (value is Dictionary<string, object?> inner && depth < depthMax)
-                    Add($"{before}{key}.", inner, depth + 1);
-                else flat[before + key] = value;
-            }
-        }
-    }
+        var limit = (long)values[1]!;
+        if (Encoding.UTF8.GetByteCount(text) <= limit) return null;
+        var bytes = Encoding.UTF8.GetBytes(text);
+        while (values[2] is true && limit > 0 && bytes[limit] is >= 0x80 and < 0xC0) limit--; // within a character
+        return Encoding.UTF8.GetString(bytes, 0, (int)limit);
+    });
 }

@@ -1,53 +1,83 @@
+using System.Security.Cryptography;
 using System.Text;
+using static Weir.Routing.Pipeline.Ottl.OttlFunction;
+using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary><c>Decode</c>: bytes in base64, or in a character set, as text.</summary>
+/// <summary>The functions that encode, decode and hash.</summary>
 internal static class OttlEncoding
 {
-    private const string Base64 = "base64";
     private const int Base64Unit = 4; // characters that make whole bytes
+    private const ulong FnvStart = 14695981039346656037;
+    private const ulong FnvPrime = 1099511628211;
 
-    public static readonly OttlFunction Decode = OttlFunction.Of(["value", "encoding"], 2, Apply) with
-    {
-        Verify = (_, arguments) => arguments[1].Constant is string name && !IsBase64(name) && Find(name) is null
-            ? $"\"{name}\" is no encoding that Weir knows" : null,
-    };
+    private static readonly string[] Base64Variants = ["base64", "base64-raw", "base64-url", "base64-raw-url"];
 
     static OttlEncoding() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
-    private static bool IsBase64(string name) => name is Base64 or "base64-raw" or "base64-url" or "base64-raw-url";
-
-    private static Encoding? Find(string name)
+    public static OttlTable Converters => new()
     {
+        ["Base64Decode"] = Of<string>(Text("target"), FromBase64) with { IsBinary = true },
+        ["Base64Encode"] = Of<string, string>(Text("target"), Choice("variant", Base64Variants).Or("base64"), ToBase64),
+        ["Decode"] = Of<object?, Func<byte[], object>>(
+            Any("target|value") with { IsBinary = true }, Text("encoding", FindDecoder), Decode) with
+        {
+            IsBinary = true,
+        },
+        ["FNV"] = Of<string>(Text("target"), text =>
+            (long)Encoding.UTF8.GetBytes(text).Aggregate(FnvStart, (hash, unit) => (hash ^ unit) * FnvPrime)),
+        ["MD5"] = Hash(HashAlgorithmName.MD5),
+        ["SHA1"] = Hash(HashAlgorithmName.SHA1),
+        ["SHA256"] = Hash(HashAlgorithmName.SHA256),
+        ["SHA512"] = Hash(HashAlgorithmName.SHA512),
+    };
+
+    private static OttlFunction Hash(HashAlgorithmName algorithm) => Of<string>(Text("target|value"), text =>
+        Convert.ToHexStringLower(CryptographicOperations.HashData(algorithm, Encoding.UTF8.GetBytes(text))));
+
+    private static object Decode(object? value, Func<byte[], object> decode) => value switch
+    {
+        byte[] bytes => decode(bytes),
+        string text => decode(Encoding.UTF8.GetBytes(text)),
+        _ => OttlValues.Expected("a string or bytes", value),
+    };
+
+    /// <returns>What makes UTF-8 of bytes, or a fault.</returns>
+    private static object FindDecoder(string name)
+    {
+        if (Base64Variants.Contains(name)) return (byte[] bytes) => FromBase64(Encoding.UTF8.GetString(bytes));
         try
         {
-            return Encoding.GetEncoding(name);
+            var encoding = name.ToLowerInvariant() switch
+            {
+                "" or "utf8" or "utf8-raw" or "utf-8-raw" or "nop" or "ascii" or "us-ascii" => Encoding.UTF8,
+                "utf16" => Encoding.Unicode,
+                _ => Encoding.GetEncoding(name),
+            };
+            return object (byte[] bytes) => Encoding.Convert(encoding, Encoding.UTF8, bytes);
         }
         catch (Exception unknown) when (unknown is ArgumentException or NotSupportedException)
         {
-            return null;
+            return new OttlFault("this is no encoding that Weir knows");
         }
-    }
-
-    private static object? Apply(object?[] values)
-    {
-        var (value, encoding) = (values[0], values[1] as string ?? "");
-        if (value is not (string or byte[]))
-            return new OttlFault($"expected a string or bytes, got {OttlOperators.NameOf(value)}");
-        if (IsBase64(encoding)) return FromBase64(value as string ?? Encoding.UTF8.GetString((byte[])value));
-        return Find(encoding) is { } known
-            ? known.GetString(value as byte[] ?? Encoding.UTF8.GetBytes((string)value))
-            : new OttlFault("the encoding is unknown");
     }
 
     /// <summary>Takes all of its variants, with and without padding.</summary>
     private static object FromBase64(string text)
     {
-        var plain = text.TrimEnd('=').Replace('-', '+').Replace('_', '/');
+        var plain = text.ReplaceLineEndings("").TrimEnd('=').Replace('-', '+').Replace('_', '/');
         var padded = plain.PadRight((plain.Length + Base64Unit - 1) / Base64Unit * Base64Unit, '=');
         var bytes = new byte[padded.Length];
         return Convert.TryFromBase64String(padded, bytes, out var written)
-            ? Encoding.UTF8.GetString(bytes, 0, written) : new OttlFault("the text is no base64");
+            ? bytes[..written] : new OttlFault("the text is no base64");
+    }
+
+    private static string ToBase64(string text, string variant)
+    {
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+        if (variant.Contains("raw", StringComparison.Ordinal)) encoded = encoded.TrimEnd('=');
+        return variant.Contains("url", StringComparison.Ordinal)
+            ? encoded.Replace('+', '-').Replace('/', '_') : encoded;
     }
 }

@@ -1,89 +1,77 @@
-using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
-using Weir.Protocol.Otlp;
-using Weir.Routing.Expressions.Patterns;
+using System.Text;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>A function of OTTL.</summary>
-/// <param name="Parameters">Names; <c>target</c> is what an editor writes to, <c>pattern</c> a regular expression
-/// or a glob.</param>
-/// <param name="Required">How many of them must be given.</param>
-/// <param name="Call">Gives the value, or an <see cref="OttlFault"/>; of an editor nothing else counts.</param>
-/// <param name="IsEditor">It writes to its first argument.</param>
-/// <param name="TakesGlob">Its pattern is a glob.</param>
-internal sealed record OttlFunction(string[] Parameters, int Required, Func<OttlRecord, OttlNode[], object?> Call,
-    bool IsEditor = false, bool TakesGlob = false)
+/// <summary>Functions by name.</summary>
+internal sealed class OttlTable() : Dictionary<string, OttlFunction>(StringComparer.Ordinal)
 {
-    /// <summary>Says what cannot be right with all arguments, whatever the records are; null where nothing is. Such a
-    /// function looks at its pattern itself.</summary>
-    public Func<OttlContext, OttlNode[], string?>? Verify { get; init; }
+    public static IReadOnlyDictionary<string, OttlFunction> Join(params OttlTable[] tables) =>
+        tables.SelectMany(table => table).ToDictionary(StringComparer.Ordinal);
+}
 
-    /// <summary>A function of the values of its arguments.</summary>
-    public static OttlFunction Of(string[] parameters, int required, Func<object?[], object?> call) => new(
-        parameters, required, (record, arguments) =>
+/// <summary>A function of OTTL.</summary>
+/// <param name="Call">Gives the value, or an <see cref="OttlFault"/>; of an editor nothing else counts.</param>
+internal sealed record OttlFunction(OttlParameter[] Parameters, Func<OttlRecord, OttlNode[], object?> Call)
+{
+    /// <summary>Its value depends on its arguments alone.</summary>
+    public bool IsPure { get; private init; }
+
+    /// <summary>It gives bytes. They are a text to all but those who ask for bytes.</summary>
+    public bool IsBinary { get; init; }
+
+    /// <summary>Where it can be used, the outermost first; null: everywhere.</summary>
+    public OttlContext[]? Contexts { get; init; }
+
+    /// <summary>Says what cannot be right with the arguments together, whatever the records are; null where nothing
+    /// is.</summary>
+    public Func<OttlNode[], string?>? Verify { get; init; }
+
+    /// <summary>A function of the values of its arguments, as its parameters take them.</summary>
+    public static OttlFunction Of(OttlParameter[] parameters, Func<object?[], object?> call) =>
+        OfRecord(parameters, (_, values) => call(values)) with { IsPure = true };
+
+    /// <summary>Likewise, of one.</summary>
+    public static OttlFunction Of<T>(OttlParameter parameter, Func<T, object?> call) => new(
+        [parameter],
+        (record, arguments) => arguments[0].Get(record) switch { OttlFault fault => fault, var one => call((T)one!) })
+    {
+        IsPure = true,
+    };
+
+    /// <summary>Likewise, of two.</summary>
+    public static OttlFunction Of<T1, T2>(OttlParameter first, OttlParameter second, Func<T1, T2, object?> call) =>
+        Of([first, second], values => call((T1)values[0]!, (T2)values[1]!));
+
+    /// <summary>A function that also looks at the record, or at the clock.</summary>
+    public static OttlFunction OfRecord(OttlParameter[] parameters, Func<OttlRecord, object?[], object?> call) => new(
+        parameters, (record, arguments) =>
         {
-            var values = Array.ConvertAll(arguments, argument => argument.Get(record));
-            return Array.Find(values, value => value is OttlFault) ?? call(values);
+            var values = new object?[arguments.Length];
+            for (var i = 0; i < values.Length; i++)
+                if ((values[i] = arguments[i].Get(record)) is OttlFault fault) return fault;
+            return call(record, values);
         });
 
-    /// <returns>Why an argument cannot be right, whatever the records are; null where it can.</returns>
-    public string? Check(int position, OttlNode argument)
+    /// <summary>An editor that writes to its first argument.</summary>
+    /// <param name="change">Gives the new value or a fault; null where nothing changes.</param>
+    public static OttlFunction Editor(OttlParameter[] parameters, Func<object?[], object?> change)
     {
-        var parameter = Parameters[position];
-        if (IsEditor && position == 0 && !argument.CanSet) return "this cannot be written to";
-        if (parameter != OttlPatterns.Parameter || Verify is not null || !argument.IsConstant) return null;
-        if (argument.Constant is not string pattern) return "a pattern is a string";
-        return OttlPatterns.TryCompile(pattern, TakesGlob, out _, out var error)
-            ? null : $"the pattern is wrong: {error}";
-    }
-}
-
-/// <summary>Patterns that statements use, compiled once.</summary>
-internal static class OttlPatterns
-{
-    public const string Parameter = "pattern";
-
-    // Patterns may come out of records: their number is bounded.
-    private const int PatternsMax = 1000;
-
-    private static readonly ConcurrentDictionary<(string Text, bool IsGlob), GoRegex?> Known = new();
-
-    /// <param name="isGlob">It must match the whole text then.</param>
-    /// <returns>Null where it is no pattern.</returns>
-    public static GoRegex? Of(object? pattern, bool isGlob = false)
-    {
-        if (pattern is not string text) return null;
-        if (Known.TryGetValue((text, isGlob), out var known)) return known;
-        if (Known.Count >= PatternsMax) Known.Clear();
-        return Known[(text, isGlob)] = TryCompile(text, isGlob, out var regex, out _) ? regex : null;
+        var call = Of(parameters, change).Call;
+        return new([parameters[0] with { IsTarget = true }, .. parameters[1..]],
+            (record, arguments) => Write(record, arguments[0], call(record, arguments)));
     }
 
-    public static bool TryCompile(
-        string pattern, bool isGlob, [NotNullWhen(true)] out GoRegex? regex, out string error) => isGlob
-        ? GoRegex.TryCompileAnchored(OttlGlob.ToRegex(pattern), out regex, out error)
-        : GoRegex.TryCompile(pattern, out regex, out error);
-}
+    /// <summary>What has no value writes nothing.</summary>
+    public static OttlFault? Write(OttlRecord record, OttlNode target, object? value) =>
+        value is null or OttlFault ? (OttlFault?)value : target.Set(record, value);
 
-/// <summary>Names that stand for numbers.</summary>
-internal static class OttlConstants
-{
-    public static IReadOnlyDictionary<string, long> All { get; } = Make();
-
-    private static Dictionary<string, long> Make()
+    /// <summary>The node of a call.</summary>
+    public OttlNode Apply(OttlNode[] arguments)
     {
-        var all = new Dictionary<string, long>(StringComparer.Ordinal);
-        Add("SEVERITY_NUMBER_",
-            ["UNSPECIFIED", .. Enumerable.Range(1, SeverityLevel.Max).Select(number => SeverityLevel.Of(number)!)]);
-        Add("SPAN_KIND_", Array.ConvertAll(OttlField.SpanKinds, kind => kind.ToUpperInvariant()));
-        Add("STATUS_CODE_", ["UNSET", "OK", "ERROR"]);
-        Add("AGGREGATION_TEMPORALITY_", ["UNSPECIFIED", "DELTA", "CUMULATIVE"]);
-        Add("METRIC_DATA_TYPE_", ["NONE", "GAUGE", "SUM", "HISTOGRAM", "EXPONENTIAL_HISTOGRAM", "SUMMARY"]);
-        return all;
-
-        void Add(string prefix, string[] names)
-        {
-            for (var i = 0; i < names.Length; i++) all[prefix + names[i]] = i;
-        }
+        var call = new OttlNode(record => Call(record, arguments));
+        if (IsPure) call = call.Fold(arguments);
+        return IsBinary ? new OttlNode(call.Then(ToText).Get) { Bytes = call } : call;
     }
+
+    private static string ToText(object? bytes) => Encoding.UTF8.GetString((byte[])bytes!);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Weir.Routing.Expressions.Patterns;
+using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
@@ -12,39 +13,42 @@ internal static class OttlGrok
     private static readonly ConcurrentDictionary<(string Pattern, string Definitions, bool NamedOnly), Compiled> Known =
         new();
 
-    public static readonly OttlFunction Function = OttlFunction.Of(
-        ["target", OttlPatterns.Parameter, "named_captures_only", "pattern_definitions"], 2, Extract) with
+    public static OttlFunction Function => OttlFunction.Of(
+        [
+            Text("target"), Text("pattern"), Truth("named_captures_only").Or(false),
+            Texts("pattern_definitions").Or(new List<object?>()),
+        ], Extract) with
     {
-        // Definitions are read with the first record: they may be made of its attributes.
-        Verify = (_, arguments) => arguments[1].Constant is string pattern && arguments[3].IsConstant
-            ? Compile(pattern, "", namedOnly: false).Error : null,
+        Verify = arguments => arguments is
+            [_, { Constant: string pattern }, { Constant: bool namedOnly }, { Constant: string[] definitions }]
+            ? Find(pattern, definitions, namedOnly).Error : null,
     };
 
     private static object? Extract(object?[] values)
     {
-        if (values is not [string text, string pattern, var namedOnly, var own])
-            return new OttlFault("ExtractGrokPatterns takes a string and a pattern");
-        var definitions = own is List<object?> list ? string.Join('\n', list) : "";
-        var key = (pattern, definitions, namedOnly is true);
-        if (!Known.TryGetValue(key, out var compiled))
-        {
-            if (Known.Count >= PatternsMax) Known.Clear();
-            Known[key] = compiled = Compile(pattern, definitions, key.Item3);
-        }
-
+        var compiled = Find((string)values[1]!, (string[])values[3]!, values[2] is true);
         if (compiled.Pattern is null) return new OttlFault(compiled.Error!);
-        var found = new Dictionary<string, object?>(StringComparer.Ordinal);
-        return compiled.Pattern.TryMatch(text, found, out var error) ? found : new OttlFault(error);
+        var found = OttlValues.NewMap();
+        return compiled.Pattern.TryMatch((string)values[0]!, found, out var error) ? found : new OttlFault(error);
     }
 
-    /// <param name="definitions">One a line: <c>NAME=pattern</c>.</param>
-    private static Compiled Compile(string pattern, string definitions, bool namedOnly)
+    private static Compiled Find(string pattern, string[] definitions, bool namedOnly)
+    {
+        var key = (pattern, string.Join('\0', definitions), namedOnly);
+        if (Known.TryGetValue(key, out var known)) return known;
+        if (Known.Count >= PatternsMax) Known.Clear();
+        return Known[key] = Compile(pattern, definitions, namedOnly);
+    }
+
+    /// <param name="definitions">Each is <c>NAME=pattern</c>.</param>
+    private static Compiled Compile(string pattern, string[] definitions, bool namedOnly)
     {
         var own = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var definition in definitions.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var definition in definitions)
         {
             var split = definition.IndexOf('=', StringComparison.Ordinal);
-            if (split <= 0) return new Compiled(null, "a definition is no NAME=pattern");
+            if (split <= 0 || definition.AsSpan(0, split).Contains(':'))
+                return new Compiled(null, "a definition is no NAME=pattern");
             own[definition[..split]] = definition[(split + 1)..];
         }
 

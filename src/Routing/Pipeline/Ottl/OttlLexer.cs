@@ -15,7 +15,10 @@ internal enum OttlTokenKind : byte
 
 /// <param name="Text">Of a name or sign.</param>
 /// <param name="At">Its offset.</param>
-internal readonly record struct OttlToken(OttlTokenKind Kind, string Text, object? Value, int At);
+internal readonly record struct OttlToken(OttlTokenKind Kind, string Text, object? Value, int At)
+{
+    public bool IsSign(string sign) => Kind == OttlTokenKind.Sign && Text == sign;
+}
 
 /// <summary>Cuts a statement into tokens.</summary>
 internal sealed class OttlLexer(string text)
@@ -45,7 +48,8 @@ internal sealed class OttlLexer(string text)
         var start = _at;
         var first = text[_at];
         if (first == '"') return new OttlToken(OttlTokenKind.Literal, "", ReadText(), start);
-        if (char.IsAsciiDigit(first)) return new OttlToken(OttlTokenKind.Literal, "", ReadNumber(), start);
+        if (char.IsAsciiDigit(first) || (first == '.' && _at + 1 < text.Length && char.IsAsciiDigit(text[_at + 1])))
+            return new OttlToken(OttlTokenKind.Literal, "", ReadNumber(), start);
         if (char.IsAsciiLetter(first) || first == '_')
         {
             while (_at < text.Length && (char.IsAsciiLetterOrDigit(text[_at]) || text[_at] == '_')) _at++;
@@ -74,21 +78,35 @@ internal sealed class OttlLexer(string text)
                 continue;
             }
 
-            var escaped = text[_at + 1];
-            // Patterns are often written with one backslash where two are due.
-            value.Append(escaped switch
-            {
-                'n' => "\n",
-                't' => "\t",
-                'r' => "\r",
-                '"' or '\\' => escaped.ToString(),
-                _ => $"\\{escaped}",
-            });
-            _at += 2;
+            value.Append(ReadEscape());
         }
 
         if (_at++ >= text.Length) throw new OttlException($"the string at character {start + 1} does not end");
         return value.ToString();
+    }
+
+    /// <summary>As in Go. Patterns are often written with one backslash where two are due: <c>\d</c>, <c>\b</c> and
+    /// others that mean nothing in a string stay as they are.</summary>
+    private string ReadEscape()
+    {
+        var escaped = text[_at + 1];
+        var (start, digits, radix) = escaped switch
+        {
+            'x' => (_at + 2, 2, 16),
+            'u' => (_at + 2, 4, 16),
+            'U' => (_at + 2, 8, 16),
+            _ => (_at + 1, 3, 8),
+        };
+        if (char.IsAsciiLetterOrDigit(escaped) && start + digits <= text.Length && char.IsAsciiHexDigit(text[start])
+            && OttlNumbers.ParseWhole(text.AsSpan(start, digits), radix) is { } code && Rune.IsValid((uint)code))
+        {
+            _at = start + digits;
+            return char.ConvertFromUtf32((int)code);
+        }
+
+        _at += 2;
+        var known = "afnrtv\"\\".IndexOf(escaped, StringComparison.Ordinal);
+        return known >= 0 ? "\a\f\n\r\t\v\"\\".Substring(known, 1) : $"\\{escaped}";
     }
 
     private object ReadNumber()
@@ -108,6 +126,7 @@ internal sealed class OttlLexer(string text)
         var number = text.AsSpan(start, _at - start);
         if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var whole)) return whole;
         return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
-            ? value : throw new OttlException($"{number} at character {start + 1} is no number");
+            && double.IsFinite(value) ? value
+            : throw new OttlException($"{number} at character {start + 1} is no number");
     }
 }

@@ -1,40 +1,55 @@
 using Weir.Protocol.Otlp;
+using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
 namespace Weir.Routing.Pipeline.Ottl;
 
-/// <summary>Functions about metrics as a whole. Other records stay as they are.</summary>
+/// <summary>Functions about metrics as a whole.</summary>
 internal static class OttlMetrics
 {
     private const int PointsField = 1; // of what holds a metric's points
 
     private static readonly string[] Temporalities = ["unspecified", "delta", "cumulative"];
 
-    public static object? ConvertToGauge(OttlRecord record, OttlNode[] arguments)
+    public static OttlTable Editors => new()
+    {
+        ["convert_sum_to_gauge"] = OfMetric([], ConvertToGauge),
+        ["convert_gauge_to_sum"] = OfMetric(
+            [Choice("string_agg_temp|aggregation_temporality", Temporalities), Truth("monotonic|is_monotonic")],
+            ConvertToSum),
+    };
+
+    public static OttlTable Converters => new()
+    {
+        ["HasAttrKeyOnDatapoint"] = OfMetric([Text("key")], HasAttribute),
+        ["HasAttrOnDatapoint"] = OfMetric([Text("key"), Text("expected_val|value")], HasAttribute),
+    };
+
+    private static OttlFunction OfMetric(OttlParameter[] parameters, Func<OttlRecord, object?[], object?> call) =>
+        OttlFunction.OfRecord(parameters, call) with { Contexts = [OttlContext.Metric, OttlContext.DataPoint] };
+
+    private static object? ConvertToGauge(OttlRecord record, object?[] values)
     {
         if (record.PointsField == OttlField.Sum) MovePoints(record, OttlField.Gauge);
         return null;
     }
 
-    public static object? ConvertToSum(OttlRecord record, OttlNode[] arguments)
+    private static object? ConvertToSum(OttlRecord record, object?[] values)
     {
-        var temporality = Array.IndexOf(Temporalities, arguments[0].Get(record));
-        if (temporality < 0) return new OttlFault("a temporality is delta or cumulative");
         if (record.PointsField != OttlField.Gauge) return null;
         var sum = MovePoints(record, OttlField.Sum);
-        sum.SetVarint(2, (ulong)temporality);
-        sum.SetVarint(3, arguments[1].Get(record) is true ? 1UL : 0);
+        sum.SetVarint(2, (ulong)Array.IndexOf(Temporalities, (string)values[0]!));
+        sum.SetVarint(3, values[1] is true ? 1UL : 0);
         return null;
     }
 
     /// <summary>Whether a point has the attribute, with the value where one is given.</summary>
-    public static object? HasAttribute(OttlRecord record, OttlNode[] arguments)
+    private static object? HasAttribute(OttlRecord record, object?[] values)
     {
-        if (record.PointsField == 0 || arguments[0].Get(record) is not string key) return false;
+        if (record.PointsField == 0) return false;
         var field = OttlField.PointAttributesField(record.PointsField);
-        var wanted = arguments.Length > 1 ? arguments[1].Get(record) : null;
         return record.Item.Message(record.PointsField)?.Messages(PointsField).Any(point =>
-            new OtlpAttributes(point, field).Get(key) is { } own
-            && (wanted is null || OttlText.Of(own).Equals(wanted))) == true;
+            new OtlpAttributes(point, field).Get((string)values[0]!) is { } own
+            && (values is not [_, string wanted] || OttlText.Of(own) == wanted)) == true;
     }
 
     /// <returns>What holds them now.</returns>

@@ -1,89 +1,90 @@
-using Weir.Protocol.Otlp;
-
 namespace Weir.Routing.Pipeline.Ottl;
 
 /// <summary>Comparisons and arithmetic, by the rules of OTTL.</summary>
 internal static class OttlOperators
 {
+    private static readonly OttlFault ByZero = new("a division by zero");
+
     /// <returns>A bool, or a fault. Of values of different types only <c>!=</c> is true.</returns>
     public static object Compare(string sign, object? left, object? right)
     {
-        if (left is OttlFault) return left;
-        if (right is OttlFault) return right;
-        if (OrderOf(left, right) is { } order)
+        if ((left as OttlFault ?? right as OttlFault) is { } fault) return fault;
+        if (sign is "==" or "!=") return AreEqual(left, right) == (sign == "==");
+        return OrderOf(left, right) is { } order && sign switch
         {
-            return sign switch
-            {
-                "==" => order == 0,
-                "!=" => order != 0,
-                "<" => order < 0,
-                ">" => order > 0,
-                "<=" => order <= 0,
-                _ => order >= 0,
-            };
-        }
-
-        var areEqual = AreEqual(left, right);
-        return sign switch
-        {
-            "==" or "<=" or ">=" => areEqual,
-            "!=" => !areEqual,
-            _ => false,
+            "<" => order < 0,
+            ">" => order > 0,
+            "<=" => order <= 0,
+            _ => order >= 0,
         };
     }
 
-    /// <returns>A number, or a fault. A division of whole numbers drops the rest.</returns>
-    public static object Calculate(string sign, object? left, object? right)
+    /// <summary>An integer and a float can be equal, but not within lists and maps.</summary>
+    public static bool AreEqual(object? left, object? right) => (left, right) switch
     {
-        if (left is OttlFault fault) return fault;
-        if (right is OttlFault other) return other;
-        switch (left, right)
-        {
-            case (long a, long b):
-                if (sign == "/" && b == 0) return new OttlFault("a division by zero");
-                return sign switch { "+" => a + b, "-" => a - b, "*" => a * b, _ => b == -1 ? -a : a / b };
-            case (double a, double b):
-                return sign switch { "+" => a + b, "-" => a - b, "*" => a * b, _ => a / b };
-            case (0L, double b) when sign == "-": // a minus before a number
-                return -b;
-            default:
-                return new OttlFault($"{NameOf(left)} {sign} {NameOf(right)} is not possible");
-        }
+        (string a, string b) => a == b,
+        (List<object?> a, List<object?> b) => a.Count == b.Count && a.Zip(b, AreSame).All(same => same),
+        (Dictionary<string, object?> a, Dictionary<string, object?> b) => a.Count == b.Count
+            && a.All(pair => b.TryGetValue(pair.Key, out var other) && AreSame(pair.Value, other)),
+        _ => OrderOf(left, right) == 0,
+    };
+
+    /// <summary>In the order of their UTF-8, in which characters of two UTF-16 units come last.</summary>
+    public static int CompareTexts(string left, string right)
+    {
+        var at = left.AsSpan().CommonPrefixLength(right);
+        if (at == left.Length || at == right.Length) return left.Length - right.Length;
+        var (a, b) = (char.IsSurrogate(left[at]), char.IsSurrogate(right[at]));
+        return a == b ? left[at] - right[at] : a.CompareTo(b);
     }
 
-    public static string NameOf(object? value) => value switch
+    /// <returns>A value, or a fault. A division of integers drops the rest.</returns>
+    public static object Calculate(string sign, object? left, object? right) => (left, sign, right) switch
     {
-        null => "nil",
-        string => "a string",
-        long => "an integer",
-        double => "a float",
-        bool => "a boolean",
-        OttlTime => "a time",
-        byte[] => "bytes",
-        IReadOnlyDictionary<string, object?> => "a map",
-        _ => "a list",
+        (OttlFault fault, _, _) => fault,
+        (_, _, OttlFault fault) => fault,
+        (long or double, "/", 0L or 0.0) => ByZero,
+        (long a, _, long b) => sign switch { "+" => a + b, "-" => a - b, "*" => a * b, _ => b == -1 ? -a : a / b },
+        (long a, _, double b) => OfFloats(sign, a, b),
+        (double a, _, long b) => OfFloats(sign, a, b),
+        (double a, _, double b) => OfFloats(sign, a, b),
+        (OttlTime a, "-", OttlTime b) =>
+            new OttlDuration(long.CreateSaturating((Int128)a.UnixNanoseconds - b.UnixNanoseconds)),
+        (OttlTime a, "+", OttlDuration b) => a.Add(b.Nanoseconds),
+        (OttlTime a, "-", OttlDuration b) => a.Add(-(Int128)b.Nanoseconds),
+        (OttlDuration a, "+", OttlTime b) => b.Add(a.Nanoseconds),
+        (OttlDuration a, "+", OttlDuration b) => new OttlDuration(a.Nanoseconds + b.Nanoseconds),
+        (OttlDuration a, "-", OttlDuration b) => new OttlDuration(a.Nanoseconds - b.Nanoseconds),
+        _ => (object)new OttlFault($"{OttlValues.NameOf(left)} {sign} {OttlValues.NameOf(right)} is not possible"),
     };
+
+    public static object? Negate(object? value) => value switch
+    {
+        long number => -number,
+        double number => -number,
+        _ => OttlValues.Expected("a number behind the minus", value),
+    };
+
+    private static double OfFloats(string sign, double a, double b) =>
+        sign switch { "+" => a + b, "-" => a - b, "*" => a * b, _ => a / b };
+
+    private static bool AreSame(object? left, object? right) =>
+        left is long == right is long && AreEqual(left, right);
 
     /// <returns>Null for what has no order.</returns>
     private static int? OrderOf(object? left, object? right) => (left, right) switch
     {
+        (null, null) => 0,
+        (double.NaN, _) or (_, double.NaN) => null,
+        (bool a, bool b) => a.CompareTo(b),
         (long a, long b) => a.CompareTo(b),
         (double a, double b) => a.CompareTo(b),
         (long a, double b) => ((double)a).CompareTo(b),
         (double a, long b) => a.CompareTo(b),
-        (string a, string b) => string.CompareOrdinal(a, b),
+        (string a, string b) => CompareTexts(a, b),
         (OttlTime a, OttlTime b) => a.UnixNanoseconds.CompareTo(b.UnixNanoseconds),
+        (OttlDuration a, OttlDuration b) => a.Nanoseconds.CompareTo(b.Nanoseconds),
         (byte[] a, byte[] b) => a.AsSpan().SequenceCompareTo(b),
         _ => null,
-    };
-
-    private static bool AreEqual(object? left, object? right) => (left, right) switch
-    {
-        (null, null) => true,
-        (bool a, bool b) => a == b,
-        (IReadOnlyDictionary<string, object?>, IReadOnlyDictionary<string, object?>)
-            or (IReadOnlyList<object?>, IReadOnlyList<object?>) =>
-            OtlpValueJson.Write(left) == OtlpValueJson.Write(right),
-        _ => false,
     };
 }

@@ -6,10 +6,14 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <param name="context">Whose fields paths name that do not say it.</param>
 internal sealed class OttlParser(string text, OttlContext context)
 {
+    /// <summary>Of expressions within each other, and of keys behind each other: each takes stack.</summary>
+    private const int DepthMax = 64;
+
     private static readonly string[] Comparisons = ["==", "!=", "<", ">", "<=", ">="];
 
     private readonly List<OttlToken> _tokens = new OttlLexer(text).Read();
     private int _at;
+    private int _depth;
 
     private OttlToken Next => _tokens[_at];
 
@@ -18,99 +22,75 @@ internal sealed class OttlParser(string text, OttlContext context)
     {
         var name = Take();
         if (name.Kind != OttlTokenKind.Name) throw Fault("a statement begins with a function such as set(…)", name);
-        if (!OttlEditors.All.TryGetValue(name.Text, out var editor))
-            throw Unknown(name, OttlEditors.All.Keys);
-        var arguments = ReadArguments(name, editor);
-        var where = TrySkip("where") ? ReadOr() : null;
+        var edit = ReadCall(name, OttlEditors.All);
+        var where = TrySkip("where") ? ReadTruth(ReadOr) : OttlNode.Of(true);
         ExpectEnd();
-        return new OttlStatement(text, record =>
+        return new OttlStatement(text, record => where.Get(record) switch
         {
-            var holds = where?.Get(record) ?? where is null;
-            return holds is true ? editor.Call(record, arguments) : holds as OttlFault;
+            true => edit.Get(record),
+            var other => other,
         });
     }
 
     /// <exception cref="OttlException">Likewise.</exception>
     public OttlNode ReadCondition()
     {
-        var condition = ReadOr();
+        var condition = ReadTruth(ReadOr);
         ExpectEnd();
         return condition;
     }
 
-    private OttlNode ReadOr()
-    {
-        var left = ReadAnd();
-        while (TrySkip("or"))
-        {
-            var (first, second) = (left, ReadAnd());
-            left = new OttlNode(record => first.Get(record) switch
-            {
-                true => true,
-                OttlFault fault => fault,
-                _ => second.Get(record),
-            });
-        }
+    private OttlNode ReadOr() => ReadJunction("or", ReadAnd);
 
-        return left;
+    private OttlNode ReadAnd() => ReadJunction("and", ReadNot);
+
+    private OttlNode ReadJunction(string word, Func<OttlNode> read)
+    {
+        var (start, first) = (Next, read());
+        if (!TrySkip(word)) return first;
+        List<OttlNode> truths = [TruthOf(first, start)];
+        do truths.Add(ReadTruth(read));
+        while (TrySkip(word));
+        return OttlExpressions.Junction(truths, decisive: word == "or");
     }
 
-    private OttlNode ReadAnd()
-    {
-        var left = ReadNot();
-        while (TrySkip("and"))
-        {
-            var (first, second) = (left, ReadNot());
-            left = new OttlNode(record => first.Get(record) switch
-            {
-                true => second.Get(record),
-                OttlFault fault => fault,
-                _ => false,
-            });
-        }
+    private OttlNode ReadNot() =>
+        TrySkip("not") ? OttlExpressions.Not(ReadDeeper(() => ReadTruth(ReadNot))) : ReadComparison();
 
-        return left;
+    private OttlNode ReadTruth(Func<OttlNode> read)
+    {
+        var start = Next;
+        return TruthOf(read(), start);
     }
 
-    private OttlNode ReadNot()
-    {
-        if (!TrySkip("not")) return ReadComparison();
-        var inner = ReadNot();
-        return new OttlNode(record => inner.Get(record) switch
-        {
-            OttlFault fault => fault,
-            true => false,
-            _ => true,
-        });
-    }
+    private OttlNode TruthOf(OttlNode node, OttlToken start) => node is { IsConstant: true, Constant: not bool }
+        ? throw Fault($"{OttlValues.NameOf(node.Constant)} is no condition", start) : OttlExpressions.Truth(node);
 
     private OttlNode ReadComparison()
     {
         var left = ReadSum();
-        if (Next.Kind != OttlTokenKind.Sign || !Comparisons.Contains(Next.Text)) return left;
-        var sign = Take().Text;
-        var right = ReadSum();
-        return new OttlNode(record => OttlOperators.Compare(sign, left.Get(record), right.Get(record)));
+        return Array.Exists(Comparisons, Next.IsSign) ? OttlExpressions.Comparison(left, Take().Text, ReadSum()) : left;
     }
 
-    private OttlNode ReadSum()
+    private OttlNode ReadSum() => ReadCalculation("+", "-", ReadProduct);
+
+    private OttlNode ReadProduct() => ReadCalculation("*", "/", () => ReadDeeper(ReadValue));
+
+    private OttlNode ReadCalculation(string one, string other, Func<OttlNode> read)
     {
-        var left = ReadProduct();
-        while (Next is { Kind: OttlTokenKind.Sign, Text: "+" or "-" })
-            left = Calculate(left, Take().Text, ReadProduct());
-        return left;
+        var first = read();
+        var rest = new List<(string, OttlNode)>();
+        while (Next.IsSign(one) || Next.IsSign(other)) rest.Add((Take().Text, read()));
+        return rest.Count == 0 ? first : OttlExpressions.Calculation(first, rest);
     }
 
-    private OttlNode ReadProduct()
+    private OttlNode ReadDeeper(Func<OttlNode> read)
     {
-        var left = ReadValue();
-        while (Next is { Kind: OttlTokenKind.Sign, Text: "*" or "/" })
-            left = Calculate(left, Take().Text, ReadValue());
-        return left;
+        if (++_depth > DepthMax) throw Fault($"more than {DepthMax} expressions are within each other", Next);
+        var node = read();
+        _depth--;
+        return node;
     }
-
-    private static OttlNode Calculate(OttlNode left, string sign, OttlNode right) =>
-        new(record => OttlOperators.Calculate(sign, left.Get(record), right.Get(record)));
 
     private OttlNode ReadValue()
     {
@@ -119,13 +99,16 @@ internal sealed class OttlParser(string text, OttlContext context)
         {
             case { Kind: OttlTokenKind.Literal }: return OttlNode.Of(token.Value);
             case { Kind: OttlTokenKind.Name }: return ReadNamed(token);
-            case { Kind: OttlTokenKind.Sign, Text: "-" }: return Calculate(OttlNode.Of(0L), "-", ReadValue());
-            case { Kind: OttlTokenKind.Sign, Text: "(" }:
+            case { Text: "+" }: return ReadDeeper(ReadValue);
+            case { Text: "-" }:
+                var number = ReadDeeper(ReadValue);
+                return new OttlNode(record => OttlOperators.Negate(number.Get(record))).Fold([number]);
+            case { Text: "(" }:
                 var inner = ReadOr();
                 Expect(")");
                 return inner;
-            case { Kind: OttlTokenKind.Sign, Text: "[" }: return ReadList();
-            case { Kind: OttlTokenKind.Sign, Text: "{" }: return ReadMap();
+            case { Text: "[" }: return OttlExpressions.List(ReadAll("]", ReadOr));
+            case { Text: "{" }: return OttlExpressions.Map(ReadAll("}", ReadPair));
             default: throw Fault("a value is missing", token);
         }
     }
@@ -135,14 +118,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         if (name.Text == "true") return OttlNode.Of(true);
         if (name.Text == "false") return OttlNode.Of(false);
         if (name.Text == "nil") return OttlNode.Of(null);
-        if (Next is { Kind: OttlTokenKind.Sign, Text: "(" })
-        {
-            if (!OttlConverters.All.TryGetValue(name.Text, out var converter))
-                throw Unknown(name, OttlConverters.All.Keys);
-            var arguments = ReadArguments(name, converter);
-            return OttlPaths.WithKeys(new OttlNode(record => converter.Call(record, arguments)), ReadKeys());
-        }
-
+        if (Next.IsSign("(")) return OttlKeys.OfValue(ReadCall(name, OttlConverters.All), ReadKeys());
         if (OttlConstants.All.TryGetValue(name.Text, out var constant)) return OttlNode.Of(constant);
         var parts = new List<OttlPathPart> { new(name.Text, ReadKeys()) };
         while (TrySkipSign("."))
@@ -152,89 +128,91 @@ internal sealed class OttlParser(string text, OttlContext context)
             parts.Add(new OttlPathPart(part.Text, ReadKeys()));
         }
 
-        try
-        {
-            return OttlPaths.Find(parts, context);
-        }
-        catch (OttlException fault)
-        {
-            throw Fault(fault.Message, name);
-        }
+        return At(name, () => OttlPaths.Find(parts, context));
     }
 
-    private List<OttlNode> ReadKeys()
+    private OttlNode[] ReadKeys()
     {
         var keys = new List<OttlNode>();
         while (TrySkipSign("["))
         {
-            keys.Add(ReadSum());
+            var (start, key) = (Next, ReadSum());
+            if (key is { IsConstant: true, Constant: not (string or long) })
+                throw Fault("a key is a string or an integer", start);
+            if (keys.Count == DepthMax) throw Fault($"there are more than {DepthMax} keys", start);
+            keys.Add(key);
             Expect("]");
         }
 
-        return keys;
+        return [.. keys];
     }
 
-    private OttlNode ReadList()
+    /// <summary>Of a list or a map. Commas may be left out, and one may follow the last element.</summary>
+    private List<T> ReadAll<T>(string end, Func<T> read)
     {
-        var elements = new List<OttlNode>();
-        while (!TrySkipSign("]"))
+        var elements = new List<T>();
+        while (!TrySkipSign(end))
         {
-            if (elements.Count > 0) Expect(",");
-            elements.Add(ReadOr());
+            if (Next.Kind == OttlTokenKind.End || Next.IsSign(")")) throw Fault($"{end} is missing", Next);
+            elements.Add(read());
+            TrySkipSign(",");
         }
 
-        return new OttlNode(record =>
-        {
-            var list = elements.ConvertAll(element => OttlTime.Stored(element.Get(record)));
-            return list.Find(element => element is OttlFault) ?? list;
-        });
+        return elements;
     }
 
-    private OttlNode ReadMap()
+    private (string Key, OttlNode Node) ReadPair()
     {
-        var pairs = new List<(string Key, OttlNode Value)>();
-        while (!TrySkipSign("}"))
-        {
-            if (pairs.Count > 0) Expect(",");
-            var key = Take();
-            if (key.Value is not string name) throw Fault("a key of a map is a string", key);
-            Expect(":");
-            pairs.Add((name, ReadOr()));
-        }
-
-        return new OttlNode(record =>
-        {
-            var map = new Dictionary<string, object?>(StringComparer.Ordinal);
-            foreach (var (key, value) in pairs) map[key] = OttlTime.Stored(value.Get(record));
-            return map.Values.FirstOrDefault(value => value is OttlFault) ?? map;
-        });
+        var key = Take();
+        if (key.Value is not string name) throw Fault("a key of a map is a string", key);
+        Expect(":");
+        return (name, ReadOr());
     }
 
-    private OttlNode[] ReadArguments(OttlToken name, OttlFunction function)
+    private OttlNode ReadCall(OttlToken name, IReadOnlyDictionary<string, OttlFunction> functions)
     {
-        var arguments = new OttlNode?[function.Parameters.Length];
+        var function = Find(name, functions);
+        if (function.Contexts is { } contexts && !contexts.Contains(context))
+            throw Fault($"{name.Text} needs the context {OttlContexts.NameOf(contexts[0])}", name);
+        var parameters = function.Parameters;
+        var given = new OttlNode?[parameters.Length];
         Expect("(");
         for (var position = 0; !TrySkipSign(")"); position++)
         {
-            if (position > 0) Expect(",");
-            var at = position;
-            var start = Next;
-            if (start.Kind == OttlTokenKind.Name && _tokens[_at + 1] is { Kind: OttlTokenKind.Sign, Text: "=" })
+            if (position > 0) Expect(Next.Kind == OttlTokenKind.End ? ")" : ",");
+            var (at, start) = (position, Next);
+            if (start.Kind == OttlTokenKind.Name && _tokens[_at + 1].IsSign("="))
             {
-                at = Array.IndexOf(function.Parameters, start.Text);
+                at = Array.FindIndex(parameters, parameter => parameter.IsNamed(start.Text));
                 _at += 2;
             }
+            else if (at < given.Length && given[at] is not null)
+                throw Fault($"{parameters[at].Name} is given twice", start);
 
-            if (at < 0 || at >= arguments.Length)
-                throw Fault($"{name.Text} takes {string.Join(", ", function.Parameters)}", start);
-            arguments[at] = ReadOr();
-            if (function.Check(at, arguments[at]!) is { } problem) throw Fault(problem, start);
+            if (at < 0 || at >= given.Length)
+            {
+                var names = string.Join(", ", parameters.Select(parameter => parameter.Name).DefaultIfEmpty("nothing"));
+                throw Fault($"{name.Text} takes {names}", start);
+            }
+
+            var argument = parameters[at].IsFunction ? OttlNode.Of(Find(Take(), OttlConverters.All)) : ReadOr();
+            given[at] = At(start, () => parameters[at].Bind(argument));
         }
 
-        for (var i = 0; i < function.Required; i++)
-            if (arguments[i] is null) throw Fault($"{name.Text} needs {function.Parameters[i]}", name);
-        OttlNode[] all = [.. arguments.Select(argument => argument ?? OttlNode.Of(null))];
-        return function.Verify?.Invoke(context, all) is { } fault ? throw Fault(fault, name) : all;
+        OttlNode[] arguments =
+        [
+            .. parameters.Select((parameter, at) =>
+                given[at] ?? parameter.Default ?? throw Fault($"{name.Text} needs {parameter.Name}", name)),
+        ];
+        return function.Verify?.Invoke(arguments) is { } fault ? throw Fault(fault, name) : function.Apply(arguments);
+    }
+
+    private OttlFunction Find(OttlToken name, IReadOnlyDictionary<string, OttlFunction> functions)
+    {
+        if (name.Kind != OttlTokenKind.Name) throw Fault("the name of a function is missing", name);
+        if (functions.TryGetValue(name.Text, out var function)) return function;
+        var hint = Suggestion.DidYouMean(name.Text, functions.Keys);
+        throw Fault($"the function {name.Text} is not supported{(hint is null ? "" : $" ({hint})")}", name);
     }
 
     private OttlToken Take() => Next.Kind == OttlTokenKind.End ? Next : _tokens[_at++];
@@ -248,7 +226,7 @@ internal sealed class OttlParser(string text, OttlContext context)
 
     private bool TrySkipSign(string sign)
     {
-        if (Next.Kind != OttlTokenKind.Sign || Next.Text != sign) return false;
+        if (!Next.IsSign(sign)) return false;
         _at++;
         return true;
     }
@@ -263,10 +241,17 @@ internal sealed class OttlParser(string text, OttlContext context)
         if (Next.Kind != OttlTokenKind.End) throw Fault("nothing may follow here", Next);
     }
 
-    private OttlException Unknown(OttlToken name, IEnumerable<string> known)
+    /// <summary>Adds the place to what others find wrong.</summary>
+    private OttlNode At(OttlToken token, Func<OttlNode> make)
     {
-        var hint = Suggestion.DidYouMean(name.Text, known);
-        return Fault($"the function {name.Text} is not supported{(hint is null ? "" : $" ({hint})")}", name);
+        try
+        {
+            return make();
+        }
+        catch (OttlException fault)
+        {
+            throw Fault(fault.Message, token);
+        }
     }
 
     private OttlException Fault(string problem, OttlToken token) =>

@@ -38,11 +38,16 @@ public sealed class OttlRecord
     /// <summary>The data point or the event of a span.</summary>
     internal OtlpMessage Part { get; set; } = new();
 
+    /// <summary>The place of the event among those of its span.</summary>
+    internal int EventIndex { get; set; }
+
     /// <summary>The metric's field that holds its points.</summary>
     internal int PointsField { get; set; }
 
     /// <summary>What statements keep for each other while they look at this record.</summary>
     internal Dictionary<string, object?> Cache => _cache ??= new(StringComparer.Ordinal);
+
+    internal void ReplaceCache(Dictionary<string, object?> map) => _cache = new(map, StringComparer.Ordinal);
 
     internal void ForgetCache() => _cache = null;
 
@@ -58,34 +63,3 @@ public sealed class OttlRecord
 
 /// <summary>A statement or condition that cannot be understood.</summary>
 public sealed class OttlException(string message) : Exception(message);
-
-/// <summary>What an expression comes to where it has no value for this record: a text that is no JSON, for
-/// example.</summary>
-internal sealed record OttlFault(string Text);
-
-/// <summary>A point in time.</summary>
-internal readonly record struct OttlTime(long UnixNanoseconds)
-{
-    /// <summary>A value as records can hold it: they have no times, and get nanoseconds since the Unix epoch.</summary>
-    public static object? Stored(object? value) => value is OttlTime time ? time.UnixNanoseconds : value;
-}
-
-/// <summary>A part of a statement that has a value.</summary>
-/// <param name="get">Gives null, string, bool, long, double, byte[], a list, a map, an <see cref="OttlTime"/> or an
-/// <see cref="OttlFault"/>.</param>
-/// <param name="set">Null where it cannot be written.</param>
-internal sealed class OttlNode(Func<OttlRecord, object?> get, Action<OttlRecord, object?>? set = null)
-{
-    /// <summary>Of a literal.</summary>
-    public object? Constant { get; private init; }
-
-    public bool IsConstant { get; private init; }
-
-    public bool CanSet => set is not null;
-
-    public static OttlNode Of(object? constant) => new(_ => constant) { Constant = constant, IsConstant = true };
-
-    public object? Get(OttlRecord record) => get(record);
-
-    public void Set(OttlRecord record, object? value) => set!(record, value);
-}

@@ -17,26 +17,23 @@ internal static class OttlSpanName
     private const int MinorMin = 37; // of version 1, the first that the collector takes
 
     /// <summary><c>set_semconv_span_name</c>, with the attribute that keeps the name from before.</summary>
-    public static readonly OttlFunction Function = new(["semconv_version", "original_span_name_attribute"], 1, Set)
-    {
-        Verify = (context, arguments) =>
-        {
-            if (context != OttlContext.Span) return "it names spans: use it in the context span";
-            return arguments[0].Constant is string version && IsKnown(version)
-                ? null : $"the version of the conventions is missing: from \"1.{MinorMin}.0\" on";
-        },
-    };
+    public static OttlFunction Function => OttlFunction.OfRecord(
+        [
+            OttlParameter.Text("semconv_version", version => IsKnown(version) ? version
+                : new OttlFault($"the version of the conventions is missing: from \"1.{MinorMin}.0\" on")),
+            OttlParameter.Text("original_span_name_attribute").Or(""),
+        ], Set) with { Contexts = [OttlContext.Span] };
 
     private static bool IsKnown(string version) =>
         version.Split('.') is ["1", var minor, _] && int.TryParse(minor, out var number) && number >= MinorMin;
 
-    private static object? Set(OttlRecord record, OttlNode[] arguments)
+    private static object? Set(OttlRecord record, object?[] values)
     {
         var span = record.Item;
         var attributes = new OtlpAttributes(span, AttributesField);
         var name = NameOf((int)span.Number(KindField), attributes);
         if (name.Length == 0 || span.IsText(NameField, name)) return null;
-        if (arguments[1].Get(record) is string { Length: > 0 } kept) attributes.Set(kept, span.Text(NameField));
+        if (values[1] is string { Length: > 0 } kept) attributes.Set(kept, span.Text(NameField));
         span.SetText(NameField, name);
         return null;
     }

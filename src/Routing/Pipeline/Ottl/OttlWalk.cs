@@ -42,13 +42,20 @@ public sealed class OttlWalk(OtlpSignal signal, TimeProvider? time = null)
             if (signal == OtlpSignal.Metrics) record.PointsField = OttlField.PointsFieldOf(item);
             if (context == OttlContext.SpanEvent)
             {
-                item.RemoveAll(EventsField, one => IsPartRemoved(one, 0));
+                record.EventIndex = -1;
+                item.RemoveAll(EventsField, IsEventRemoved);
                 return false; // a span without events is one
             }
 
             if (context != OttlContext.DataPoint) return IsRemoved(CountOf(item));
             return item.Message(record.PointsField) is { } points
                 && points.RemoveAll(PointsField, point => IsPartRemoved(point, 1)) > 0 && !points.Has(PointsField);
+        }
+
+        bool IsEventRemoved(OtlpMessage one)
+        {
+            record.EventIndex++;
+            return IsPartRemoved(one, 0);
         }
 
         bool IsPartRemoved(OtlpMessage part, int count)

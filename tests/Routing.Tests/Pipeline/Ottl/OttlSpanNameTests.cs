@@ -43,7 +43,7 @@ public sealed class OttlSpanNameTests
     }
 
     [Theory]
-    [InlineData(OttlContext.Log, "1.37.0", "it names spans: use it in the context span")]
+    [InlineData(OttlContext.Log, "1.37.0", "set_semconv_span_name needs the context span")]
     [InlineData(OttlContext.Span, "1.20.0", "the version of the conventions is missing: from \"1.37.0\" on")]
     public void Where_it_cannot_work_it_is_refused(OttlContext context, string version, string message)
     {

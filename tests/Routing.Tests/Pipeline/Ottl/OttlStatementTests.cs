@@ -10,6 +10,7 @@ public sealed class OttlStatementTests
     [
         "set(", "attributes", "[\"a\"]", ",", ")", " where ", " and ", "not ", "==", "nil", "1.5", "\"", "(", "[", "{",
         "Concat", "body", "replace_pattern(", "-", "0x1", "resource.", "*", "IsMatch(",
+        "\\", "\\u", "\\1", ".", "}", ":", "target=", "cache", "Time(", "SHA1", "1e",
     ];
 
     [Theory]
@@ -25,7 +26,7 @@ public sealed class OttlStatementTests
     [InlineData("""set(attributes["b"]["c"], "x")""", """{"a":"1","b":{"c":"x"}}""")]
     [InlineData("""set(attributes["b"], Concat([attributes["a"], 2, "c"], "-"))""", """{"a":"1","b":"1-2-c"}""")]
     [InlineData("""set(attributes["b"], ConvertCase("HTTPStatus code", "snake"))""",
-        """{"a":"1","b":"httpstatus_code"}""")]
+        """{"a":"1","b":"http_status_code"}""")]
     [InlineData("""set(attributes["b"], Int("12"))""", """{"a":"1","b":12}""")]
     [InlineData("""set(attributes["b"], Int(2.9))""", """{"a":"1","b":2}""")]
     [InlineData("""set(attributes["b"], Double("1.5"))""", """{"a":"1","b":1.5}""")]
@@ -35,7 +36,7 @@ public sealed class OttlStatementTests
     [InlineData("""set(attributes["b"], Len("größe"))""", """{"a":"1","b":7}""")]
     [InlineData("""set(attributes["b"], SHA256("a"))""",
         """{"a":"1","b":"ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"}""")]
-    [InlineData("""set(attributes["b"], UnixSeconds(Time("2024-01-02", "%Y-%m-%d")))""",
+    [InlineData("""set(attributes["b"], UnixSeconds(Time("2024-01-02", "%Y-%m-%d", "UTC")))""",
         """{"a":"1","b":1704153600}""")]
     [InlineData("""set(attributes["b"], severity_number) where severity_number >= SEVERITY_NUMBER_INFO""",
         """{"a":"1","b":9}""")]
@@ -71,7 +72,6 @@ public sealed class OttlStatementTests
     [InlineData("""replace_match(attributes["a"], "?", "<$1>")""", """{"a":"<$1>"}""")]
     [InlineData("""replace_match(attributes["a"], "[!0-9]*", "x")""", """{"a":"1"}""")]
     [InlineData("""replace_all_matches(attributes, "{1,two}", "x")""", """{"a":"x"}""")]
-    [InlineData("""convert_sum_to_gauge()""", """{"a":"1"}""")]
     [InlineData("""truncate_all(attributes, 0)""", """{"a":""}""")]
     [InlineData("""limit(attributes, 0, [])""", "{}")]
     [InlineData("""append(attributes["a"], "2")""", """{"a":["1","2"]}""")]
@@ -118,7 +118,7 @@ public sealed class OttlStatementTests
     [InlineData("set(nothing, 1)", "nothing is no field of log that Weir knows, at character 5")]
     [InlineData("replace_pattern(body, \"(\", \"\")", "the pattern is wrong")]
     [InlineData("replace_match(body, \"{a\", \"\")", "the pattern is wrong")]
-    [InlineData("set(body, Decode(body, \"klingon\"))", "\"klingon\" is no encoding that Weir knows, at character 11")]
+    [InlineData("set(body, Decode(body, \"klingon\"))", "this is no encoding that Weir knows, at character 24")]
     [InlineData("set(body, ExtractGrokPatterns(body, \"%{NO}\"))", "the pattern is wrong: there is no pattern NO")]
     [InlineData("set(body, \"x)", "the string at character 11 does not end")]
     [InlineData("set(body, 1) when true", "nothing may follow here, at character 14")]
@@ -152,7 +152,7 @@ public sealed class OttlStatementTests
 
         new OttlWalk(OtlpSignal.Logs).ForEach(request, OttlContext.Log, record => faults.Add(statement.Run(record)));
 
-        Assert.Equal(["the text is no JSON"], faults);
+        Assert.Equal(["the text is no JSON object or list"], faults);
         Assert.Single(OtlpValue.ReadMap(RecordOf(request), 6));
     }
 

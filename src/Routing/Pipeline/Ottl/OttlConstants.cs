@@ -1,0 +1,27 @@
+using Weir.Protocol.Otlp;
+
+namespace Weir.Routing.Pipeline.Ottl;
+
+/// <summary>Names that stand for numbers.</summary>
+internal static class OttlConstants
+{
+    public static IReadOnlyDictionary<string, long> All { get; } = Make();
+
+    private static Dictionary<string, long> Make()
+    {
+        var all = new Dictionary<string, long>(StringComparer.Ordinal);
+        Add("SEVERITY_NUMBER_",
+            ["UNSPECIFIED", .. Enumerable.Range(1, SeverityLevel.Max).Select(number => SeverityLevel.Of(number)!)]);
+        Add("SPAN_KIND_", Array.ConvertAll(OttlField.SpanKinds, kind => kind.ToUpperInvariant()));
+        Add("STATUS_CODE_", ["UNSET", "OK", "ERROR"]);
+        Add("AGGREGATION_TEMPORALITY_", ["UNSPECIFIED", "DELTA", "CUMULATIVE"]);
+        Add("METRIC_DATA_TYPE_", ["NONE", "GAUGE", "SUM", "HISTOGRAM", "EXPONENTIAL_HISTOGRAM", "SUMMARY"]);
+        Add("FLAG_", ["NONE", "NO_RECORDED_VALUE"]);
+        return all;
+
+        void Add(string prefix, string[] names)
+        {
+            for (var i = 0; i < names.Length; i++) all[prefix + names[i]] = i;
+        }
+    }
+}

@@ -1,0 +1,161 @@
+using System.Buffers.Binary;
+using Weir.Protocol.Otlp;
+using Weir.Protocol.Protobuf;
+
+namespace Weir.Routing.Pipeline.Ottl;
+
+/// <summary>How a field's value is read and written.</summary>
+internal enum OttlForm : byte
+{
+    Text,
+
+    /// <summary>The number of a name, such as a severity.</summary>
+    Integer,
+
+    /// <summary>Of 32 bits, without a sign.</summary>
+    Count,
+
+    /// <summary>Of 32 bits, with a sign.</summary>
+    Signed,
+    Fixed32,
+    Fixed64,
+    Time,
+    Double,
+    Boolean,
+    TraceId,
+    SpanId,
+
+    /// <summary>In hexadecimal, as the next.</summary>
+    TraceIdText,
+    SpanIdText,
+
+    /// <summary>Any value.</summary>
+    Value,
+
+    /// <summary>Any value, as text.</summary>
+    ValueText,
+    Attributes,
+
+    /// <summary>Of a metric: which kind of points it has.</summary>
+    MetricType,
+
+    /// <summary>Of a span, by name: <c>Server</c>.</summary>
+    KindText,
+
+    /// <summary>Likewise: <c>SPAN_KIND_SERVER</c>.</summary>
+    KindConstant,
+
+    /// <summary>See <see cref="OttlParts"/>.</summary>
+    Parts,
+
+    /// <summary>A list of numbers, as the next two.</summary>
+    Varints,
+    Fixed64s,
+    Doubles,
+}
+
+/// <summary>Reads and writes the fields of messages as values.</summary>
+internal static class OttlForms
+{
+    public const int TraceIdBytes = 16;
+    public const int SpanIdBytes = 8;
+
+    private static readonly string[] KindConstants =
+        Array.ConvertAll(OttlField.SpanKinds, kind => $"SPAN_KIND_{kind.ToUpperInvariant()}");
+
+    public static int IdBytes(OttlForm form) =>
+        form is OttlForm.TraceId or OttlForm.TraceIdText ? TraceIdBytes : SpanIdBytes;
+
+    public static object? Read(OttlForm form, OtlpMessage owner, int field) => form switch
+    {
+        OttlForm.Text => owner.Text(field),
+        OttlForm.Integer or OttlForm.Count or OttlForm.Fixed32 or OttlForm.Fixed64 => (long)owner.Number(field),
+        OttlForm.Signed => Varint.FromZigZag(owner.Number(field)),
+        OttlForm.Time => new OttlTime((long)owner.Number(field)),
+        OttlForm.Double => owner.Double(field),
+        OttlForm.Boolean => owner.Number(field) != 0,
+        OttlForm.TraceId or OttlForm.SpanId => owner.Bytes(field).ToArray(),
+        OttlForm.TraceIdText or OttlForm.SpanIdText =>
+            Convert.ToHexStringLower(owner.Bytes(field).Span).PadLeft(IdBytes(form) * 2, '0'),
+        OttlForm.ValueText => OttlJson.AsText(OtlpValue.Read(owner.Message(field))),
+        OttlForm.Attributes => OtlpValue.ReadMap(owner, field),
+        OttlForm.KindText or OttlForm.KindConstant => KindsOf(form).ElementAtOrDefault((int)owner.Number(field)) ?? "",
+        OttlForm.Parts => new OttlParts(owner.Messages(field).Count()),
+        OttlForm.Varints => owner.Numbers(field, WireType.Varint).ConvertAll<object?>(bits => (long)bits),
+        OttlForm.Fixed64s => owner.Numbers(field, WireType.Fixed64).ConvertAll<object?>(bits => (long)bits),
+        OttlForm.Doubles =>
+            owner.Numbers(field, WireType.Fixed64).ConvertAll<object?>(bits => BitConverter.UInt64BitsToDouble(bits)),
+        _ => OtlpValue.Read(owner.Message(field)),
+    };
+
+    /// <returns>Why nothing was written; null where it was.</returns>
+    public static OttlFault? Write(OttlForm form, OtlpMessage owner, int field, object? value)
+    {
+        switch (form, value)
+        {
+            case (OttlForm.Text, string text): owner.SetText(field, text); break;
+            case (OttlForm.Integer, long number): owner.SetVarint(field, (ulong)(int)number); break;
+            case (OttlForm.Count, long number): owner.SetVarint(field, (uint)number); break;
+            case (OttlForm.Signed, long number): owner.SetVarint(field, Varint.ZigZag((int)number)); break;
+            case (OttlForm.Fixed32, long number): owner.SetFixed32(field, (uint)number); break;
+            case (OttlForm.Fixed64, long number): owner.SetFixed64(field, (ulong)number); break;
+            case (OttlForm.Time, OttlTime time): owner.SetFixed64(field, (ulong)time.UnixNanoseconds); break;
+            case (OttlForm.Double, double number): owner.SetDouble(field, number); break;
+            case (OttlForm.Boolean, bool truth): owner.SetVarint(field, truth ? 1UL : 0); break;
+            case (OttlForm.TraceId or OttlForm.SpanId, byte[] id) when id.Length == IdBytes(form):
+                WriteId(owner, field, id);
+                break;
+            case (OttlForm.TraceIdText or OttlForm.SpanIdText, string text)
+                when text.Length == IdBytes(form) * 2 && text.All(char.IsAsciiHexDigit):
+                WriteId(owner, field, Convert.FromHexString(text));
+                break;
+            case (OttlForm.KindText or OttlForm.KindConstant, string text)
+                when Array.IndexOf(KindsOf(form), text) is var kind and >= 0:
+                owner.SetVarint(field, (ulong)kind);
+                break;
+            case (OttlForm.Varints or OttlForm.Fixed64s, List<object?> list) when list.TrueForAll(one => one is long):
+            case (OttlForm.Doubles, List<object?> bounds) when bounds.TrueForAll(one => one is double):
+                owner.Clear(field);
+                owner.SetBytes(field, Pack(form, (List<object?>)value!));
+                break;
+            case (OttlForm.Value, _) or (OttlForm.ValueText, string):
+                value = OttlValues.ToStored(value);
+                if (value is not OttlFault) owner.SetMessage(field, OtlpValue.Write(value));
+                return value as OttlFault;
+            case (OttlForm.Attributes, Dictionary<string, object?>):
+                value = OttlValues.ToStored(value, -OttlValues.MessagesOfMap); // the record has the pairs itself
+                if (value is Dictionary<string, object?> map) new OtlpAttributes(owner, field).Replace(map);
+                return value as OttlFault;
+            default: return new OttlFault($"the field cannot take this value, which is {OttlValues.NameOf(value)}");
+        }
+
+        return null;
+    }
+
+    private static string[] KindsOf(OttlForm form) => form == OttlForm.KindText ? OttlField.SpanKinds : KindConstants;
+
+    /// <summary>An id of zeros is none.</summary>
+    private static void WriteId(OtlpMessage owner, int field, byte[] id)
+    {
+        if (id.AsSpan().ContainsAnyExcept((byte)0)) owner.SetBytes(field, id);
+        else owner.Clear(field);
+    }
+
+    private static ReadOnlyMemory<byte> Pack(OttlForm form, List<object?> numbers)
+    {
+        var packed = new byte[numbers.Count * Varint.BytesMax];
+        var length = 0;
+        foreach (var number in numbers)
+        {
+            var bits = number is double real ? BitConverter.DoubleToUInt64Bits(real) : (ulong)(long)number!;
+            if (form == OttlForm.Varints) length += Varint.Write(packed.AsSpan(length), bits);
+            else
+            {
+                BinaryPrimitives.WriteUInt64LittleEndian(packed.AsSpan(length), bits);
+                length += sizeof(ulong);
+            }
+        }
+
+        return packed.AsMemory(0, length);
+    }
+}

@@ -1,0 +1,83 @@
+namespace Weir.Routing.Pipeline.Ottl;
+
+/// <summary>Keys that go into maps and lists: <c>["a"][0]</c>.</summary>
+internal static class OttlKeys
+{
+    /// <summary>A list that does not exist is made as long as an index needs. Indexes may come out of
+    /// records.</summary>
+    private const int NewElementsMax = 1000;
+
+    private static readonly OttlFault OutOfRange = new("the index is outside the list");
+
+    /// <summary>Of a path: a key that its map does not have gives nil.</summary>
+    public static OttlNode OfPath(OttlNode root, OttlNode[] keys) => keys.Length == 0 ? root : new OttlNode(
+        record => Get(record, root.Get(record), keys, ofMissing: null),
+        (record, value) => OttlFunction.Write(record, root, With(record, root.Get(record), keys, value)));
+
+    /// <summary>Of a converter's value: such a key is a fault.</summary>
+    public static OttlNode OfValue(OttlNode root, OttlNode[] keys)
+    {
+        var missing = new OttlFault("the map has no such key");
+        return keys.Length == 0 ? root : new OttlNode(record => Get(record, root.Get(record), keys, missing));
+    }
+
+    /// <summary>Of a map whose entries are read and written one by one, without the others.</summary>
+    public static OttlNode OfEntry(
+        OttlNode[] keys, Func<OttlRecord, string, object?> get, Func<OttlRecord, string, object?, OttlFault?> set) =>
+        new(
+            record => keys[0].Get(record) switch
+            {
+                string key => get(record, key) is { } entry ? Get(record, entry, keys.AsSpan(1), null) : null,
+                var other => OttlValues.Expected("a string as key", other),
+            },
+            (record, value) =>
+            {
+                var first = keys[0].Get(record);
+                if (first is not string key) return OttlValues.Expected("a string as key", first);
+                if (keys.Length > 1) value = With(record, get(record, key), keys.AsSpan(1), value);
+                return value as OttlFault ?? set(record, key, value);
+            });
+
+    private static object? Get(OttlRecord record, object? value, ReadOnlySpan<OttlNode> keys, OttlFault? ofMissing)
+    {
+        foreach (var node in keys)
+        {
+            switch (value, node.Get(record))
+            {
+                case (Dictionary<string, object?> map, string key):
+                    if (!map.TryGetValue(key, out value)) return ofMissing;
+                    break;
+                case (List<object?> list, long index):
+                    if (index < 0 || index >= list.Count) return OutOfRange;
+                    value = list[(int)index];
+                    break;
+                case var (_, key): return Mismatch(value, key);
+            }
+        }
+
+        return value;
+    }
+
+    /// <returns>A copy of the container that has the value, or a fault.</returns>
+    private static object? With(OttlRecord record, object? container, ReadOnlySpan<OttlNode> keys, object? value)
+    {
+        if (keys.IsEmpty) return value;
+        switch (container, keys[0].Get(record))
+        {
+            case (null or Dictionary<string, object?>, string key):
+                var map = container is null ? OttlValues.NewMap() : OttlValues.Copy(container);
+                return (map[key] = With(record, map.GetValueOrDefault(key), keys[1..], value)) as OttlFault
+                    ?? (object)map;
+            case (null or List<object?>, long index):
+                var known = container as List<object?>;
+                if (index < 0 || index >= (known?.Count ?? NewElementsMax)) return OutOfRange;
+                List<object?> list = known is null ? [.. new object?[index + 1]] : [.. known];
+                return (list[(int)index] = With(record, list[(int)index], keys[1..], value)) as OttlFault
+                    ?? (object)list;
+            case var (_, key): return Mismatch(container, key);
+        }
+    }
+
+    private static OttlFault Mismatch(object? container, object? key) => container as OttlFault ?? key as OttlFault
+        ?? new OttlFault($"{OttlValues.NameOf(key)} is no key of {OttlValues.NameOf(container)}");
+}

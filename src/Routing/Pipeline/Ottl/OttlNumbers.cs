@@ -1,0 +1,109 @@
+using System.Buffers;
+using System.Globalization;
+
+namespace Weir.Routing.Pipeline.Ottl;
+
+/// <summary>Reads numbers and durations as Go does: no blanks around them, no separators of thousands.</summary>
+/// <remarks>Each gives null for a text that is none, or too large.</remarks>
+internal static class OttlNumbers
+{
+    private const int RadixMax = 36;
+
+    private static readonly SearchValues<char> Decimals = SearchValues.Create("0123456789.");
+    private static readonly SearchValues<char> OfFloat = SearchValues.Create("0123456789.eE+-");
+
+    /// <param name="radix">0: the text says it, with <c>0x</c>, <c>0b</c>, <c>0o</c> or <c>0</c>, and may have
+    /// underscores between its digits.</param>
+    public static long? ParseWhole(ReadOnlySpan<char> text, long radix)
+    {
+        var isNegative = TakeSign(ref text);
+        if (radix == 0)
+        {
+            if (text is ['_', ..] or [.., '_'] || text.Contains("__", StringComparison.Ordinal)) return null;
+            (radix, var prefix) = text switch
+            {
+                ['0', 'x' or 'X', ..] => (16, 2),
+                ['0', 'b' or 'B', ..] => (2, 2),
+                ['0', 'o' or 'O', ..] => (8, 2),
+                ['0', ..] => (8, 0),
+                _ => (10, 0),
+            };
+            text = text[prefix..].ToString().Replace("_", "", StringComparison.Ordinal);
+        }
+
+        if (text.IsEmpty || radix is < 2 or > RadixMax) return null;
+        Int128 number = 0;
+        foreach (var letter in text)
+        {
+            var digit = char.IsAsciiDigit(letter) ? letter - '0'
+                : char.IsAsciiLetter(letter) ? char.ToLowerInvariant(letter) - 'a' + 10 : RadixMax;
+            number = number * radix + digit;
+            if (digit >= radix || number > ulong.MaxValue) return null;
+        }
+
+        return Fit(isNegative ? -number : number);
+    }
+
+    public static double? ParseFloat(string text)
+    {
+        if (!text.AsSpan().ContainsAnyExcept(OfFloat))
+        {
+            return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+                && double.IsFinite(number) ? number : null;
+        }
+
+        return text.ToLowerInvariant() switch
+        {
+            "inf" or "+inf" or "infinity" or "+infinity" => double.PositiveInfinity,
+            "-inf" or "-infinity" => double.NegativeInfinity,
+            "nan" => double.NaN,
+            _ => null,
+        };
+    }
+
+    /// <summary><c>1h30m</c>. The durations of a configuration have steps of 100 ns; these have steps of one.</summary>
+    /// <returns>Nanoseconds.</returns>
+    public static long? ParseDuration(ReadOnlySpan<char> text)
+    {
+        var isNegative = TakeSign(ref text);
+        if (text is "0") return 0;
+        Int128 total = 0;
+        do
+        {
+            var digits = text.IndexOfAnyExcept(Decimals);
+            if (digits <= 0 || !decimal.TryParse(
+                text[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+                return null;
+            text = text[digits..];
+            var letters = text.IndexOfAny(Decimals) is var next and >= 0 ? next : text.Length;
+            var unit = NanosecondsOf(text[..letters]);
+            if (unit == 0 || number > (decimal)ulong.MaxValue / unit) return null;
+            total += (ulong)(number * unit);
+            text = text[letters..];
+        }
+        while (!text.IsEmpty);
+
+        return Fit(isNegative ? -total : total);
+    }
+
+    public static long? Fit(Int128 number) => number >= long.MinValue && number <= long.MaxValue ? (long)number : null;
+
+    private static long NanosecondsOf(ReadOnlySpan<char> unit) => unit switch
+    {
+        "ns" => 1,
+        "us" or "µs" or "μs" => 1000,
+        "ms" => 1_000_000,
+        "s" => 1_000_000_000,
+        "m" => 60_000_000_000,
+        "h" => 3_600_000_000_000,
+        _ => 0,
+    };
+
+    /// <returns>Whether it is a minus.</returns>
+    private static bool TakeSign(ref ReadOnlySpan<char> text)
+    {
+        var isNegative = text is ['-', ..];
+        if (text is ['-' or '+', ..]) text = text[1..];
+        return isNegative;
+    }
+}
