@@ -20,6 +20,8 @@ public enum ErrorMode
 [Component("otelcol.processor.filter", Exports = typeof(TelemetryExports))]
 public sealed record FilterOptions : IProcessorOptions, IValidated
 {
+    /// <summary>A condition without a value for a record does not hold, and is counted. It is logged once, unless
+    /// this is <c>silent</c>.</summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
@@ -52,34 +54,40 @@ public sealed record FilterOptions : IProcessorOptions, IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        foreach (var (block, _, context, conditions) in All)
-            foreach (var condition in conditions) OttlProblems.Check(problems, block, condition, context);
+        foreach (var (block, signal, context, text, _) in All)
+            if (OttlProblems.Fits(problems, block, signal, context)) OttlProblems.Check(problems, block, text, context);
     }
 
-    /// <summary>Groups of conditions with what each is asked about, outer ones first.</summary>
-    internal IEnumerable<(string Block, OtlpSignal Signal, OttlContext Context, IReadOnlyList<string> Conditions)>
-        All =>
+    /// <summary>The conditions with what each is asked about.</summary>
+    internal IEnumerable<FilterCondition> All =>
     [
-        ("traces", OtlpSignal.Traces, OttlContext.Span, Traces.Spans),
-        ("traces", OtlpSignal.Traces, OttlContext.SpanEvent, Traces.Events),
-        ("metrics", OtlpSignal.Metrics, OttlContext.Metric, Metrics.Metrics),
-        ("metrics", OtlpSignal.Metrics, OttlContext.DataPoint, Metrics.Points),
-        ("logs", OtlpSignal.Logs, OttlContext.Log, Logs.Records),
-        .. TraceConditions.Select(one => ("trace_conditions", OtlpSignal.Traces,
-            one.ContextOr(OttlContext.Span, OttlContext.SpanEvent), one.Conditions)),
-        .. MetricConditions.Select(one => ("metric_conditions", OtlpSignal.Metrics,
-            one.ContextOr(OttlContext.Metric, OttlContext.DataPoint), one.Conditions)),
-        .. LogConditions.Select(one => ("log_conditions", OtlpSignal.Logs,
-            one.Context ?? OttlContext.Log, one.Conditions)),
+        .. Of("traces", OtlpSignal.Traces, OttlContext.Span, Traces.Spans),
+        .. Of("traces", OtlpSignal.Traces, OttlContext.SpanEvent, Traces.Events),
+        .. Of("metrics", OtlpSignal.Metrics, OttlContext.Metric, Metrics.Metrics),
+        .. Of("metrics", OtlpSignal.Metrics, OttlContext.DataPoint, Metrics.Points),
+        .. Of("logs", OtlpSignal.Logs, OttlContext.Log, Logs.Records),
+        .. TraceConditions.SelectMany(one => one.Of("trace_conditions", OtlpSignal.Traces, OttlContext.Span)),
+        .. MetricConditions.SelectMany(one => one.Of("metric_conditions", OtlpSignal.Metrics, OttlContext.Metric)),
+        .. LogConditions.SelectMany(one => one.Of("log_conditions", OtlpSignal.Logs, OttlContext.Log)),
     ];
+
+    private static IEnumerable<FilterCondition> Of(
+        string block, OtlpSignal signal, OttlContext context, IReadOnlyList<string> conditions) =>
+        conditions.Select(text => new FilterCondition(block, signal, context, text, IsSilent: false));
 }
+
+/// <summary>A condition of a filter, and the block that has it.</summary>
+internal sealed record FilterCondition(
+    string Block, OtlpSignal Signal, OttlContext Context, string Text, bool IsSilent);
 
 /// <summary>Block <c>traces</c>.</summary>
 public sealed record SpanConditionOptions
 {
+    /// <summary>Conditions that drop spans.</summary>
     [Argument("span")]
     public IReadOnlyList<string> Spans { get; init; } = [];
 
+    /// <summary>Conditions that drop events of spans.</summary>
     [Argument("spanevent")]
     public IReadOnlyList<string> Events { get; init; } = [];
 }
@@ -87,9 +95,11 @@ public sealed record SpanConditionOptions
 /// <summary>Block <c>metrics</c>.</summary>
 public sealed record MetricConditionOptions
 {
+    /// <summary>Conditions that drop metrics, with all their points.</summary>
     [Argument("metric")]
     public IReadOnlyList<string> Metrics { get; init; } = [];
 
+    /// <summary>Conditions that drop points. A metric goes with its last point.</summary>
     [Argument("datapoint")]
     public IReadOnlyList<string> Points { get; init; } = [];
 }
@@ -97,6 +107,7 @@ public sealed record MetricConditionOptions
 /// <summary>Block <c>logs</c>.</summary>
 public sealed record LogConditionOptions
 {
+    /// <summary>Conditions that drop log records.</summary>
     [Argument("log_record")]
     public IReadOnlyList<string> Records { get; init; } = [];
 }
@@ -104,51 +115,24 @@ public sealed record LogConditionOptions
 /// <summary>Blocks <c>trace_conditions</c>, <c>metric_conditions</c> and <c>log_conditions</c>.</summary>
 public sealed record ConditionOptions
 {
-    /// <summary>Null: that of the signal's records, or of their parts where a condition names those.</summary>
+    /// <summary>What is dropped. Without it, each condition drops the innermost thing that its paths name.</summary>
     [Argument("context")]
     public OttlContext? Context { get; init; }
 
+    /// <summary>One that holds is enough.</summary>
     [Argument("conditions", Required = true)]
     public IReadOnlyList<string> Conditions { get; init; } = [];
 
-    /// <summary>Accepted for compatibility: that of the component counts.</summary>
+    /// <summary><c>silent</c> keeps the errors of these conditions out of the log. Otherwise that of the component
+    /// counts.</summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
-    /// <param name="records">What the signal has: spans or metrics.</param>
-    /// <param name="parts">What these have: events or points.</param>
-    internal OttlContext ContextOr(OttlContext records, OttlContext parts)
+    /// <param name="records">What the signal has: log records, spans or metrics.</param>
+    internal IEnumerable<FilterCondition> Of(string block, OtlpSignal signal, OttlContext records)
     {
-        if (Context is { } context) return context;
-        var path = $"{parts.ToString().ToLowerInvariant()}.";
-        return Conditions.Any(text => text.Contains(path, StringComparison.Ordinal)) ? parts : records;
-    }
-}
-
-/// <summary>Reports what of OTTL cannot be understood, when the configuration loads.</summary>
-internal static class OttlProblems
-{
-    public static void Check(OptionProblems problems, string block, string condition, OttlContext context)
-    {
-        try
-        {
-            OttlCondition.Parse(condition, context);
-        }
-        catch (OttlException fault)
-        {
-            problems.Add(block, fault.Message);
-        }
-    }
-
-    public static void CheckStatement(OptionProblems problems, string block, string statement, OttlContext context)
-    {
-        try
-        {
-            OttlStatement.Parse(statement, context);
-        }
-        catch (OttlException fault)
-        {
-            problems.Add(block, fault.Message);
-        }
+        var ofBarePaths = Conditions.Select(text => OttlContexts.Infer(text, signal, records)).Append(records).Max();
+        return Conditions.Select(text => new FilterCondition(block, signal,
+            Context ?? OttlContexts.Infer(text, signal, ofBarePaths), text, ErrorMode == ErrorMode.Silent));
     }
 }

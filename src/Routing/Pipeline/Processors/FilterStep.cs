@@ -6,10 +6,12 @@ namespace Weir.Routing.Pipeline.Processors;
 /// <summary>Removes what any condition of <c>otelcol.processor.filter</c> holds for.</summary>
 internal sealed class FilterStep(FilterOptions options) : ITelemetryStep
 {
-    private readonly (OtlpSignal Signal, OttlContext Context, OttlCondition[] Conditions)[] _groups =
+    /// <summary>Outer contexts first: what is in a resource that goes need not be asked.</summary>
+    private readonly (OtlpSignal Signal, OttlContext Context, Condition[] Conditions)[] _groups =
     [
-        .. options.All.Where(group => group.Conditions.Count > 0).Select(group => (group.Signal, group.Context,
-            group.Conditions.Select(condition => OttlCondition.Parse(condition, group.Context)).ToArray())),
+        .. options.All.OrderBy(one => one.Context).GroupBy(one => (one.Signal, one.Context), one => new Condition(
+                OttlCondition.Parse(one.Text, one.Context), one.IsSilent || options.ErrorMode == ErrorMode.Silent))
+            .Select(group => (group.Key.Signal, group.Key.Context, group.ToArray())),
     ];
 
     public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults)
@@ -25,14 +27,16 @@ internal sealed class FilterStep(FilterOptions options) : ITelemetryStep
         return removed;
     }
 
-    private bool Holds(OttlCondition[] conditions, OttlRecord record, StepFaults faults)
+    private static bool Holds(Condition[] conditions, OttlRecord record, StepFaults faults)
     {
-        foreach (var condition in conditions)
+        foreach (var (condition, isSilent) in conditions)
         {
             if (condition.Holds(record, out var fault)) return true;
-            if (fault.Length > 0) faults.Add(condition.Text, fault, options.ErrorMode == ErrorMode.Silent);
+            if (fault.Length > 0) faults.Add(condition.Text, fault, isSilent);
         }
 
         return false;
     }
+
+    private sealed record Condition(OttlCondition Parsed, bool IsSilent);
 }

@@ -9,6 +9,8 @@ namespace Weir.Routing.Pipeline.Processors;
 [Component("otelcol.processor.transform", Exports = typeof(TelemetryExports))]
 public sealed record TransformOptions : IProcessorOptions, IValidated
 {
+    /// <summary>A statement without a value for a record changes nothing, and is counted. It is logged once, unless
+    /// this is <c>silent</c>. The next statement runs in any case.</summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
@@ -36,47 +38,55 @@ public sealed record TransformOptions : IProcessorOptions, IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        foreach (var (block, _, options) in All)
+        foreach (var group in All)
         {
-            foreach (var condition in options.Conditions)
-                OttlProblems.Check(problems, block, condition, options.Context);
-            foreach (var statement in options.Statements)
-                OttlProblems.CheckStatement(problems, block, statement, options.Context);
+            if (!OttlProblems.Fits(problems, group.Block, group.Signal, group.Context)) continue;
+            foreach (var condition in group.Conditions)
+                OttlProblems.Check(problems, group.Block, condition, group.Context);
+            foreach (var (text, context) in group.Statements)
+                OttlProblems.CheckStatement(problems, group.Block, text, context);
         }
     }
 
     /// <summary>Groups of statements in their order.</summary>
-    internal IEnumerable<(string Block, OtlpSignal Signal, StatementOptions Options)> All =>
+    internal IEnumerable<StatementGroup> All =>
     [
-        .. TraceStatements.Select(one => ("trace_statements", OtlpSignal.Traces, one)),
-        .. MetricStatements.Select(one => ("metric_statements", OtlpSignal.Metrics, one)),
-        .. LogStatements.Select(one => ("log_statements", OtlpSignal.Logs, one)),
-        .. Inferred.Traces.Select(text => ("statements", OtlpSignal.Traces, Infer(text, OttlContext.Span))),
-        .. Inferred.Metrics.Select(text => ("statements", OtlpSignal.Metrics, Infer(text, OttlContext.Metric))),
-        .. Inferred.Logs.Select(text => ("statements", OtlpSignal.Logs, Infer(text, OttlContext.Log))),
+        .. TraceStatements.Select(one => Of("trace_statements", OtlpSignal.Traces, one)),
+        .. MetricStatements.Select(one => Of("metric_statements", OtlpSignal.Metrics, one)),
+        .. LogStatements.Select(one => Of("log_statements", OtlpSignal.Logs, one)),
+        .. Infer(OtlpSignal.Traces, Inferred.Traces),
+        .. Infer(OtlpSignal.Metrics, Inferred.Metrics),
+        .. Infer(OtlpSignal.Logs, Inferred.Logs),
     ];
 
-    /// <summary>The innermost context that the statement names.</summary>
-    private static StatementOptions Infer(string statement, OttlContext records)
+    private StatementGroup Of(string block, OtlpSignal signal, StatementOptions options) => new(
+        block, signal, options.Context, options.Conditions,
+        [.. options.Statements.Select(text => (text, options.Context))], options.ErrorMode ?? ErrorMode);
+
+    /// <summary>They are one group, in the innermost context that any of them needs, so they share the
+    /// cache.</summary>
+    private StatementGroup[] Infer(OtlpSignal signal, IReadOnlyList<string> texts)
     {
-        OttlContext[] inner = records switch
-        {
-            OttlContext.Metric => [OttlContext.DataPoint, OttlContext.Metric],
-            OttlContext.Span => [OttlContext.SpanEvent, OttlContext.Span],
-            _ => [OttlContext.Log],
-        };
-        var context = inner.Append(OttlContext.Scope).FirstOrDefault(
-            one => statement.Contains($"{one.ToString().ToLowerInvariant()}.", StringComparison.Ordinal));
-        return new StatementOptions { Context = context, Statements = [statement] };
+        (string Text, OttlContext Context)[] all =
+            [.. texts.Select(text => (text, OttlContexts.Infer(text, signal, OttlContext.Resource)))];
+        return all.Length == 0 ? [] : [new("statements", signal, all.Max(one => one.Context), [], all, ErrorMode)];
     }
 }
+
+/// <summary>Statements that run one after the other for each record of a context.</summary>
+/// <param name="Statements">Each with the context in which it is read: the group's, or one around that.</param>
+internal sealed record StatementGroup(
+    string Block, OtlpSignal Signal, OttlContext Context, IReadOnlyList<string> Conditions,
+    IReadOnlyList<(string Text, OttlContext Context)> Statements, ErrorMode ErrorMode);
 
 /// <summary>Blocks <c>trace_statements</c>, <c>metric_statements</c> and <c>log_statements</c>.</summary>
 public sealed record StatementOptions
 {
+    /// <summary>The statements run once for each of these. The signal must have it.</summary>
     [Argument("context", Required = true)]
     public OttlContext Context { get; init; }
 
+    /// <summary>They run in their order, and share <c>cache</c>.</summary>
     [Argument("statements", Required = true)]
     public IReadOnlyList<string> Statements { get; init; } = [];
 
@@ -84,7 +94,7 @@ public sealed record StatementOptions
     [Argument("conditions")]
     public IReadOnlyList<string> Conditions { get; init; } = [];
 
-    /// <summary>Null: that of the component.</summary>
+    /// <summary>Without it, that of the component counts.</summary>
     [Argument("error_mode")]
     public ErrorMode? ErrorMode { get; init; }
 }
@@ -92,12 +102,15 @@ public sealed record StatementOptions
 /// <summary>Block <c>statements</c>.</summary>
 public sealed record InferredStatementOptions
 {
+    /// <summary>For spans. They run together, in the innermost context that one of them names.</summary>
     [Argument("trace")]
     public IReadOnlyList<string> Traces { get; init; } = [];
 
+    /// <summary>For metrics. They run together, in the innermost context that one of them names.</summary>
     [Argument("metric")]
     public IReadOnlyList<string> Metrics { get; init; } = [];
 
+    /// <summary>For logs. They run together, in the innermost context that one of them names.</summary>
     [Argument("log")]
     public IReadOnlyList<string> Logs { get; init; } = [];
 }

@@ -7,10 +7,10 @@ namespace Weir.Routing.Pipeline.Processors;
 internal sealed class TransformStep(TransformOptions options) : ITelemetryStep
 {
     private readonly Group[] _groups = [.. options.All.Select(one => new Group(
-        one.Signal, one.Options.Context,
-        [.. one.Options.Conditions.Select(text => OttlCondition.Parse(text, one.Options.Context))],
-        [.. one.Options.Statements.Select(text => OttlStatement.Parse(text, one.Options.Context))],
-        (one.Options.ErrorMode ?? options.ErrorMode) == ErrorMode.Silent))];
+        one.Signal, one.Context,
+        [.. one.Conditions.Select(text => OttlCondition.Parse(text, one.Context))],
+        [.. one.Statements.Select(statement => OttlStatement.Parse(statement.Text, statement.Context))],
+        one.ErrorMode == ErrorMode.Silent))];
 
     public int Apply(OtlpSignal signal, OtlpMessage request, StepFaults faults)
     {
@@ -22,12 +22,23 @@ internal sealed class TransformStep(TransformOptions options) : ITelemetryStep
 
     private static void Run(Group group, OttlRecord record, StepFaults faults)
     {
-        if (group.Conditions.Length > 0 && !Array.Exists(group.Conditions, one => one.Holds(record, out _))) return;
+        if (group.Conditions.Length > 0 && !IsMeant(group, record, faults)) return;
         foreach (var statement in group.Statements)
         {
             var fault = statement.Run(record);
             if (fault.Length > 0) faults.Add(statement.Text, fault, group.IsSilent);
         }
+    }
+
+    private static bool IsMeant(Group group, OttlRecord record, StepFaults faults)
+    {
+        foreach (var condition in group.Conditions)
+        {
+            if (condition.Holds(record, out var fault)) return true;
+            if (fault.Length > 0) faults.Add(condition.Text, fault, group.IsSilent);
+        }
+
+        return false;
     }
 
     private sealed record Group(

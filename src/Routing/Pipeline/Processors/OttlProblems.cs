@@ -1,0 +1,43 @@
+using Weir.Protocol.Otlp;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Pipeline.Ottl;
+
+namespace Weir.Routing.Pipeline.Processors;
+
+/// <summary>Reports what of OTTL cannot be understood, when the configuration loads.</summary>
+internal static class OttlProblems
+{
+    /// <summary>Whether the signal has such a context. Its fields would be read from another message.</summary>
+    public static bool Fits(OptionProblems problems, string block, OtlpSignal signal, OttlContext context)
+    {
+        var own = OttlContexts.Of(signal);
+        if (own.Contains(context)) return true;
+        problems.Add(block, $"{signal.ToString().ToLowerInvariant()} have no context {OttlContexts.NameOf(context)}",
+            $"write one of {string.Join(", ", own.Select(OttlContexts.NameOf))}");
+        return false;
+    }
+
+    public static void Check(OptionProblems problems, string block, string condition, OttlContext context)
+    {
+        try
+        {
+            OttlCondition.Parse(condition, context);
+        }
+        catch (OttlException fault)
+        {
+            problems.Add(block, fault.Message);
+        }
+    }
+
+    public static void CheckStatement(OptionProblems problems, string block, string statement, OttlContext context)
+    {
+        try
+        {
+            OttlStatement.Parse(statement, context);
+        }
+        catch (OttlException fault)
+        {
+            problems.Add(block, fault.Message);
+        }
+    }
+}
