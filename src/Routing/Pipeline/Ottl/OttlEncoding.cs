@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Weir.Protocol.Checksums;
 using static Weir.Routing.Pipeline.Ottl.OttlFunction;
 using static Weir.Routing.Pipeline.Ottl.OttlParameter;
 
@@ -9,8 +10,6 @@ namespace Weir.Routing.Pipeline.Ottl;
 internal static class OttlEncoding
 {
     private const int Base64Unit = 4; // characters that make whole bytes
-    private const ulong FnvStart = 14695981039346656037;
-    private const ulong FnvPrime = 1099511628211;
 
     private static readonly string[] Base64Variants = ["base64", "base64-raw", "base64-url", "base64-raw-url"];
 
@@ -25,8 +24,7 @@ internal static class OttlEncoding
         {
             IsBinary = true,
         },
-        ["FNV"] = Of<string>(Text("target"), text =>
-            (long)Encoding.UTF8.GetBytes(text).Aggregate(FnvStart, (hash, unit) => (hash ^ unit) * FnvPrime)),
+        ["FNV"] = Of<string>(Text("target"), text => (long)Fnv1a.Add(Fnv1a.Start, Encoding.UTF8.GetBytes(text))),
         ["MD5"] = Hash(HashAlgorithmName.MD5),
         ["SHA1"] = Hash(HashAlgorithmName.SHA1),
         ["SHA256"] = Hash(HashAlgorithmName.SHA256),
