@@ -85,19 +85,10 @@ internal sealed class SourceRun(
     {
         var actor = new ContainerTail(context, target.Id, target.Name, target.Labels);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        return new Tail(actor, stop, RunAsync(actor, stop.Token));
-    }
-
-    private async Task RunAsync(ContainerTail actor, CancellationToken cancel)
-    {
-        try
-        {
-            await actor.RunAsync(cancel);
-        }
-        finally
-        {
-            Look();
-        }
+        var running = actor.RunAsync(stop.Token);
+        // Once the task is complete, not before: the loop would miss its end until the next refresh.
+        _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
+        return new Tail(actor, stop, running);
     }
 
     /// <summary>The container is no target any more: it is stopped and to be read to its end, or is not to be
