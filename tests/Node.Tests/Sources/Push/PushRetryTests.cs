@@ -72,7 +72,9 @@ public sealed class PushRetryTests : IAsyncLifetime
     [Fact]
     public async Task A_push_that_became_durable_after_its_sender_was_put_off_is_not_taken_again()
     {
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await PutOffAsync(PostAsync("one")));
+        var first = PostAsync("one");
+        await _receiver.HeldAsync(); // one that still queues is withdrawn
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await PutOffAsync(first));
         _receiver.Open();
         await _receiver.LinesAsync(1);
 

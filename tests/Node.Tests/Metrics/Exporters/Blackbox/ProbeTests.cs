@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Blackbox;
 
@@ -187,6 +188,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task An_echo_comes_back()
     {
         await using var rig = new BlackboxRig(Modules);
