@@ -12,8 +12,8 @@ internal static class OttlConstants
         var all = new Dictionary<string, long>(StringComparer.Ordinal);
         Add("SEVERITY_NUMBER_",
             ["UNSPECIFIED", .. Enumerable.Range(1, SeverityLevel.Max).Select(number => SeverityLevel.Of(number)!)]);
-        Add("SPAN_KIND_", Array.ConvertAll(OttlField.SpanKinds, kind => kind.ToUpperInvariant()));
-        Add("STATUS_CODE_", ["UNSET", "OK", "ERROR"]);
+        Add("", SpanWords.KindConstants);
+        Add("STATUS_CODE_", SpanWords.Statuses);
         Add("AGGREGATION_TEMPORALITY_", ["UNSPECIFIED", "DELTA", "CUMULATIVE"]);
         Add("METRIC_DATA_TYPE_", ["NONE", "GAUGE", "SUM", "HISTOGRAM", "EXPONENTIAL_HISTOGRAM", "SUMMARY"]);
         Add("FLAG_", ["NONE", "NO_RECORDED_VALUE"]);

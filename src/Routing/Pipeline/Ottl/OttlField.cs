@@ -16,10 +16,6 @@ internal sealed record OttlField(OttlForm Form, int Number, int Within = 0)
     /// <summary>Likewise: the message that holds the resource or scope, and its records.</summary>
     public const int OfRecords = -2;
 
-    /// <summary>By number.</summary>
-    public static readonly string[] SpanKinds =
-        ["Unspecified", "Internal", "Server", "Client", "Producer", "Consumer"];
-
     private const int Histogram = 9;
     private const int ExponentialHistogram = 10;
     private const int Summary = 11;

@@ -60,9 +60,6 @@ internal static class OttlForms
     public const int TraceIdBytes = 16;
     public const int SpanIdBytes = 8;
 
-    private static readonly string[] KindConstants =
-        Array.ConvertAll(OttlField.SpanKinds, kind => $"SPAN_KIND_{kind.ToUpperInvariant()}");
-
     public static int IdBytes(OttlForm form) =>
         form is OttlForm.TraceId or OttlForm.TraceIdText ? TraceIdBytes : SpanIdBytes;
 
@@ -132,7 +129,8 @@ internal static class OttlForms
         return null;
     }
 
-    private static string[] KindsOf(OttlForm form) => form == OttlForm.KindText ? OttlField.SpanKinds : KindConstants;
+    private static string[] KindsOf(OttlForm form) =>
+        form == OttlForm.KindText ? SpanWords.Kinds : SpanWords.KindConstants;
 
     /// <summary>An id of zeros is none.</summary>
     private static void WriteId(OtlpMessage owner, int field, byte[] id)

@@ -10,10 +10,6 @@ internal static class OttlSpanName
     private const int NameField = 5; // of a span, as the next
     private const int KindField = 6;
     private const int AttributesField = 9;
-    private const int Server = 2; // kinds
-    private const int Client = 3;
-    private const int Producer = 4;
-    private const int Consumer = 5;
     private const int MinorMin = 37; // of version 1, the first that the collector takes
 
     /// <summary><c>set_semconv_span_name</c>, with the attribute that keeps the name from before.</summary>
@@ -31,7 +27,7 @@ internal static class OttlSpanName
     {
         var span = record.Item;
         var attributes = new OtlpAttributes(span, AttributesField);
-        var name = NameOf((int)span.Number(KindField), attributes);
+        var name = NameOf((SpanKind)Math.Min(byte.MaxValue, span.Number(KindField)), attributes);
         if (name.Length == 0 || span.IsText(NameField, name)) return null;
         if (values[1] is string { Length: > 0 } kept) attributes.Set(kept, span.Text(NameField));
         span.SetText(NameField, name);
@@ -39,17 +35,17 @@ internal static class OttlSpanName
     }
 
     /// <returns>"" where the conventions say nothing.</returns>
-    private static string NameOf(int kind, OtlpAttributes span)
+    private static string NameOf(SpanKind kind, OtlpAttributes span)
     {
         var name = kind switch
         {
-            Server => OfHttp(span, "http.route"),
-            Client => OfHttp(span, "url.template"),
+            SpanKind.Server => OfHttp(span, "http.route"),
+            SpanKind.Client => OfHttp(span, "url.template"),
             _ => "",
         };
-        if (name.Length == 0 && kind is Server or Client) name = OfCall(span);
-        if (name.Length == 0 && kind == Client) name = OfDatabase(span);
-        return name.Length == 0 && kind is Server or Client or Producer or Consumer ? OfMessage(span) : name;
+        if (name.Length == 0 && kind is SpanKind.Server or SpanKind.Client) name = OfCall(span);
+        if (name.Length == 0 && kind == SpanKind.Client) name = OfDatabase(span);
+        return name.Length == 0 && kind is >= SpanKind.Server and <= SpanKind.Consumer ? OfMessage(span) : name;
     }
 
     private static string OfHttp(OtlpAttributes span, string target) =>

@@ -27,7 +27,7 @@ public sealed class OttlSpanNameTests
     [InlineData("Server", "before", "url.path=/users/1")]
     public void A_span_is_named_by_its_conventions(string kind, string expected, string attributes)
     {
-        var span = new Span { Name = "before", Kind = Array.IndexOf(OttlField.SpanKinds, kind) };
+        var span = new Span { Name = "before", Kind = Array.IndexOf(SpanWords.Kinds, kind) };
         foreach (var pair in attributes.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             var (name, value) = (pair.Split('=')[0], pair.Split('=')[1].Replace('~', ' '));
