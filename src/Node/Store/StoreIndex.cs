@@ -26,7 +26,7 @@ internal sealed class StoreIndex(LogStore store, SummaryFile file, LabelSets lab
     public PushSummary? Find(StoredPush push)
     {
         if (push.Bytes < PushBytesMin) return null;
-        if (PushSummary.Read(file.Read(push.Id), SealOf(push)) is { } kept) return kept;
+        if (file.Read(push.Id, SealOf(push)) is { } kept) return kept;
         using var request = store.Read(push);
         return request.Bytes.IsEmpty ? null : Summarize(push, request.Bytes);
     }

@@ -85,15 +85,17 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
             .ToDictionary(stream => stream.Id);
         var required = RequiredTexts.Of(query.Lines);
         var pushes = store.List(tenant, streams.Values, query.From, query.To);
-        foreach (var push in selection is null ? pushes
-            : selection.IsForward ? pushes.OrderBy(push => push.Oldest) : Enumerable.Reverse(pushes))
+        var wanted = selection is null ? pushes
+            : selection.IsForward ? pushes.OrderBy(push => push.Oldest).TakeWhile(push => selection.Wants(push.Oldest))
+            : Enumerable.Reverse(pushes).TakeWhile(push => selection.Wants(push.Newest));
+        foreach (var (push, request) in store.Decode(wanted.Where(HasToBeRead), required))
+            Walk(request.Bytes, push.Id, query, selection, found, cancel);
+
+        bool HasToBeRead(StoredPush push)
         {
             cancel.ThrowIfCancellationRequested();
-            if (selection?.Wants(selection.IsForward ? push.Oldest : push.Newest) == false) return;
-            if (TryCount(push, query, streams, found)) continue;
-            if (required.HasWords && store.Index.Find(push) is { } summary && !required.MayBeIn(summary)) continue;
-            using var request = store.Read(push);
-            if (required.MayBeIn(request.Bytes)) Walk(request.Bytes, push.Id, query, selection, found, cancel);
+            return !TryCount(push, query, streams, found)
+                && !(required.HasWords && store.Index.Find(push) is { } summary && !required.MayBeIn(summary));
         }
     }
 

@@ -44,10 +44,16 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         routes.MapGet("/prometheus/api/v1/rules", context => LokiAnswer.WriteAsync(context, WriteNone("groups")));
         routes.MapGet("/prometheus/api/v1/alerts", context => LokiAnswer.WriteAsync(context, WriteNone("alerts")));
         var reader = new StoreReader(store, labelSets);
-        new QueryRoutes(reader, time).Map(routes);
-        new StatisticsRoutes(reader, time).Map(routes);
-        new VolumeRoutes(reader, time).Map(routes);
-        new DetectionRoutes(store, reader, time).Map(routes);
+        var (queries, gate) = (routes.MapGroup(""), new QueryGate(time));
+        ((IEndpointConventionBuilder)queries).Finally(endpoint =>
+        {
+            var answer = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = context => gate.RunAsync(context, answer);
+        });
+        new QueryRoutes(reader, time).Map(queries);
+        new StatisticsRoutes(reader, time).Map(queries);
+        new VolumeRoutes(reader, time).Map(queries);
+        new DetectionRoutes(store, reader, time).Map(queries);
         new TailRoutes(_tails, reader).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
             $"the embedded store does not answer {context.Request.Path}: query Loki for it"));

@@ -15,15 +15,13 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         var (streams, pushes) = List(query);
         var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
-        foreach (var push in lines.IsForward
-            ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
+        var wanted = (lines.IsForward ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
+            .TakeWhile(push => lines.Wants(push.Oldest, push.Newest))
+            .Where(push => !IsRuledOut(push, query, required, cancel));
+        foreach (var (push, request) in store.Decode(wanted, required))
         {
-            cancel.ThrowIfCancellationRequested();
-            if (!lines.Wants(push.Oldest, push.Newest)) return;
-            if (IsRuledOut(push, query, required)) continue;
-            using var request = store.Read(push);
             var origin = new LineOrigin(push.Tenant == StoreRoutes.DefaultTenant ? "" : push.Tenant, push.Id);
-            if (required.MayBeIn(request.Bytes)) scan.Walk(request.Bytes, origin, lines, null);
+            scan.Walk(request.Bytes, origin, lines, null);
         }
     }
 
@@ -33,32 +31,34 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
         var isByLevel = streams.Values.All(stream => query.Filter.IsDecidedByLevel(stream.Labels));
         var scan = new PushScan(query, labelSets, cancel);
-        foreach (var push in pushes.OrderByDescending(one => one.Newest))
+        var wanted = pushes.OrderByDescending(one => one.Newest)
+            .Where(push => !(isByLevel && TryCount(push)) && !IsRuledOut(push, query, required, cancel));
+        foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, counts);
+
+        bool TryCount(StoredPush push)
         {
             cancel.ThrowIfCancellationRequested();
-            if (isByLevel && push.Oldest >= query.From && push.Newest < query.To
-                && counts.BucketOf(push.Oldest) == counts.BucketOf(push.Newest)
-                && store.Index.Find(push) is { Groups: [_, ..] groups })
+            if (push.Oldest < query.From || push.Newest >= query.To
+                || counts.BucketOf(push.Oldest) != counts.BucketOf(push.Newest)
+                || store.Index.Find(push) is not { Groups: [_, ..] groups }) return false;
+            foreach (var group in groups.Where(one => query.Filter.Wants(one.Level)))
             {
-                foreach (var group in groups.Where(one => query.Filter.Wants(one.Level)))
-                {
-                    if (streams.TryGetValue(group.Stream, out var stream))
-                        counts.Add(stream.Labels, group.Level, push.Newest, group.Lines);
-                }
+                if (streams.TryGetValue(group.Stream, out var stream))
+                    counts.Add(stream.Labels, group.Level, push.Newest, group.Lines);
             }
-            else if (!IsRuledOut(push, query, required))
-            {
-                using var request = store.Read(push);
-                if (required.MayBeIn(request.Bytes)) scan.Walk(request.Bytes, default, null, counts);
-            }
+
+            return true;
         }
     }
 
-    private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required) =>
-        (required.HasWords || query.Filter.Levels != LogFilter.AllLevels)
-        && store.Index.Find(push) is { } summary
-        && (!required.MayBeIn(summary)
-            || (summary.Groups.Length > 0 && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
+    private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required, CancellationToken cancel)
+    {
+        cancel.ThrowIfCancellationRequested();
+        return (required.HasWords || query.Filter.Levels != LogFilter.AllLevels)
+            && store.Index.Find(push) is { } summary
+            && (!required.MayBeIn(summary)
+                || (summary.Groups.Length > 0 && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
+    }
 
     private (Dictionary<long, StreamRow> Streams, List<StoredPush> Pushes) List(LineQuery query)
     {

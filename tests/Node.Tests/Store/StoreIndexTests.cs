@@ -2,6 +2,7 @@ using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
 using Weir.Node.Store;
+using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
@@ -87,7 +88,7 @@ public sealed class StoreIndexTests : IDisposable
             var summary = _store.Index.Find(push)!;
             Assert.InRange(summary.Write(0).Length, 1, push.Bytes * 0.14);
             all++;
-            if (Node.Store.Indexing.RequiredTexts.Of(LogFilter.Parse(word), []).MayBeIn(summary)) some++;
+            if (RequiredTexts.Of(LogFilter.Parse(word), []).MayBeIn(summary)) some++;
         }
 
         Assert.Equal(Pushes, all);
@@ -118,6 +119,24 @@ public sealed class StoreIndexTests : IDisposable
 
         Assert.Equal(1, Compare(word, 0, End, isForward: false));
         Assert.Equal(whole, ReadIndex(index));
+    }
+
+    [Fact]
+    public void Large_pushes_that_are_decoded_in_pairs_keep_their_order()
+    {
+        var random = new Random(7);
+        for (var push = 1; push <= 5; push++)
+        {
+            string[][] values = [[$"{push}", $"{random.GetHexString(100_000)}x{push % 2}"]];
+            var streams = new[] { new { stream = new { app = "a" }, values } };
+            _store.Add("t", new PushDecoder(_labels).DecodeJson(JsonSerializer.SerializeToUtf8Bytes(new { streams })));
+        }
+
+        var required = RequiredTexts.Of(LogFilter.Parse("\"x1\""), []);
+        var decoded = _store.Decode(_store.List("t", _store.Streams("t"), 0, End), required)
+            .Select(one => (one.Push.Id, one.Request.Bytes.EndsWith("x1"u8)));
+
+        Assert.Equal([(1L, true), (3L, true), (5L, true)], decoded.ToList());
     }
 
     [Fact]

@@ -10,16 +10,17 @@ internal sealed class SummaryFile(string path, long firstPush) : IDisposable
 {
     private readonly Lock _gate = new();
     private SqliteDatabase? _database; // a store with small pushes only never opens it
+    private SqliteStatement? _read;
     private bool _isDisposed;
 
-    /// <returns>Empty when there is none.</returns>
-    public byte[] Read(long push)
+    /// <returns>Null when there is none with this seal.</returns>
+    public PushSummary? Read(long push, uint seal)
     {
-        byte[] summary = [];
-        Use(database =>
+        PushSummary? summary = null;
+        Use(_ =>
         {
-            using var query = database.Query("SELECT summary FROM summaries WHERE push = ?");
-            if (query.Bind(1, push).Step()) summary = query.Blob(0);
+            if (_read!.Bind(1, push).Step()) summary = PushSummary.Read(_read.Bytes(0), seal);
+            _read.Reset();
         });
         return summary;
     }
@@ -63,13 +64,15 @@ internal sealed class SummaryFile(string path, long firstPush) : IDisposable
         // Searches read each summary once, so a cache would hold the wrong ones. The log stays small.
         _database.Execute(
             $"""
+            PRAGMA page_size = 16384;
             PRAGMA journal_mode = WAL;
             PRAGMA synchronous = OFF;
-            PRAGMA cache_size = 64;
-            PRAGMA wal_autocheckpoint = 128;
+            PRAGMA cache_size = 32;
+            PRAGMA wal_autocheckpoint = 32;
             CREATE TABLE IF NOT EXISTS summaries(push INTEGER PRIMARY KEY, summary BLOB NOT NULL);
             DELETE FROM summaries WHERE push < {firstPush};
             """);
+        _read = _database.Prepare("SELECT summary FROM summaries WHERE push = ?");
         return _database;
     }
 

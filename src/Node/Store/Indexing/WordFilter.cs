@@ -6,12 +6,11 @@ namespace Weir.Node.Store.Indexing;
 /// <summary>A Bloom filter of the words of a push: it tells for sure that a word is not there.</summary>
 /// <remarks>A word is a run of ASCII letters, digits and underscores, in any case. Its five bits lie in one cell.
 /// Hashes are stored: another one needs another <see cref="PushSummary"/> version.</remarks>
-/// <param name="cells">A power of two of them.</param>
 internal sealed class WordFilter(ulong[] cells)
 {
-    /// <summary>A filter is halved while at most this share of its bits is set then. It is wrong for one word in a
-    /// hundred.</summary>
-    private const double FillMax = 0.35;
+    /// <summary>A filter is halved while at most this share of its bits is set then. It is then wrong for less than
+    /// one word in a hundred.</summary>
+    private const double FillMax = 0.3;
 
     private const ulong Start = 0x9e3779b97f4a7c15;
 
@@ -24,8 +23,13 @@ internal sealed class WordFilter(ulong[] cells)
 
     public ReadOnlySpan<byte> Bytes => MemoryMarshal.AsBytes(cells.AsSpan());
 
-    public static WordFilter Create(int bytesMax) =>
-        new(new ulong[1 << BitOperations.Log2((uint)Math.Max(bytesMax / sizeof(ulong), 1))]);
+    /// <summary>Its cells are a number up to 15 times a power of two, so it can be halved often.</summary>
+    public static WordFilter Create(int bytesMax)
+    {
+        var count = Math.Max(bytesMax / sizeof(ulong), 1);
+        var halvings = Math.Max(BitOperations.Log2((uint)count) - 3, 0);
+        return new WordFilter(new ulong[count >> halvings << halvings]);
+    }
 
     /// <summary>The words that each line with this text has.</summary>
     /// <param name="isWhole">No word goes on beyond the ends of the text.</param>
@@ -70,10 +74,10 @@ internal sealed class WordFilter(ulong[] cells)
     /// <summary>The same words in as few cells as will do.</summary>
     public WordFilter Shrink()
     {
-        if (cells.Length == 1) return this;
+        if (cells.Length % 2 == 1) return this;
         var (half, set) = (new ulong[cells.Length / 2], 0);
         for (var i = 0; i < half.Length; i++)
-            set += BitOperations.PopCount(half[i] = cells[i] | cells[i + half.Length]);
+            set += BitOperations.PopCount(half[i] = cells[2 * i] | cells[2 * i + 1]);
         return set <= FillMax * 64 * half.Length ? new WordFilter(half).Shrink() : this;
     }
 
@@ -86,6 +90,6 @@ internal sealed class WordFilter(ulong[] cells)
         // A shift takes six bits of its count.
         bits = 1UL << (int)(hash >> 58) | 1UL << (int)(hash >> 52) | 1UL << (int)(hash >> 46) | 1UL << (int)(hash >> 40)
             | 1UL << (int)(hash >> 34);
-        return ref cells[(int)(hash >> 8) & (cells.Length - 1)];
+        return ref cells[(int)((ulong)(uint)hash * (uint)cells.Length >> 32)];
     }
 }
