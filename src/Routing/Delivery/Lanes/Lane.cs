@@ -21,6 +21,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private readonly Lock _gate = new();
     private readonly Queue<Fragment> _ready = new();
     private readonly AgeMarks _ages = new(time);
+    private readonly SpilledStreams _spilled = new();
     private readonly Signal _more = new();
     private readonly PauseGate _empty = new(); // closed while something waits
     private long _taken; // the last id that went into the window or to the writer
@@ -120,8 +121,13 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
                 fragment.Retain();
                 _ready.Enqueue(fragment);
                 _taken = fragment.Id;
+                _spilled.EndRun();
             }
-            else _spilledTo = fragment.Id;
+            else
+            {
+                _spilledTo = fragment.Id;
+                _spilled.Add(fragment);
+            }
         }
 
         _more.Set();
@@ -261,6 +267,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             {
                 if (fragment.Id <= until)
                 {
+                    _spilled.Recall(fragment);
                     _ready.Enqueue(fragment);
                     _readTo = fragment.Id;
                 }

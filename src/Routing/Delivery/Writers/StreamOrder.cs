@@ -61,9 +61,8 @@ internal sealed class StreamOrder(SnappyEncoders encoders, TimeProvider time)
 
     private static int HashOf(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);
 
-    /// <summary>A fragment that was read back, from the disk or a broker, is decoded for it.</summary>
-    private static int[] StreamsOf(Fragment fragment) => fragment.StreamHashes ??= fragment.Streams.Count > 0
-        ? [.. fragment.Streams.Select(stream => HashOf(stream.Labels.Stream))] : Decode(fragment, FindStreams);
+    /// <summary>A fragment from a broker, or from a long backlog, is decoded for it.</summary>
+    private static int[] StreamsOf(Fragment fragment) => fragment.StreamHashes ??= Decode(fragment, FindStreams);
 
     /// <param name="read">Gets no bytes of a damaged fragment.</param>
     private static T Decode<T>(Fragment fragment, Func<ReadOnlySpan<byte>, T> read)

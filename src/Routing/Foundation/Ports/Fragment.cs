@@ -1,4 +1,5 @@
 using System.Buffers;
+using Weir.Protocol.Checksums;
 using System.Diagnostics;
 
 namespace Weir.Routing.Foundation.Ports;
@@ -31,8 +32,12 @@ public class Fragment(
     /// <summary>Its entries by stream and hour, for whoever stores it first; else empty.</summary>
     public IReadOnlyList<StreamCount> Streams { get; init; } = [];
 
-    /// <summary>Of the names of its streams; null until somebody has looked.</summary>
-    internal int[]? StreamHashes { get; set; }
+    /// <summary>CRC-32C of the name of each stream; null where it would have to be decoded to tell.</summary>
+    internal int[]? StreamHashes
+    {
+        get => field ??= Streams.Count > 0 ? [.. Streams.Select(stream => (int)Crc32C.Of(stream.Labels.Stream))] : null;
+        set;
+    }
 
     public FragmentKey Key => key;
 
