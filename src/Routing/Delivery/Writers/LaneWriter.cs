@@ -28,7 +28,6 @@ internal sealed class LaneWriter : LaneRunner
     private readonly StreamOrder? _order;
     private readonly List<DeadLetter> _letters = [];
     private readonly HashSet<Fragment> _old = []; // of the current push: too old to be sent
-    private int _dropped; // their entries
 
     public LaneWriter(
         ILaneQueue lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random)
@@ -52,7 +51,6 @@ internal sealed class LaneWriter : LaneRunner
         Progress.Sending(InFlight.Count);
         _letters.Clear();
         _old.Clear();
-        _dropped = 0;
         AddDamagedLetter();
         var fragments = InFlight.FindAll(PushBody.IsWhole);
         await DeliverAsync(_order?.Arrange(fragments) ?? fragments, IsInDoubt, cancel);
@@ -120,17 +118,14 @@ internal sealed class LaneWriter : LaneRunner
         {
             if (fragment.Facts.TimestampMax >= keptFrom) continue;
             _old.Add(fragment);
-            _dropped += fragment.Facts.Entries;
             _context.LaneEvents.EntriesDropped(_lane.Key.Destination, _endpoint.Host, _sender.Tenant,
                 DropReason.TooOld, fragment.Facts.Entries, fragment.Facts.LineBytes);
         }
 
-        fragments.RemoveAll(IsOld);
+        fragments.RemoveAll(_old.Contains);
         return fragments.Count == 0 ? null
             : UnixNanoseconds.ToTime(fragments.Min(fragment => fragment.Facts.TimestampMax)) + _endpoint.AgeMax;
     }
-
-    private bool IsOld(Fragment fragment) => _old.Contains(fragment);
 
     private void AddDamagedLetter()
     {
@@ -167,13 +162,14 @@ internal sealed class LaneWriter : LaneRunner
 
     private void Acknowledge()
     {
-        var entries = -_dropped;
+        var entries = 0;
         foreach (var fragment in InFlight) entries += fragment.Facts.Entries;
+        foreach (var fragment in _old) entries -= fragment.Facts.Entries;
         foreach (var letter in _letters) entries -= letter.Facts.Entries;
         _sender.Metrics.SentEntries.Add((long)entries);
         if (entries > 0) _context.Events.Delivered();
         _lane.Acknowledge(InFlight, [.. _letters],
-            fragment => IsOld(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null);
+            fragment => _old.Contains(fragment) ? LedgerOutcome.DroppedPrefix + DropReason.TooOld : null);
         InFlight.Clear();
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Fragments;
@@ -26,7 +25,8 @@ internal sealed class StreamOrder(SnappyEncoders encoders, TimeProvider time)
     public static int[] FindStreams(ReadOnlySpan<byte> request)
     {
         var hashes = new List<int>();
-        for (var streams = new PushRequestStreams(request); streams.Read();) hashes.Add(HashOf(streams.Labels));
+        for (var streams = new PushRequestStreams(request); streams.Read();)
+            hashes.Add(Fragment.HashOfStream(streams.Labels));
         return [.. hashes];
     }
 
@@ -59,8 +59,6 @@ internal sealed class StreamOrder(SnappyEncoders encoders, TimeProvider time)
         foreach (var fragment in fragments) _known.UnionWith(StreamsOf(fragment));
     }
 
-    private static int HashOf(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);
-
     /// <summary>A fragment from a broker, or from a long backlog, is decoded for it.</summary>
     private static int[] StreamsOf(Fragment fragment) => fragment.StreamHashes ??= Decode(fragment, FindStreams);
 
@@ -82,7 +80,7 @@ internal sealed class StreamOrder(SnappyEncoders encoders, TimeProvider time)
         var length = 0;
         for (var streams = new PushRequestStreams(request); streams.Read();)
         {
-            if (IsKnown(HashOf(streams.Labels)) != isKnown) continue;
+            if (IsKnown(Fragment.HashOfStream(streams.Labels)) != isKnown) continue;
             streams.Whole.CopyTo(part.AsSpan(length));
             length += streams.Whole.Length;
         }

@@ -1,6 +1,6 @@
 using System.Buffers;
-using Weir.Protocol.Checksums;
 using System.Diagnostics;
+using Weir.Protocol.Checksums;
 
 namespace Weir.Routing.Foundation.Ports;
 
@@ -32,10 +32,10 @@ public class Fragment(
     /// <summary>Its entries by stream and hour, for whoever stores it first; else empty.</summary>
     public IReadOnlyList<StreamCount> Streams { get; init; } = [];
 
-    /// <summary>CRC-32C of the name of each stream; null where it would have to be decoded to tell.</summary>
+    /// <summary><see cref="HashOfStream"/> of each stream; null where it would have to be decoded to tell.</summary>
     internal int[]? StreamHashes
     {
-        get => field ??= Streams.Count > 0 ? [.. Streams.Select(stream => (int)Crc32C.Of(stream.Labels.Stream))] : null;
+        get => field ??= Streams.Count > 0 ? [.. Streams.Select(stream => HashOfStream(stream.Labels.Stream))] : null;
         set;
     }
 
@@ -65,6 +65,8 @@ public class Fragment(
     /// <summary>The array behind the body, when it is rented from the shared pool. The last
     /// release returns it.</summary>
     public byte[]? Rented { private get; set; }
+
+    internal static int HashOfStream(ReadOnlySpan<byte> labels) => (int)Crc32C.Of(labels);
 
     public void Retain()
     {
