@@ -135,7 +135,7 @@ internal sealed class LocalCopy : IAsyncDisposable
 
         if (!wanted.Contains(false)) return body;
         var kept = new byte[request.Length];
-        return LogFragments.Pack(kept.AsSpan(0, PushRequestSlice.Write(request, [.. wanted], kept)));
+        return PushDecoder.Pack(kept.AsSpan(0, PushRequestSlice.Write(request, [.. wanted], kept)));
     }
 
     private void LeaveOut(string reason, Piece? piece, string cause)

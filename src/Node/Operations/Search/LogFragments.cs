@@ -3,7 +3,6 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
-using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery;
 using Weir.Routing.Pipeline.Bridges;
 
@@ -40,16 +39,10 @@ internal static class LogFragments
                     room[head..], entry.Timestamp, batch.Line(entry), batch.Metadata(entry)));
         }
 
-        return Pack(request.WrittenSpan);
+        return PushDecoder.Pack(request.WrittenSpan);
     }
 
     /// <exception cref="PushException">The body is malformed.</exception>
     public static ReadOnlySpan<byte> Unpack(ReadOnlySpan<byte> body) =>
         PushDecoder.Unpack(body, new byte[PushDecoder.UnpackedLength(body)]);
-
-    public static ReadOnlyMemory<byte> Pack(ReadOnlySpan<byte> request)
-    {
-        var body = new byte[SnappyEncoder.MaxCompressedLength(request.Length)];
-        return body.AsMemory(0, new SnappyEncoder().Compress(request, body));
-    }
 }

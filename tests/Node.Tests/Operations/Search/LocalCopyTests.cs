@@ -1,4 +1,5 @@
 using Weir.Node.Operations.Search;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
 using Weir.Node.Store.Search;
 using Weir.Node.Tests.Cluster;
@@ -82,7 +83,7 @@ public sealed class LocalCopyTests : SearchTrial
         static byte[] Field(int number, byte[] content) => [(byte)(number << 3 | 2), (byte)content.Length, .. content];
         var request = Field(1, Field(2, Field(2, Field(5, Field(1, "a record"u8.ToArray())))));
 
-        var push = LogFragments.ToPush("otelcol.exporter.otlp.a.logs", LogFragments.Pack(request), Sent, Labels);
+        var push = LogFragments.ToPush("otelcol.exporter.otlp.a.logs", PushDecoder.Pack(request), Sent, Labels);
 
         var lines = new NearestLines(9, isForward: false);
         new PushScan(new LineQuery(LogFilter.All, 0, long.MaxValue), Labels, default).Find(push.Span, default, lines);

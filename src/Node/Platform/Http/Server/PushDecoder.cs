@@ -64,7 +64,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
             ? request[..written] : throw new PushException("the body is no valid Snappy block");
 
     /// <exception cref="PushException">It is malformed: the message says how.</exception>
-    public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Pack(RequestOf(json));
+    public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Inspect(RequestOf(json));
 
     /// <summary>The <c>PushRequest</c> that a body in JSON stands for. Its labels are not checked.</summary>
     /// <exception cref="PushException">It is malformed: the message says how.</exception>
@@ -98,11 +98,14 @@ internal sealed class PushDecoder(LabelSets labelSets)
         return null;
     }
 
-    private DecodedPush Pack(ReadOnlySpan<byte> request)
+    /// <returns>A Snappy block of it.</returns>
+    public static ReadOnlyMemory<byte> Pack(ReadOnlySpan<byte> request)
     {
         var body = new byte[SnappyEncoder.MaxCompressedLength(request.Length)];
-        return Inspect(request, body.AsMemory(0, new SnappyEncoder().Compress(request, body)));
+        return body.AsMemory(0, new SnappyEncoder().Compress(request, body));
     }
+
+    private DecodedPush Inspect(ReadOnlySpan<byte> request) => Inspect(request, Pack(request));
 
     private DecodedPush Inspect(ReadOnlySpan<byte> request, ReadOnlyMemory<byte> body)
     {
@@ -124,7 +127,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
                 case PushToken.Fault:
                     throw new PushException($"{reader.Fault} at byte {reader.Offset} of the push request");
                 default:
-                    if (refusal.Length > 0) return Pack(WithoutRefused(request, entries)) with { Refusal = refusal };
+                    if (refusal.Length > 0) return Inspect(WithoutRefused(request, entries)) with { Refusal = refusal };
                     if (entries == 0) (oldest, newest) = (0, 0);
                     return new DecodedPush(body, request.Length, streams, entries, oldest, newest);
             }
