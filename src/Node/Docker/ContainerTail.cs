@@ -181,12 +181,12 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         var details = (ContainerDetails?)known;
         while (true)
         {
-            var isStopped = details is not { State.Running: true };
+            var (isStopped, finished) = (details is not { State.Running: true }, FinishOf(details));
             var isMore = await pump.ReadAsync(known.Config is { Tty: true }, cancel) == LogPump.Ending.More;
             if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
             if (details is null) break;
-            // Only a connection that was opened after the end, and brings nothing new, has brought all.
-            if (!isMore && (isStopped || details is { State.Running: true })) break;
+            // Only a connection that was opened after the end of the last run, and brings nothing new, has brought all.
+            if (!isMore && ((isStopped && FinishOf(details) == finished) || details is { State.Running: true })) break;
         }
 
         if (details is not { State.Running: true }) await pump.FinishAsync(FinishOf(details), cancel);

@@ -266,6 +266,28 @@ public sealed class DockerSourceTests
     }
 
     [Fact]
+    public async Task A_short_second_run_whose_stream_ends_early_is_asked_for_again()
+    {
+        await using var trial = await SourceTrial.CreateAsync();
+        LogMessage[] log = [Out(1, "a"), Out(2, "b")];
+        trial.Engine.Put("job", state: "exited")["FinishedAt"] = "2100-02-03T04:05:06.789Z";
+        trial.Engine.AnswerLog("job", Sends(staysOpen: false, log[0]));
+        await trial.StartAsync(Target("job"));
+        await trial.Engine.RequestedAsync("/containers/job/json", times: 2);
+        await trial.Engine.ListenedAsync();
+
+        trial.Engine.AnswerLog("job", async (query, answer, closed) =>
+        {
+            trial.Engine.Put("job", state: "exited")["FinishedAt"] = "2100-02-03T04:05:07.789Z";
+            await Sends(staysOpen: false, log[0])(query, answer, closed);
+        });
+        trial.Engine.AnswerLog("job", Sends(staysOpen: false, log));
+        await trial.Engine.EventAsync("start", "job");
+
+        Assert.Equal(["a", "b"], await trial.Receiver.LinesAsync(2));
+    }
+
+    [Fact]
     public async Task A_container_that_runs_and_is_no_target_any_more_is_left()
     {
         await using var trial = await SourceTrial.CreateAsync();
