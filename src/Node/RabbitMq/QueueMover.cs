@@ -10,6 +10,9 @@ internal sealed class QueueMover(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
+    // A message of the backlog that has not come after this time went to another reader.
+    private static readonly TimeSpan DeliveryWaitMax = TimeSpan.FromSeconds(10);
+
     /// <summary>Returns when the queue is empty, or where there is none.</summary>
     /// <returns>Whether there is one.</returns>
     /// <exception cref="BrokerSessionLostException">What was not moved is where it was.</exception>
@@ -37,12 +40,14 @@ internal sealed class QueueMover(
 
     private async ValueTask<long> MoveAsync(QueueReader reader, string to, CancellationToken cancel)
     {
+        var (due, lastAt) = (reader.Backlog, time.GetTimestamp());
         for (var moved = 0L; ;)
         {
             if (!reader.Messages.TryRead(out var message))
             {
                 // What somebody else has in hand comes back here, or is done with.
-                if (await reader.CountAsync(cancel) == 0 && !reader.Messages.TryPeek(out _)) return moved;
+                var isAwaited = due > 0 && time.GetElapsedTime(lastAt) < DeliveryWaitMax;
+                if (!isAwaited && await reader.CountAsync(cancel) == 0 && !reader.Messages.TryPeek(out _)) return moved;
                 await Task.Delay(LookEvery, time, cancel);
                 if (reader.Messages.Completion.IsCompleted) await reader.Messages.Completion;
                 continue;
@@ -55,6 +60,7 @@ internal sealed class QueueMover(
             }
 
             await reader.AcknowledgeAsync(message, cancel);
+            (due, lastAt) = (due - 1, time.GetTimestamp());
         }
     }
 

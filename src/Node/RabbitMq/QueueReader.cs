@@ -30,11 +30,15 @@ internal sealed class QueueReader : IAsyncDisposable
     /// <summary>Fails with a <see cref="BrokerSessionLostException"/> when the channel ends.</summary>
     public ChannelReader<ReadMessage> Messages => _messages.Reader;
 
+    /// <summary>Messages that the queue held before this reader asked for any.</summary>
+    public long Backlog { get; private set; }
+
     public static async ValueTask<QueueReader> OpenAsync(IConnection connection, string queue, CancellationToken cancel)
     {
         var channel = await connection.CreateChannelAsync(cancellationToken: cancel);
         var reader = new QueueReader(channel, queue);
         channel.ChannelShutdownAsync += (_, reason) => reader.EndAsync(reason.ReplyText);
+        reader.Backlog = await reader.CountAsync(cancel);
         await channel.BasicQosAsync(0, InHandMax, global: false, cancel);
         await channel.BasicConsumeAsync(queue, autoAck: false, new Consumer(reader), cancel);
         return reader;
@@ -43,7 +47,7 @@ internal sealed class QueueReader : IAsyncDisposable
     public ValueTask AcknowledgeAsync(ReadMessage message, CancellationToken cancel) =>
         _channel.BasicAckAsync(message.Tag, multiple: false, cancel);
 
-    /// <summary>Messages that nobody has in hand.</summary>
+    /// <summary>Messages that nobody has in hand, and that are not on their way to anybody.</summary>
     public async ValueTask<long> CountAsync(CancellationToken cancel) =>
         (await _channel.QueueDeclarePassiveAsync(_queue, cancel)).MessageCount;
 

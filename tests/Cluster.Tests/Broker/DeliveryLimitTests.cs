@@ -111,6 +111,24 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
         Assert.Equal(0, (await session.InspectAsync(former, default)).Unread);
     }
 
+    /// <summary>The broker counts none of them as soon as they are on their way to the mover.</summary>
+    [Fact]
+    public async Task A_move_waits_for_messages_that_take_long_to_come()
+    {
+        await using var client = fixture.Broker.Connect();
+        for (var round = 0; round < 10; round++)
+        {
+            var (former, queue) = (fixture.Broker.NewQueue(), fixture.Broker.NewQueue());
+            await client.FillAsync(former, messages: 2, bytes: 2 << 20);
+            await client.Broker.DeclareAsync(queue, QueueUse.Shard, default);
+
+            await client.Broker.MoveAsync(former, queue, default).AsTask().WaitAsync(Patience);
+
+            await using var session = await client.Broker.OpenSessionAsync(default);
+            Assert.Equal(2, await session.CountAsync(queue, default));
+        }
+    }
+
     [Fact]
     public async Task A_queue_that_may_lose_messages_is_named_and_one_of_another_size_is_not()
     {
