@@ -23,10 +23,11 @@ public static class LoopbackPort
         while (true)
         {
             var port = First + (int)((uint)Interlocked.Increment(ref _count) % PortsOfLane);
-            using var listener = new TcpListener(IPAddress.Loopback, port);
+            // It must not listen: a process that another thread starts has a copy of it until it runs its program.
+            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                listener.Start();
+                probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
                 return port;
             }
             catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
