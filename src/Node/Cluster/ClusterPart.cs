@@ -48,7 +48,8 @@ internal sealed class ClusterPart
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
             new TrafficMeter(events.Metrics, time));
         var service = new NodeService(
-            self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, Drain, searches);
+            self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
+            searches);
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, service, delivery.Pauses, delivery.Taps)
@@ -80,6 +81,12 @@ internal sealed class ClusterPart
     /// <summary>How the node's tie to the others and its clock are: shown beside the components while something is
     /// wrong.</summary>
     public IReadOnlyList<ComponentState> Shown => [.. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
+
+    private Dictionary<string, string> ListWriters()
+    {
+        var (members, names) = (Participation.Members.All, Participation.Members.Names);
+        return members.Where(member => member.IsWriter).ToDictionary(member => member.Id, one => names.Of(one.Id));
+    }
 
     private void Drain()
     {

@@ -26,12 +26,13 @@ namespace Weir.Node.Operations;
 /// <param name="shards">Null: this node owns none.</param>
 /// <param name="handovers">What this node did with fragments of others; null: it has nothing to do with a
 /// broker.</param>
+/// <param name="writers">Names of the writers that it knows, by id.</param>
 /// <param name="drain">Begins the end of the process, as SIGTERM does.</param>
 /// <param name="searches">Null: this node searches nothing.</param>
 internal sealed class NodeService(
     NodeSelf self, DateTimeOffset countsSince, Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery,
-    ISpool spool, IShardOwners? shards, IHandoverLedger? handovers, Action drain, OpenSearches? searches)
-    : INodeService
+    ISpool spool, IShardOwners? shards, IHandoverLedger? handovers,
+    Func<IReadOnlyDictionary<string, string>> writers, Action drain, OpenSearches? searches) : INodeService
 {
     private static readonly TimeSpan DiscardMax = MembershipLimits.AnswerWithin - TimeSpan.FromSeconds(2);
 
@@ -96,7 +97,7 @@ internal sealed class NodeService(
         var others = handovers?.Read(since) ?? new HandoverRows(since, [], []);
         return Answer(new LedgerPart(
             own.Since > others.Since ? own.Since : others.Since, LedgerView.Of(own.Rows, by, self.Id),
-            LedgerView.Of(others.Rows, by), others.Doubtful, empty, countsSince));
+            LedgerView.Of(others.Rows, by), others.Doubtful, empty, countsSince, writers()));
     }
 
     private async ValueTask<NodeAnswer> CountStreamsAsync(CountStreams wanted, CancellationToken cancel)

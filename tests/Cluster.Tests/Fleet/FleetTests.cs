@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
 
@@ -38,6 +40,29 @@ public sealed class FleetTests(ITestOutputHelper output)
 
         output.WriteLine($"{census.Again} lines came again");
         Assert.Equal(0, census.Early);
+    }
+
+    [Fact]
+    public async Task A_node_that_never_saw_a_writer_does_not_call_lost_what_that_one_delivered()
+    {
+        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        var (first, agent) = (fleet.StartWriter("w0"), fleet.StartAgent(Hosts[0], Tenants));
+        fleet.WriteLogs(Hosts[0], Tenants, 100);
+        await fleet.DeliveredAsync(300, Patience);
+        Assert.Equal((300, 300), await agent.BalanceAsync());
+        var second = fleet.StartWriter("w1");
+        await second.SaidAsync("name=w0");
+        await Task.WhenAll(first.KillAsync(), agent.KillAsync());
+        agent = fleet.StartAgent(Hosts[0], Tenants);
+        await agent.SaidAsync("name=w1");
+        await Eventually.SeeAsync(
+            "w1 owns all shards", () => second.MetricAsync("weir_shards_owned"), owned => owned == FleetFixture.Shards);
+
+        using var client = new HttpClient { BaseAddress = await agent.AddressAsync() };
+        var ledger = JsonNode.Parse(await client.GetStringAsync("/api/v1/ledger"))!;
+
+        Assert.Equal((0, 300), ((int)ledger["total"]!["lost"]!, (int)ledger["total"]!["handedOver"]!["lines"]!));
+        Assert.StartsWith("writer w0 is not there", (string?)Assert.Single(ledger["missing"]!.AsArray()));
     }
 
     [Fact]

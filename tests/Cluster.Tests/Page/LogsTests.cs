@@ -96,7 +96,7 @@ public sealed class LogsTests : SinkTrial
         await using var browser = await Chromium.StartAsync();
         await weir.SaidAsync("delivered the first lines");
         using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
-        await Writers.Eventually.SeeAsync(
+        await Eventually.SeeAsync(
             "the copy", () => client.GetStringAsync("/api/v1/logs/counts"), text => text.Contains("\"lines\": 5"));
 
         await OpenAsync(browser, weir, "flow");

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Weir.Cluster.Tests.Fleet;
+using Weir.Cluster.Tests.Support;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.RabbitMq;
 using Weir.Routing.Cluster.Writers;

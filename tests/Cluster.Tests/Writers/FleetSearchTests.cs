@@ -1,3 +1,4 @@
+using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
 

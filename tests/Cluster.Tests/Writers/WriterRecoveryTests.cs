@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
@@ -16,10 +17,11 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Doubtful">The same, where another node may have noted it too.</param>
 /// <param name="EmptyShards">By destination: how many of its own shards hold nothing. Null: nobody asked.</param>
 /// <param name="Began">When it began to count; the default from a node of an older version.</param>
+/// <param name="Writers">Names of the writers that it knows, by id; null from a node of an older version.</param>
 internal sealed record LedgerPart(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Agent, IReadOnlyList<LedgerBalance> Writer,
     IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,
-    DateTimeOffset Began);
+    DateTimeOffset Began, IReadOnlyDictionary<string, string>? Writers = null);
 
 /// <summary>What all nodes account for.</summary>
 /// <param name="Since">The beginning of the first hour.</param>
@@ -56,7 +58,7 @@ internal sealed class ClusterLedger(Participation cluster)
                     + "what it read is not counted, what writers delivered of it is"),
                 .. cluster.Members.AreLinked ? GoneHosts()
                     : JoinedLedger.IsSettled(second.Ledgers) ? [] : second.Ledgers.SilentWriters.Select(
-                        writer => $"writer {cluster.Members.Names.Of(writer)} is not there: "
+                        writer => $"writer {second.Writers[writer]} is not there: "
                             + "what it delivered counts as with the broker"),
             ],
             first.Began);
@@ -86,6 +88,9 @@ internal sealed class ClusterLedger(Participation cluster)
         var members = cluster.Members.All;
         var shards = members.Select(member => member.State.ShardCount).DefaultIfEmpty().Max();
         var nodes = answers.Where(answer => !answer.Answer.IsError).Select(answer => answer.Node).ToHashSet();
+        // A node that started while a writer was away has not heard of it. Others have.
+        var writers = parts.SelectMany(part => part.Writers ?? ImmutableDictionary<string, string>.Empty)
+            .DistinctBy(writer => writer.Key).ToDictionary();
         return new Reading(
             parts.Select(part => part.Since).Append(since).Max(),
             new NodeLedgers(
@@ -93,13 +98,12 @@ internal sealed class ClusterLedger(Participation cluster)
                 LedgerView.Group(parts.SelectMany(part => part.Writer).Concat(LedgerView.Of(doubtful, by))),
                 nodes)
             {
-                SilentWriters =
-                    [.. members.Where(one => one.IsWriter && !nodes.Contains(one.Id)).Select(one => one.Id)],
+                SilentWriters = [.. writers.Keys.Except(nodes)],
             },
             destination => shards > 0
                 && parts.Sum(part => part.EmptyShards?.GetValueOrDefault(destination) ?? 0) >= shards,
             [.. answers.Where(answer => answer.Answer.IsError).Select(answer => answer.Answer.Error)],
-            parts.Select(part => part.Began).DefaultIfEmpty().Min());
+            parts.Select(part => part.Began).DefaultIfEmpty().Min(), writers);
     }
 
     /// <inheritdoc cref="JoinedLedger.CountOnce"/>
@@ -119,5 +123,5 @@ internal sealed class ClusterLedger(Participation cluster)
 
     private sealed record Reading(
         DateTimeOffset Since, NodeLedgers Ledgers, Func<string, bool> IsEmpty, IReadOnlyList<string> Errors,
-        DateTimeOffset Began);
+        DateTimeOffset Began, IReadOnlyDictionary<string, string> Writers);
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Weir.Cluster.Tests.Writers;
+namespace Weir.Cluster.Tests.Support;
 
 /// <summary>Waits for what other processes do in their own time.</summary>
 internal static class Eventually
