@@ -52,6 +52,17 @@ public sealed class ComponentFactoryTests
     }
 
     [Theory]
+    [InlineData(typeof(Parser))]
+    [InlineData(typeof(ComponentFactory))]
+    public void The_build_lists_the_records_of_blocks_and_no_other_type(Type ofAssembly)
+    {
+        var marked = ofAssembly.Assembly.GetTypes().Where(type => type.GetCustomAttributes(inherit: true)
+            .Any(mark => mark is ComponentAttribute or ConfigurationBlockAttribute or BlockNameAttribute));
+
+        Assert.Equal(marked.ToHashSet(), BlockRecordAttribute.FindIn(ofAssembly.Assembly).ToHashSet());
+    }
+
+    [Theory]
     [MemberData(nameof(Records))]
     public void An_option_record_has_defaults_within_its_ranges_and_properties_that_can_be_set(Type type)
     {

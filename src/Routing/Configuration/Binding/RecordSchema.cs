@@ -119,7 +119,7 @@ internal sealed class RecordSchema
         Sequence = slot;
         var kind = ValueTypes.ListElement(slot.Type)
             ?? throw new InvalidOperationException($"{_type}.{slot.Property.Name} is no list");
-        foreach (var type in kind.Assembly.GetTypes())
+        foreach (var type in BlockRecordAttribute.FindIn(kind.Assembly))
             if (kind.IsAssignableFrom(type) && type.GetCustomAttribute<BlockNameAttribute>() is { } name)
                 _members.Add(name.Name, type);
     }

@@ -22,7 +22,7 @@ public sealed class ComponentCatalog : IComponentCatalog
     /// Finds the records with a <see cref="ComponentAttribute"/> or <see cref="ConfigurationBlockAttribute"/>.
     /// </summary>
     public static ComponentCatalog Scan(params IEnumerable<Assembly> assemblies) =>
-        new(assemblies.SelectMany(assembly => assembly.GetTypes()).SelectMany(Describe));
+        new(assemblies.SelectMany(BlockRecordAttribute.FindIn).SelectMany(Describe));
 
     /// <inheritdoc/>
     public bool TryFind(string name, [NotNullWhen(true)] out BlockDescription? description) =>

@@ -1,0 +1,25 @@
+using Microsoft.CodeAnalysis;
+
+namespace Weir.Generators;
+
+/// <summary>Lists the records of an assembly that stand for blocks of a configuration. To look for them among all
+/// types would take half of a node's start.</summary>
+[Generator]
+public sealed class BlockListGenerator : IIncrementalGenerator
+{
+    private const string Binding = "Weir.Routing.Configuration.Binding";
+
+    private static readonly string[] Marks = ["Component", "ConfigurationBlock", "BlockName"];
+
+    public void Initialize(IncrementalGeneratorInitializationContext context)
+    {
+        foreach (var mark in Marks)
+        {
+            var records = context.SyntaxProvider.ForAttributeWithMetadataName(
+                $"{Binding}.{mark}Attribute", (_, _) => true, (found, _) => found.TargetSymbol.ToDisplayString());
+            context.RegisterSourceOutput(records.Collect(), (output, names) => output.AddSource(mark, string.Concat(
+                names.Order(StringComparer.Ordinal)
+                    .Select(name => $"[assembly: {Binding}.BlockRecord(typeof({name}))]\n"))));
+        }
+    }
+}
