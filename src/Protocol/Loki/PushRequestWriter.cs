@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
@@ -28,8 +29,11 @@ public static class PushRequestWriter
     /// <summary>Bytes of one entry as a field of its stream, tag and length included.</summary>
     /// <param name="timestamp">Nanoseconds since the Unix epoch.</param>
     /// <param name="metadataLength">Bytes of metadata already in the form of <see cref="WriteMetadata"/>.</param>
-    public static int EntryBytes(long timestamp, int lineLength, int metadataLength) =>
-        FieldWriter.Bytes(EntryContentBytes(timestamp, lineLength, metadataLength));
+    public static int EntryBytes(long timestamp, int lineLength, int metadataLength)
+    {
+        var (seconds, nanos) = Split(timestamp);
+        return FieldWriter.Bytes(EntryContentBytes(TimestampBytes(seconds, nanos), lineLength, metadataLength));
+    }
 
     /// <summary>Bytes of a stream as a field of the request: header plus entries.</summary>
     /// <param name="entriesBytes">The sum of <see cref="EntryBytes"/>.</param>
@@ -58,11 +62,15 @@ public static class PushRequestWriter
     public static int WriteEntry(
         Span<byte> destination, long timestamp, ReadOnlySpan<byte> line, ReadOnlySpan<byte> metadata)
     {
+        var (seconds, nanos) = Split(timestamp);
+        var timeBytes = TimestampBytes(seconds, nanos);
         var written = FieldWriter.WriteTag(
-            destination, EntriesField, EntryContentBytes(timestamp, line.Length, metadata.Length));
-        written += WriteTimestamp(destination[written..], timestamp);
+            destination, EntriesField, EntryContentBytes(timeBytes, line.Length, metadata.Length));
+        written += FieldWriter.WriteTag(destination[written..], TimestampField, timeBytes);
+        written += WriteNumber(destination[written..], SecondsField, seconds);
+        written += WriteNumber(destination[written..], NanosField, nanos);
         if (!line.IsEmpty) written += FieldWriter.Write(destination[written..], LineField, line);
-        metadata.CopyTo(destination[written..]);
+        if (!metadata.IsEmpty) metadata.CopyTo(destination[written..]);
         return written + metadata.Length;
     }
 
@@ -92,39 +100,25 @@ public static class PushRequestWriter
 
     private static int LabelsBytes(int labelsLength) => labelsLength == 0 ? 0 : FieldWriter.Bytes(labelsLength);
 
-    private static int EntryContentBytes(long timestamp, int lineLength, int metadataLength) =>
-        FieldWriter.TagBytes + 1 + TimestampContentBytes(timestamp)
-        + (lineLength == 0 ? 0 : FieldWriter.Bytes(lineLength)) + metadataLength;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int EntryContentBytes(int timeBytes, int lineLength, int metadataLength) =>
+        FieldWriter.TagBytes + 1 + timeBytes + (lineLength == 0 ? 0 : FieldWriter.Bytes(lineLength)) + metadataLength;
 
-    private static int TimestampContentBytes(long timestamp)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int TimestampBytes(long seconds, long nanos) =>
+        (seconds == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)seconds))
+        + (nanos == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)nanos));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int WriteNumber(Span<byte> destination, int field, long number)
     {
-        var (seconds, nanos) = Split(timestamp);
-        return (seconds == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)seconds))
-            + (nanos == 0 ? 0 : FieldWriter.TagBytes + Varint.Bytes((ulong)nanos));
-    }
-
-    private static int WriteTimestamp(Span<byte> destination, long timestamp)
-    {
-        var (seconds, nanos) = Split(timestamp);
-        destination[0] = TimestampField << 3 | (int)WireType.Bytes;
-        var written = 2;
-        if (seconds != 0)
-        {
-            destination[written++] = SecondsField << 3;
-            written += Varint.Write(destination[written..], (ulong)seconds);
-        }
-
-        if (nanos != 0)
-        {
-            destination[written++] = NanosField << 3;
-            written += Varint.Write(destination[written..], (ulong)nanos);
-        }
-
-        destination[1] = (byte)(written - 2);
-        return written;
+        if (number == 0) return 0;
+        destination[0] = (byte)(field << 3);
+        return FieldWriter.TagBytes + Varint.Write(destination[FieldWriter.TagBytes..], (ulong)number);
     }
 
     /// <summary>Nanoseconds are counted forwards from the second below, before 1970 too.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static (long Seconds, long Nanos) Split(long timestamp)
     {
         var seconds = timestamp / UnixNanoseconds.PerSecond;

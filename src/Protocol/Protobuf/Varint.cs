@@ -10,10 +10,12 @@ public static class Varint
     public const int BytesMax = 10;
 
     /// <returns>Bytes that the value takes: 1 to 10.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Bytes(ulong value) => (BitOperations.Log2(value | 1) * 9 + 73) >> 6;
 
     /// <param name="destination">At least <see cref="Bytes"/> of the value.</param>
     /// <returns>Bytes written.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Write(Span<byte> destination, ulong value)
     {
         var written = 0;
