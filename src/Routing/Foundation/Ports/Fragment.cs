@@ -35,7 +35,8 @@ public class Fragment(
     /// <summary><see cref="HashOfStream"/> of each stream; null where it would have to be decoded to tell.</summary>
     internal int[]? StreamHashes
     {
-        get => field ??= Streams.Count > 0 ? [.. Streams.Select(stream => HashOfStream(stream.Labels.Stream))] : null;
+        // Sorted, so that fragments with the same streams have the same list, whichever came first.
+        get => field ??= Streams.Count > 0 ? [.. Streams.Select(one => HashOfStream(one.Labels.Stream)).Order()] : null;
         set;
     }
 

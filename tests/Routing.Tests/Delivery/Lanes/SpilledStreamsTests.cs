@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -20,6 +21,24 @@ public sealed class SpilledStreamsTests
         Assert.All(read, (fragment, i) => Assert.Equal(streams[i], fragment.StreamHashes ?? streams[i]));
         Assert.All(read.Take(200), fragment => Assert.NotNull(fragment.StreamHashes));
         Assert.Equal(areAllKnown, read.TrueForAll(fragment => fragment.StreamHashes is not null));
+    }
+
+    [Fact]
+    public void The_same_streams_in_another_order_take_no_room()
+    {
+        var (spilled, random, sets) = (new SpilledStreams(), new Random(1), new LabelSets());
+        StreamCount[] streams =
+            [.. "abcd".Select(i => new StreamCount(sets.With(sets.Empty, "level", $"{i}"), 0, 1, 0))];
+        for (var i = 0; i < 5000; i++)
+        {
+            random.Shuffle(streams);
+            spilled.Add(new Fragment(default, [], default, default) { Id = 2 * i + 1, Streams = [.. streams] });
+        }
+
+        var last = FragmentOf(4999, null);
+        spilled.Recall(last);
+
+        Assert.Equal(4, last.StreamHashes?.Length);
     }
 
     private static Fragment FragmentOf(int place, int[]? streams) =>
