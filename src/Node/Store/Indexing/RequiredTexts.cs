@@ -1,4 +1,7 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
@@ -61,20 +64,20 @@ internal sealed class RequiredTexts
     /// <summary>In any case. Compares its first, middle and last byte at many places at once.</summary>
     private static bool IsIn(ReadOnlySpan<byte> request, ReadOnlySpan<byte> text)
     {
-        var (middle, last, width) = (text.Length / 2, text.Length - 1, Vector<byte>.Count);
-        var fold = new Vector<byte>(CaseBit);
+        var (middle, last, width) = (text.Length / 2, text.Length - 1, Vector128<byte>.Count);
+        var fold = Vector128.Create(CaseBit);
         var (a, b, c) = (
-            new Vector<byte>(text[0]) | fold, new Vector<byte>(text[middle]) | fold,
-            new Vector<byte>(text[last]) | fold);
+            Vector128.Create(text[0]) | fold, Vector128.Create(text[middle]) | fold,
+            Vector128.Create(text[last]) | fold);
+        ref var start = ref MemoryMarshal.GetReference(request);
         var at = 0;
-        for (; at + last + width <= request.Length; at += width)
+        for (var end = request.Length - last - width; at <= end; at += width)
         {
-            var hits = Vector.Equals(new Vector<byte>(request[at..]) | fold, a)
-                & Vector.Equals(new Vector<byte>(request[(at + middle)..]) | fold, b)
-                & Vector.Equals(new Vector<byte>(request[(at + last)..]) | fold, c);
-            if (hits == Vector<byte>.Zero) continue;
-            for (var i = 0; i < width; i++)
-                if (hits[i] != 0 && Begins(request[(at + i)..], text)) return true;
+            var hits = Vector128.Equals(Vector128.LoadUnsafe(ref start, (uint)at) | fold, a)
+                & Vector128.Equals(Vector128.LoadUnsafe(ref start, (uint)(at + middle)) | fold, b)
+                & Vector128.Equals(Vector128.LoadUnsafe(ref start, (uint)(at + last)) | fold, c);
+            for (var bits = hits.ExtractMostSignificantBits(); bits != 0; bits &= bits - 1)
+                if (Begins(request[(at + BitOperations.TrailingZeroCount(bits))..], text)) return true;
         }
 
         for (; at + last < request.Length; at++)
@@ -82,6 +85,7 @@ internal sealed class RequiredTexts
         return false;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)] // a call would push the vectors out of their registers
     private static bool Begins(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> text)
     {
         for (var i = 0; i < text.Length; i++)
