@@ -11,12 +11,12 @@ internal static class ProgramPages
     /// <summary>By then sources have found what there is to read.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>Waits until the start is over.</summary>
+    /// <summary>Once now, before a backlog fills the buffers, and once when the start is over.</summary>
     public static async Task ReleaseAsync(TimeProvider time, CancellationToken cancel)
     {
+        Release();
         await Task.Delay(StartTime, time, cancel);
-        foreach (var (start, length) in Find(File.ReadLines("/proc/self/smaps"), Environment.ProcessPath ?? ""))
-            _ = LibC.Advise(start, length, DontNeed); // nothing depends on it
+        Release();
     }
 
     /// <summary>Parts of a file in memory that are as they are on disk, and stay so.</summary>
@@ -36,5 +36,11 @@ internal static class ProgramPages
             }
             else if (start > 0 && fields is ["Anonymous:", "0", ..]) yield return (start, end - start);
         }
+    }
+
+    private static void Release()
+    {
+        foreach (var (start, length) in Find(File.ReadLines("/proc/self/smaps"), Environment.ProcessPath ?? ""))
+            _ = LibC.Advise(start, length, DontNeed); // nothing depends on it
     }
 }
