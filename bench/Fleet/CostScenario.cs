@@ -15,7 +15,8 @@ internal static class CostScenario
         await using var file = new FedFile(setup, "lines");
         await using Sink sink = new(long.MaxValue), otherSink = new(long.MaxValue);
         var folder = setup.CreateFolder("broker");
-        await using var broker = new Broker(folder);
+        var isEncrypted = setup.FindOption("--tls") is not null;
+        await using var broker = new Broker(folder, isEncrypted);
         await using var fleet = new LocalFleet(setup, "fleet");
         await fleet.StartWritersAsync(1, await sink.StartAsync());
         fleet.StartHosts(1, file.Source);
@@ -42,7 +43,8 @@ internal static class CostScenario
         }
 
         WeirRun Start(string role, string components) => new(beside, folder, role, LocalFleet.Quiet + components
-            + $"\ncluster {{\n\tbroker = \"{broker.Url}\"\n\troles  = [\"{role}\"]\n}}\n");
+            + $"\ncluster {{\n\tbroker = \"{broker.Url}\"\n\troles  = [\"{role}\"]\n"
+            + (isEncrypted ? "\ttls_config { insecure_skip_verify = true }\n}\n" : "}\n"));
 
         ProcessCost[] ReadCosts() => [fleet.Hosts[0].Cost, fleet.Writers[0].Cost, agent.Cost, broker.Cost, writer.Cost];
 

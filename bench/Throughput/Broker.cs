@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Weir.Bench.Throughput;
 
@@ -13,7 +15,8 @@ internal sealed class Broker : IAsyncDisposable
     private readonly Process _server;
 
     /// <param name="folder">Its data and its cookie are kept here.</param>
-    public Broker(string folder)
+    /// <param name="isEncrypted">Nodes reach it over TLS.</param>
+    public Broker(string folder, bool isEncrypted = false)
     {
         var mapperPort = FreePort();
         // Else the node starts one that outlives it.
@@ -21,7 +24,10 @@ internal sealed class Broker : IAsyncDisposable
         var script = Directory.GetDirectories(Scripts, "rabbitmq_server-*").Order(StringComparer.Ordinal).Last();
         var start = Quietly(Path.Combine(script, "sbin", "rabbitmq-server"), []);
         File.WriteAllText(Path.Combine(folder, "plugins"), "[].");
-        File.WriteAllText(Path.Combine(folder, "rabbit.conf"), "disk_free_limit.absolute = 1MB\n");
+        var port = isEncrypted ? FreePort() : Port;
+        Url = $"{(isEncrypted ? "amqps" : "amqp")}://127.0.0.1:{port}";
+        File.WriteAllText(Path.Combine(folder, "rabbit.conf"),
+            "disk_free_limit.absolute = 1MB\n" + (isEncrypted ? ListenWithTls(folder, port) : ""));
         start.Environment["HOME"] = folder;
         start.Environment["ERL_EPMD_PORT"] = $"{mapperPort}";
         start.Environment["RABBITMQ_NODENAME"] = "bench@localhost";
@@ -39,7 +45,7 @@ internal sealed class Broker : IAsyncDisposable
         _server.BeginErrorReadLine();
     }
 
-    public string Url => $"amqp://127.0.0.1:{Port}";
+    public string Url { get; }
 
     public ProcessCost Cost => ProcessCost.Of(_server.Id);
 
@@ -53,6 +59,23 @@ internal sealed class Broker : IAsyncDisposable
             await process.WaitForExitAsync();
             process.Dispose();
         }
+    }
+
+    /// <returns>Settings of the broker. Nobody has signed its certificate.</returns>
+    private static string ListenWithTls(string folder, int port)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var now = TimeProvider.System.GetUtcNow();
+        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        File.WriteAllText(Path.Combine(folder, "tls.crt"), certificate.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, "tls.key"), key.ExportPkcs8PrivateKeyPem());
+        return $"""
+            listeners.ssl.default = 127.0.0.1:{port}
+            ssl_options.certfile = {folder}/tls.crt
+            ssl_options.keyfile = {folder}/tls.key
+
+            """;
     }
 
     private static ProcessStartInfo Quietly(string program, string[] arguments) => new(program, arguments)
