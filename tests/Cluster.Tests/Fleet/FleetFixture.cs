@@ -33,6 +33,9 @@ internal sealed class FleetFixture : IAsyncDisposable
     /// <summary>What the next nodes run; another version of Weir, for once.</summary>
     public string Program { get; set; } = WeirProcess.Binary;
 
+    /// <summary>Of the next nodes.</summary>
+    public string[] Flags { get; set; } = [];
+
     /// <summary>The last that each process said.</summary>
     public string Logs => string.Join("\n----\n", _processes.Select(process => Last(process.Log)));
 
@@ -236,7 +239,8 @@ internal sealed class FleetFixture : IAsyncDisposable
             {{configuration}}
             """);
         var process = WeirProcess.RunAs(
-            Program, _folder, "run", path, "--storage.path", storage, "--server.http.listen-addr", "127.0.0.1:0");
+            Program, _folder,
+            ["run", path, "--storage.path", storage, "--server.http.listen-addr", "127.0.0.1:0", .. Flags]);
         _processes.Add(process);
         _names.Add(name);
         return process;

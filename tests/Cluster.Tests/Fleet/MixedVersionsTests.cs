@@ -33,8 +33,11 @@ public sealed class MixedVersionsTests
         fleet.StartAgent("h1", Tenants);
         await DeliverAsync(); // an old writer, agents of both
 
-        fleet.StartWriter("w1");
+        var address = (await fleet.StartWriter("w1").AddressAsync()).Authority;
         await DeliverAsync(); // writers of both
+        await Eventually.SeeAsync(
+            "a search that names an old node", () => WeirCommand.RunAsync(["logs", "word0", "--addr", address]),
+            found => found is (2, _, var errors) && errors.Contains("node h0", StringComparison.Ordinal));
 
         Assert.Equal(0, await oldWriter.StopAsync());
         await DeliverAsync(); // a new writer, agents of both

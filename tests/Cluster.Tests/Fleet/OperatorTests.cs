@@ -16,7 +16,9 @@ public sealed class OperatorTests
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
         fleet.WriteLogs("h0", ["t0"], 100);
+        fleet.Flags = ["--store.copy=3d"];
         var agent = fleet.StartAgent("h0", ["t0"]);
+        fleet.Flags = [];
         var (one, other) = (fleet.StartWriter("w0"), fleet.StartWriter("w1"));
         await fleet.DeliveredAsync(100, Patience);
 
@@ -25,6 +27,10 @@ public sealed class OperatorTests
         var details = await AskAsync(agent, "nodes", await IdOfAsync(other));
         Assert.Contains("loki.write.default", details, StringComparison.Ordinal);
 
+        var address = (await one.AddressAsync()).Authority;
+        await Eventually.SeeAsync(
+            "a line in the agent's copy", () => WeirCommand.RunAsync(["logs", "\"h0 42 \"", "--addr", address]),
+            found => found is (0, var lines, _) && lines.Contains("h0 42 word0", StringComparison.Ordinal));
         await TailAsync(fleet, other);
         var last = await IdOfAsync(one);
 

@@ -13,13 +13,15 @@ public sealed class FigureTests : SinkTrial
     [Fact]
     public async Task A_large_dead_letter_is_exported_whole_and_its_end_is_told_truly()
     {
-        string[] lines = [.. Enumerable.Range(0, 15_000).Select(number => $"{number}".PadLeft(100, '.'))];
+        string[] lines = [.. Enumerable.Range(0, 25_000).Select(number => $"{number}".PadLeft(100, '.'))];
         await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), lines);
         Sink.Mood = () => SinkMood.Refuse;
+        // All that the first push has left goes in the second: one of the two letters has more than 1 MiB.
+        Sink.AnswersAfter = () => TimeSpan.FromSeconds(2);
         await using var weir = Start(ConfigureFiles("batch_size = \"4MiB\"", Sink));
         await using var browser = await Chromium.StartAsync();
         var page = await OpenAsync(browser, weir, "deadletters");
-        await Expect(page.Locator(".groups h2")).ToContainTextAsync("15,000 entries");
+        await Expect(page.Locator(".groups h2")).ToContainTextAsync("25,000 entries");
 
         var download = await page.RunAndWaitForDownloadAsync(() => Button(page.Locator("main"), "Export").ClickAsync());
         await Button(page.Locator("main"), "Discard").ClickAsync();
