@@ -23,6 +23,7 @@ public sealed class StandardLibraryTests
     [InlineData("array.group_by([{k=\"a\", n=1}, {n=2}, {k=\"a\", n=3}], \"k\", true)",
         "[{k=\"a\", items=[{k=\"a\", n=1}, {k=\"a\", n=3}]}]")]
     [InlineData("array.group_by([{n=2}], \"k\", false)", "[{k=\"\", items=[{n=2}]}]")]
+    [InlineData("convert.nonsensitive(null)", "\"\"")]
     [InlineData("convert.nonsensitive(test.secret)", "\"hunter2\"")]
     [InlineData("encoding.from_json(`{\"a\": [1, 2.5, true, null, \"x\"]}`)", "{a = [1, 2.5, true, null, \"x\"]}")]
     [InlineData("encoding.to_json({b = 1, a = [\"<é>\", null]})", "`{\"a\":[\"<é>\",null],\"b\":1}`")]
