@@ -9,6 +9,7 @@ using Weir.Node.Configuration;
 using Weir.Node.Configuration.Modules;
 using Weir.Node.Docker;
 using Weir.Node.Kubernetes.Api;
+using Weir.Node.Kubernetes.Data;
 using Weir.Node.Kubernetes.Events;
 using Weir.Node.Kubernetes.Logs;
 using Weir.Node.Metrics.Exporters.Blackbox;
@@ -120,6 +121,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(UnixStatus))]
 // What other programs send.
 [JsonSerializable(typeof(CloudWatchMessage))]
+[JsonSerializable(typeof(DataObject))]
 [JsonSerializable(typeof(FirehoseRequest))]
 [JsonSerializable(typeof(ObjectList<ClusterEvent>))]
 [JsonSerializable(typeof(ObjectList<ClusterNode>))]

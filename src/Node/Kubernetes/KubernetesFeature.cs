@@ -1,6 +1,7 @@
 using Weir.Node.Features;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Attributes;
+using Weir.Node.Kubernetes.Data;
 using Weir.Node.Kubernetes.Events;
 using Weir.Node.Kubernetes.Logs;
 using Weir.Node.Kubernetes.Targets;
@@ -24,6 +25,8 @@ internal sealed class KubernetesFeature(AlloyStorage alloy) : Feature
             },
             ["loki.source.podlogs"] = host => new PodLogsSource(host, node.Positions, Open, Sharing),
             ["otelcol.processor.k8sattributes"] = host => new KubernetesAttributes(host, Open),
+            ["remote.kubernetes.configmap"] = host => new ObjectData(host, Open),
+            ["remote.kubernetes.secret"] = host => new ObjectData(host, Open),
         };
 
         IWorkSharing? Sharing() => node.Sharing;

@@ -77,10 +77,13 @@ internal sealed class ApiServer : IAsyncDisposable
     }
 
     /// <summary>Says how an object is, as a kubelet does.</summary>
-    public async Task SetStatusAsync(string path, string json)
+    public Task SetStatusAsync(string path, string json) => ChangeAsync($"{path}/status", json);
+
+    /// <param name="json">Is merged into the object.</param>
+    public async Task ChangeAsync(string path, string json)
     {
         using var content = new StringContent(json, Encoding.UTF8, "application/merge-patch+json");
-        using var answer = await _client.PatchAsync($"{path}/status", content);
+        using var answer = await _client.PatchAsync(path, content);
         Assert.True(answer.IsSuccessStatusCode, $"PATCH {path}: {await answer.Content.ReadAsStringAsync()}");
     }
 

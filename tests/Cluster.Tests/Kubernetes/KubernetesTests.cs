@@ -71,6 +71,54 @@ public sealed class KubernetesTests : SinkTrial
             Sink.Arrivals, one => Assert.Contains("pod=\"wanted\"", one.Stream, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_secret_that_comes_late_and_then_changes_costs_no_line_and_is_shown_nowhere()
+    {
+        const string Secrets = "api/v1/namespaces/default/secrets";
+        await using var server = await ApiServer.StartAsync();
+        var log = Path.Combine(Folder, "app.log");
+        await File.WriteAllLinesAsync(log, Enumerable.Range(0, 100).Select(number => $"{number}"));
+        var valid = "Bearer first-word";
+        Sink.Mood = () => Sink.Authorization == valid ? SinkMood.Accept : SinkMood.Throttle;
+        await using var weir = Start(Configure($$"""
+            remote.kubernetes.secret "loki" {
+              namespace      = "default"
+              name           = "loki"
+              poll_frequency = "200ms"
+
+              {{ClientOf(server)}}
+            }
+
+            loki.source.file "app" {
+              targets    = [{ __path__ = "{{log}}", job = "app" }]
+              forward_to = [loki.write.sink.receiver]
+            }
+
+            loki.write "sink" {
+              endpoint {
+                url          = "{{Sink.PushUrl}}"
+                bearer_token = remote.kubernetes.secret.loki.data["token"]
+              }
+            }
+            """));
+        await weir.HealthSaysAsync("the Secret default/loki does not exist");
+        using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
+        var shown = await client.GetStringAsync("/api/v1/overview") + await client.GetStringAsync("/api/v1/components");
+
+        await server.CreateAsync(Secrets, """{"metadata":{"name":"loki"},"stringData":{"token":"first-word"}}""");
+        await ArrivedAsync(weir, 100);
+        valid = "Bearer second-word";
+        await File.AppendAllLinesAsync(log, Enumerable.Range(100, 100).Select(number => $"{number}"));
+        await server.ChangeAsync($"{Secrets}/loki", """{"stringData":{"token":"second-word"}}""");
+        await ArrivedAsync(weir, 200);
+
+        Assert.Equal(Enumerable.Range(0, 200).Select(number => $"{number}"), Sink.Arrivals.Select(one => one.Line));
+        Assert.Contains("it starts when remote.kubernetes.secret.loki is read", shown, StringComparison.Ordinal);
+        shown = await client.GetStringAsync("/api/v1/components/remote.kubernetes.secret.loki");
+        Assert.Contains("token", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("-word", shown + weir.Log, StringComparison.Ordinal);
+    }
+
     private string ConfigurationOf(ApiServer server) => $$"""
         discovery.kubernetes "pods" {
           role       = "pod"

@@ -19,7 +19,11 @@ internal static class ComponentTrial
     private const string UnsetVariable = "unset-variable";
 
     /// <summary>What they need need not be within reach where a configuration is checked.</summary>
-    private static readonly string[] OfNetwork = ["remote.http", "import.http", "discovery.http", "discovery.dns"];
+    private static readonly string[] OfNetwork =
+    [
+        "remote.http", "remote.kubernetes.configmap", "remote.kubernetes.secret", "import.http", "discovery.http",
+        "discovery.dns",
+    ];
 
     /// <returns>The same, with what a node would refuse.</returns>
     public static async Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel)

@@ -26,6 +26,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     private readonly EvaluationMetrics _metrics = new(events.Metrics, time);
 
     private volatile IReadOnlyList<GraphNode> _nodes = [];
+    private volatile IReadOnlyList<ComponentState> _delayed = [];
     private Dictionary<string, GraphNode> _byId = [];
     private PlanGraph _plan = static _ => GraphPlan.Of([]);
     private HashSet<string> _shapedBy = [];
@@ -33,8 +34,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     /// <summary>The parent of all components. The graph's own loop runs as this actor.</summary>
     public Supervisor Supervisor { get; } = new("graph", "graph", events, time);
 
-    /// <summary>In order of evaluation: a component comes after those that it refers to.</summary>
-    public IReadOnlyList<ComponentState> Components => [.. _nodes.Select(node => node.State)];
+    /// <summary>In order of evaluation: a component comes after those that it refers to. Those that wait for
+    /// the first exports of another are last.</summary>
+    public IReadOnlyList<ComponentState> Components => [.. _nodes.Select(node => node.State), .. _delayed];
 
     /// <summary>Takes over a configuration.</summary>
     /// <param name="plans">In evaluation order.</param>
@@ -188,6 +190,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
     private async Task PrepareAsync(ComponentPlan plan, Change change, CancellationToken cancel)
     {
+        if (TryDelay(plan, change)) return;
         // What refers to a component that cannot be made has no mistake of its own.
         var isOrphan = plan.References.Any(id => change.Next.TryGetValue(id, out var other) && other is null);
         var result = isOrphan ? null : plan.Evaluate(id => change.Next.GetValueOrDefault(id)?.Exports);
@@ -213,12 +216,33 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         change.Next.Add(plan.Id, isMade ? made : null);
     }
 
+    /// <summary>Leaves a component out for now if it needs exports that are still to come.</summary>
+    private bool TryDelay(ComponentPlan plan, Change change)
+    {
+        if (plan.References.Select(change.FindLate).FirstOrDefault(one => one is not null) is not { } late)
+            return false;
+        change.Next.Add(plan.Id, null);
+        change.Delayed.Add(plan.Id, late);
+        // What runs is not stopped for it. A block without a label, such as http, may hold the node's own password.
+        if (_byId.ContainsKey(plan.Id) || plan.Id == plan.Name)
+            change.Errors.Add($"{plan.Id}: it needs {late.Id}: {late.State.Health.Message}");
+        return true;
+    }
+
     /// <summary>After this point the new configuration is used. Nothing cancels it.</summary>
     private async Task SwitchAsync(Change change, GraphPlan plan)
     {
         var next = new List<GraphNode>(plan.Components.Count);
+        var delayed = new List<ComponentState>();
         foreach (var component in plan.Components)
         {
+            if (change.Delayed.TryGetValue(component.Id, out var late))
+            {
+                var health = new Health(HealthState.Blocked, $"it starts when {late.Id} is read", time.GetUtcNow());
+                delayed.Add(new(component.Id, component.Name, health, component.References, null, null, null));
+                continue;
+            }
+
             var node = change.Next[component.Id]!;
             node.Plan = component;
             next.Add(node);
@@ -226,9 +250,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         var gone = _nodes.Except(next).Reverse().ToList();
         var running = next.ToHashSet();
-        _nodes = next;
+        (_nodes, _delayed) = (next, delayed);
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
-        _shapedBy = [.. plan.ShapedBy];
+        _shapedBy = [.. plan.ShapedBy, .. change.Delayed.Values.Select(late => late.Id)];
         events.HeldSources.NoteGraph(
             next.ToDictionary(node => node.Id, IReadOnlyList<string> (node) => [.. node.Plan.References]));
         foreach (var (node, options) in change.Kept)
@@ -308,6 +332,13 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         public List<(GraphNode Node, object Options)> Kept { get; } = [];
 
         public List<string> Errors { get; } = [];
+
+        /// <summary>By id, those that are left out for now, with the component whose exports they wait for.</summary>
+        public Dictionary<string, GraphNode> Delayed { get; } = new(StringComparer.Ordinal);
+
+        /// <returns>The component that holds this one up, or this one if it is late itself; null: none.</returns>
+        public GraphNode? FindLate(string id) =>
+            Next.GetValueOrDefault(id) is { IsLate: true } late ? late : Delayed.GetValueOrDefault(id);
 
         /// <returns>How many components the round has added.</returns>
         public int TakeRound()

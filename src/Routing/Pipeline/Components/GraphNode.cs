@@ -44,6 +44,9 @@ internal sealed class GraphNode(
 
     public object? Exports => Volatile.Read(ref _exports);
 
+    /// <summary>Its first exports are still to come.</summary>
+    public bool IsLate => _component is ILateExporter && Exports is null;
+
     public ComponentState State => new(
         Id, Plan.Name, _refused ?? OwnOrBlocked(Volatile.Read(ref _health)), Plan.References, Options, Exports,
         _component?.Status)

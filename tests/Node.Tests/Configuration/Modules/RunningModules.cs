@@ -21,10 +21,11 @@ internal sealed class RunningModules : IAsyncDisposable
     private readonly ComponentFactory _factory;
     private readonly ConfigurationReader _reader = new(Stability.Experimental, new ConfigurationFormat());
     private readonly Task _running;
+    private Task? _started;
 
     public RunningModules()
     {
-        var (labels, metrics) = (new LabelSets(), new MetricRegistry());
+        var (labels, metrics) = (new LabelSets(), Metrics);
         var (process, time) = (new ProcessLog(TextWriter.Null, TimeProvider.System), TimeProvider.System);
         var events = new NodeEvents(Log, metrics);
         _delivery = new NodeDelivery(new MemorySpool(), labels, events, time, new Random(1));
@@ -38,6 +39,8 @@ internal sealed class RunningModules : IAsyncDisposable
     public string Folder { get; } = Directory.CreateTempSubdirectory("weir-modules-").FullName;
 
     public RecordingLog Log { get; } = new();
+
+    public MetricRegistry Metrics { get; } = new();
 
     public Graph Graph { get; }
 
@@ -56,6 +59,7 @@ internal sealed class RunningModules : IAsyncDisposable
     /// <summary>Loads a text in which <c>FOLDER</c> stands for the folder.</summary>
     public async Task<IReadOnlyList<string>> LoadAsync(string text)
     {
+        await (_started ??= StartDeliveryAsync());
         var read = _reader.Read(
             [new SourceFile("main.alloy", text.Replace("FOLDER", Folder, StringComparison.Ordinal))]);
         return read.Plans is null ? read.Errors : await Graph.LoadAsync(read.Plan, default);
@@ -89,4 +93,7 @@ internal sealed class RunningModules : IAsyncDisposable
         _stop.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
+
+    /// <summary>Without it, each destination would wait at its end until its time to drain is over.</summary>
+    private async Task StartDeliveryAsync() => await _delivery.StartAsync(default);
 }

@@ -1,0 +1,98 @@
+using System.Net;
+using System.Text;
+using Weir.Node.Kubernetes.Api;
+using Weir.Node.Platform.Polling;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Kubernetes.Data;
+
+/// <summary>A Secret or a ConfigMap. The values of a Secret are in Base64.</summary>
+internal sealed record DataObject(IReadOnlyDictionary<string, string?>? Data);
+
+/// <summary><c>remote.kubernetes.secret</c> and <c>remote.kubernetes.configmap</c>: the data of one object, kept
+/// current.</summary>
+internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptions, KubernetesApi> open)
+    : PolledComponent<ObjectDataOptions>(host), ILateExporter
+{
+    /// <summary>How long a configuration that is loaded waits for the first answer, and how often it is asked for
+    /// afterwards.</summary>
+    private static readonly TimeSpan FirstAnswerWait = TimeSpan.FromSeconds(2);
+
+    private readonly Metric _failures = host.Events.Metrics.Counter(
+        "weir_remote_kubernetes_failures_total", "Times that the object could not be read.", "component_id")
+        .With(host.Id);
+
+    private volatile bool _hasData;
+
+    protected override TimeSpan PeriodOf(ObjectDataOptions options) =>
+        _hasData || options.PollFrequency < FirstAnswerWait ? options.PollFrequency : FirstAnswerWait;
+
+    protected override async ValueTask ApplyAsync(ObjectDataOptions options, CancellationToken cancel)
+    {
+        open(options.Client).Dispose(); // without a cluster there is nothing to wait for
+        var mayWait = !_hasData;
+        try
+        {
+            await base.ApplyAsync(
+                mayWait && options.PollTimeout > FirstAnswerWait ? options with { PollTimeout = FirstAnswerWait }
+                    : options,
+                cancel);
+        }
+        catch (ComponentException failure) when (mayWait)
+        {
+            Host.Report(HealthState.Unhealthy, failure.Message);
+        }
+
+        Follow(options);
+    }
+
+    protected override async ValueTask LookAsync(ObjectDataOptions options, CancellationToken cancel)
+    {
+        var isSecret = options is SecretDataOptions;
+        var (kind, resource) = isSecret ? ("Secret", "secrets") : ("ConfigMap", "configmaps");
+        var about = $"the {kind} {options.Namespace}/{options.Name}";
+        using var late = new CancellationTokenSource(options.PollTimeout, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        using var api = open(options.Client);
+        try
+        {
+            var found = await api.FindAsync<DataObject>(
+                $"api/v1/namespaces/{Uri.EscapeDataString(options.Namespace)}/{resource}/"
+                + Uri.EscapeDataString(options.Name), either.Token)
+                ?? throw Failed($"{about} does not exist: create it, or correct name and namespace");
+            Host.Export(new ObjectDataExports
+            {
+                Data = found.Data?.ToDictionary(one => one.Key, one => ValueOf(one.Value ?? "", isSecret)) ?? [],
+            });
+            _hasData = true;
+            Host.Report(HealthState.Healthy, $"{about} is read");
+        }
+        catch (KubernetesException fault)
+        {
+            throw Failed($"{about} cannot be read: {fault.Message}; " + (fault.Status is HttpStatusCode.Forbidden
+                ? $"give Weir's account the right to get {resource} in that namespace"
+                : $"see whether the API server at {api.Host} runs, and takes Weir's credentials"));
+        }
+        catch (FormatException)
+        {
+            throw Failed($"{about} has a value that is not in Base64: see whether {api.Host} is an API server");
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw Failed($"{about} cannot be read: no answer within {GoDuration.Format(options.PollTimeout)}; "
+                + $"see whether the API server at {api.Host} runs");
+        }
+    }
+
+    private static Value ValueOf(string text, bool isSecret) =>
+        isSecret ? new SecretValue(Encoding.UTF8.GetString(Convert.FromBase64String(text))) : new StringValue(text);
+
+    private ComponentException Failed(string message)
+    {
+        _failures.Increment();
+        return new ComponentException(message);
+    }
+}
