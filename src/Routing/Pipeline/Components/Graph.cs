@@ -250,7 +250,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         var gone = _nodes.Except(next).Reverse().ToList();
         var running = next.ToHashSet();
-        (_nodes, _delayed) = (next, delayed);
+        _delayed = delayed; // first, so that no reader sees a component twice
+        _nodes = next;
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
         _shapedBy = [.. plan.ShapedBy, .. change.Delayed.Values.Select(late => late.Id)];
         events.HeldSources.NoteGraph(
