@@ -18,16 +18,17 @@ public static class LedgerTrial
             var text = await client.GetStringAsync("/api/v1/ledger", CancellationToken.None);
             using var ledger = JsonDocument.Parse(text);
             var total = ledger.RootElement.GetProperty("total");
-            if (Lines("waiting") + Lines("handedOver") == 0)
+            // After a broker's restart, nodes may deliver before they have heard of each other again.
+            var isWhole = ledger.RootElement.GetProperty("missing").GetArrayLength() == 0;
+            if (isWhole && Lines("waiting") + Lines("handedOver") == 0)
             {
                 Assert.True(
-                    total.GetProperty("difference").GetInt64() == 0
-                        && ledger.RootElement.GetProperty("missing").GetArrayLength() == 0,
+                    total.GetProperty("difference").GetInt64() == 0,
                     $"the ledger does not balance: {ledger.RootElement}");
                 return (Lines("read"), Lines("delivered"));
             }
 
-            Assert.False(late.IsCancellationRequested, $"lines are still on their way: {ledger.RootElement}");
+            Assert.False(late.IsCancellationRequested, $"lines or nodes are still missing: {ledger.RootElement}");
             await Task.Delay(200, CancellationToken.None);
 
             long Lines(string outcome) => total.GetProperty(outcome).GetProperty("lines").GetInt64();

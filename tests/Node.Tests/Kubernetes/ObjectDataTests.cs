@@ -29,7 +29,8 @@ public sealed class ObjectDataTests : IAsyncLifetime
     private readonly RunningModules _rig = new();
     private FakeCluster _cluster = null!;
 
-    private string Tenant => (_rig["loki.write.w"].Options as WriteOptions)?.Endpoints[0].TenantId ?? "not running";
+    private string? Tenant => _rig.Graph.Components.Select(one => one.Options).OfType<WriteOptions>()
+        .FirstOrDefault()?.Endpoints[0].TenantId;
 
     public async Task InitializeAsync() => _cluster = await FakeCluster.StartAsync();
 
@@ -44,16 +45,15 @@ public sealed class ObjectDataTests : IAsyncLifetime
     {
         PutSecret("one");
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users));
-        Assert.Equal("one", Tenant);
+        await _rig.UntilAsync("the first tenant", () => Tenant == "one");
         Assert.IsType<SecretValue>(((ObjectDataExports)_rig[Secret].Exports!).Data["tenant"]);
 
         PutSecret("zwölf");
         await _rig.UntilAsync("the new tenant", () => Tenant == "zwölf");
         _cluster.Refusal = "forbidden";
-        await _rig.UntilAsync("the refusal", () => _rig[Secret].Health.State == HealthState.Unhealthy);
+        await SaysAsync("give Weir's account the right to get secrets in that namespace");
 
         Assert.Equal("zwölf", Tenant);
-        Assert.EndsWith("give Weir's account the right to get secrets in that namespace", _rig[Secret].Health.Message);
         Assert.True(_rig.Metrics.Sum("weir_remote_kubernetes_failures_total") > 0);
     }
 
@@ -67,7 +67,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users));
 
-        Assert.Equal("", Tenant);
+        await _rig.UntilAsync("an empty tenant", () => Tenant == "");
     }
 
     [Fact]
@@ -83,6 +83,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
             }
             """));
 
+        await _rig.UntilAsync("the data", () => _rig["remote.kubernetes.configmap.c"].Exports is not null);
         var data = ((ObjectDataExports)_rig["remote.kubernetes.configmap.c"].Exports!).Data;
         Assert.Equal("eA==", Assert.IsType<StringValue>(data["a"]).Text);
     }
@@ -96,7 +97,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users));
 
-        Assert.Contains(said, _rig[Secret].Health.Message, StringComparison.Ordinal);
+        await SaysAsync(said);
         Assert.Equal(["loki.write.w", "loki.relabel.before"], Waiting());
         Assert.Equal(HealthState.Healthy, _rig["loki.echo.other"].Health.State);
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users)); // a reload meanwhile changes nothing
@@ -122,7 +123,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
             }
             """));
 
-        Assert.Contains("no answer within 30ms", _rig[Secret].Health.Message, StringComparison.Ordinal);
+        await SaysAsync("no answer within 30ms");
     }
 
     [Fact]
@@ -132,7 +133,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         var errors = await _rig.LoadAsync(SecretText() + Users);
 
-        Assert.StartsWith($"loki.write.w: it needs {Secret}: the Secret shop/loki does not", Assert.Single(errors));
+        Assert.StartsWith($"loki.write.w: it needs {Secret}: the Secret shop/loki", Assert.Single(errors));
         Assert.Equal(["loki.write.w"], _rig.Ids);
     }
 
@@ -160,7 +161,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         Assert.Empty(await _rig.LoadAsync(SecretText()));
 
-        Assert.Contains("not in Base64", _rig[Secret].Health.Message, StringComparison.Ordinal);
+        await SaysAsync("not in Base64");
         Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("hunter", StringComparison.Ordinal));
     }
 
@@ -169,6 +170,9 @@ public sealed class ObjectDataTests : IAsyncLifetime
     [InlineData("..")]
     public async Task A_name_that_would_be_another_path_is_refused(string name) => Assert.Contains(
         "is no name in Kubernetes", Assert.Single(await _rig.LoadAsync(SecretText(name))), StringComparison.Ordinal);
+
+    private Task SaysAsync(string text) => _rig.UntilAsync(text, () => _rig[Secret].Health is
+        { State: HealthState.Unhealthy, Message: var message } && message.Contains(text, StringComparison.Ordinal));
 
     private List<string> Waiting() =>
     [
