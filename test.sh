@@ -75,7 +75,12 @@ build_former_release() {
   [ ! -x "$former/weir" ] || export WEIR_OLD=$former/weir
 }
 
-tests/install.sh "$which" || { note failed tests/install.sh; finish; }
+tests/install.sh "$which"
+case $? in
+  0) ;;
+  3) rmdir "$program"; exec tests/layer.sh ./test.sh "$which" ;;
+  *) note failed tests/install.sh; finish ;;
+esac
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin}
 
 say "build"

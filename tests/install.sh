@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the programs that the tests start, where they are absent. test.sh calls it.
 #   tests/install.sh all|fast
-# No service of these packages is started or stays enabled: the tests start servers of their own.
+# Debian's packages go into a layer that only tests/layer.sh shows: the exit code is 3 then. Where there can be no layer,
+# as in a container without privileges, they go into the system. No service of them is started or stays enabled.
 # A user who may not install is told what is missing, and the tests that need it are skipped.
 set -uo pipefail
 export PATH=$PATH:/usr/sbin:/sbin
@@ -36,7 +37,8 @@ if [ "${1:-all}" = all ]; then
 
   # An API server of Kubernetes is in no Debian package.
   kubernetes=${XDG_CACHE_HOME:-$HOME/.cache}/weir/kubernetes
-  if ! command -v kube-apiserver > /dev/null && [ ! -x "$kubernetes/bin/kube-apiserver" ] && command -v micromamba > /dev/null; then
+  if [ -z "${WEIR_LAYER:-}" ] && [ ! -x "$kubernetes/bin/kube-apiserver" ] && ! command -v kube-apiserver > /dev/null \
+    && command -v micromamba > /dev/null; then
     echo "installing from conda-forge into $kubernetes: kubernetes-server etcd"
     micromamba create -y -q -p "$kubernetes" --override-channels -c conda-forge kubernetes-server etcd > /dev/null
   fi
@@ -55,6 +57,12 @@ if [ "${as_root[*]}" = false ] || ! command -v apt-get > /dev/null; then
   exit 0
 fi
 
+layer=$(dirname "$0")/layer.sh
+if [ -z "${WEIR_LAYER:-}" ] && "$layer" sh -c 'command -v dotnet && dpkg-query -W dpkg' > /dev/null; then
+  "$layer" --keep "$0" "$@" && exit 3
+  exit 1
+fi
+
 # The links that make systemd or init start a service.
 enabled() { find /etc/systemd /etc/rc?.d -type l \( -path '*.wants/*' -o -path '/etc/rc?.d/S*' \) 2> /dev/null | sort; }
 packages() { dpkg-query -W -f '${Package}\n' | sort; }
@@ -71,11 +79,17 @@ clean_up() {
 trap clean_up EXIT
 [ -z "$policy" ] || printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" sh -c "cat > $policy && chmod 755 $policy" || exit
 
-echo "installing, without starting or enabling a service: ${missing[*]}"
+echo "installing into ${WEIR_LAYER:-the system}, without starting or enabling a service: ${missing[*]}"
 apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq)
 if ! { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends "${missing[@]}" > /dev/null; }; then
   echo "could not install ${missing[*]}: install them by hand and run again"
   exit 1
+fi
+
+if [ -n "${WEIR_LAYER:-}" ]; then
+  apt-get clean
+  echo "To remove them again: sudo rm -r $WEIR_LAYER"
+  exit 0
 fi
 
 record=$(cd "$(dirname "$0")/.." && pwd)/artifacts/installed-packages.txt
