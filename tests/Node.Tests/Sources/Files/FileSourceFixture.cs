@@ -18,15 +18,16 @@ public sealed class FileSourceFixture : IAsyncDisposable
     private FileSource? _source;
     private Task _run = Task.CompletedTask;
 
-    public FileSourceFixture(bool inotify = true)
+    public FileSourceFixture(bool inotify = true, TimeProvider? time = null)
     {
+        Host = new("loki.source.file.test") { Time = time ?? TimeProvider.System };
         Folder = Directory.CreateTempSubdirectory("weir-files-").FullName;
         _watches = new FileWatches(Host.Events.Log, inotify);
     }
 
     public string Folder { get; }
 
-    public SourceHost Host { get; } = new("loki.source.file.test");
+    public SourceHost Host { get; }
 
     public LinesReceiver Receiver { get; private set; } = new();
 

@@ -9,6 +9,8 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
 {
     private readonly TargetPaths _targets = path.Setting.Targets;
     private readonly List<Known> _known = [];
+    private readonly List<(Known Known, OpenedFile File)> _found = []; // with all that was read
+    private readonly List<Known> _lost = [];
 
     /// <summary>Opens what the positions were taken in, oldest first.</summary>
     public void Run(IReadOnlyList<SourcePosition> positions)
@@ -22,6 +24,21 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
         }
 
         _known.Sort((a, b) => a.Sequence.CompareTo(b.Sequence));
+        FindAll();
+        for (var attempts = 1; attempts < PathFolder.AttemptsMax && IsOvertaken(); attempts++)
+        {
+            files.Dispose();
+            files.Finished.Clear();
+            _found.Clear();
+            _lost.Clear();
+            FindAll();
+        }
+
+        foreach (var one in _lost) ReportLost(one);
+    }
+
+    private void FindAll()
+    {
         List<Sibling>? siblings = null;
         foreach (var one in _known)
         {
@@ -30,9 +47,20 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
             if (one.Read.Place.IsDone) files.Finished.Add(one.Read, one.Sequence, isGone: !isLatest);
             else if (one.Read.Offset == 0 && (!isLatest || files.IsOpen(one.Read.Place.Identity)))
                 files.Finished.Add(one.Read, one.Sequence, isGone: true);
-            else if (!TryFind(one, isLatest, ref siblings) && !(isLatest && TryFindCut(one, siblings))) ReportLost(one);
+            else if (!TryFind(one, isLatest, ref siblings) && !(isLatest && TryFindCut(one, siblings)))
+            {
+                files.Finished.Add(one.Read, one.Sequence, isGone: true);
+                _lost.Add(one);
+            }
         }
     }
+
+    /// <summary>Whether a file was written over after it was found: it may be the copy of a later one by now.</summary>
+    private bool IsOvertaken() => !path.IsArchive && _found.Exists(one =>
+    {
+        one.File.Refresh();
+        return !one.Known.Read.IsIn(one.File);
+    });
 
     /// <summary>Tries what the path names, then any name, then copies; again as long as files are renamed
     /// meanwhile.</summary>
@@ -48,6 +76,7 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
             if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is { } copy)
             {
                 GoOn(copy, known);
+                _found.Add((known, copy));
                 return true;
             }
 
@@ -78,6 +107,7 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
         if (known.Read.IsIn(opened))
         {
             GoOn(opened, known);
+            _found.Add((known, opened));
             return true;
         }
 
@@ -114,7 +144,6 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
 
     private void ReportLost(Known known)
     {
-        files.Finished.Add(known.Read, known.Sequence, isGone: true);
         if (FileFacts.TryRead(path.Name, out var now, out _) && known.Read.IsFrom(now))
         {
             path.Counters.Truncations.Increment(); // emptied by who did not want it

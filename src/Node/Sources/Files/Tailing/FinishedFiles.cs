@@ -18,6 +18,9 @@ internal sealed class FinishedFiles(ISourcePositions positions)
     /// <param name="isGone">Its file holds something else by now, or is no more.</param>
     public void Add(in ReadPart read, long sequence, bool isGone) => _files.Add(new Finished(read, sequence, isGone));
 
+    /// <summary>Their positions stay.</summary>
+    public void Clear() => _files.Clear();
+
     /// <summary>What was read of an inode, and may still be in it.</summary>
     public IEnumerable<ReadPart> PartsOf(FileFacts file) =>
         _files.Where(one => !one.IsGone && one.Read.IsFrom(file)).Select(one => one.Read);

@@ -24,7 +24,7 @@ internal enum ReadPhase : byte
 internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePositions positions, long now) : IDisposable
 {
     private readonly List<SourceKey> _superseded = []; // forgotten once this one's position is durable
-    private FileFacts _surveyed = file.Facts;
+    private FileFacts _surveyed = file.Listed;
     private FileFacts _refreshed = file.Facts;
     private long _firstModified = file.Facts.Modified;
     private long _keptAt = -1; // the offset of the last checkpoint that was made without lines

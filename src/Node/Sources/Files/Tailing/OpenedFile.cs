@@ -14,6 +14,10 @@ internal sealed class OpenedFile(
     /// <summary>What the file system last said.</summary>
     public FileFacts Facts { get; private set; } = facts;
 
+    /// <summary>What it said when the folder was listed. Copies of what the file held later may not be in that
+    /// list.</summary>
+    public FileFacts Listed { get; init; }
+
     public FileIdentity Identity => Facts.Identity;
 
     public IFileContent Content { get; private set; } = read(handle);

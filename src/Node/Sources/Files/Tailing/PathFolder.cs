@@ -42,7 +42,8 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
 
         var claim = _setting.Owners.Claim(facts.Identity, path.Name);
-        return new OpenedFile(handle, facts, Read, claim, _setting.Watches.TryWatch(handle, watch.OnChange));
+        var changes = _setting.Watches.TryWatch(handle, watch.OnChange);
+        return new OpenedFile(handle, facts, Read, claim, changes) { Listed = file.Facts };
     }
 
     /// <summary>Whether its name says that a file came of the path. A number in the stem says so only where a known

@@ -36,7 +36,19 @@ internal readonly record struct ReadPart(SourcePosition Position, FilePlace Plac
     /// <returns>0: at its start, as in any other file.</returns>
     public long FindCut(OpenedFile file, TextFormat configured)
     {
-        var (content, facts) = (file.Content, file.Refresh());
+        for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
+        {
+            var facts = file.Refresh();
+            var cut = FindCut(file.Content, facts, configured);
+            // Else the size is that of one content, and the bytes may be those of the next.
+            if (cut == 0 || file.Refresh() == facts) return cut;
+        }
+
+        return 0;
+    }
+
+    private long FindCut(IFileContent content, in FileFacts facts, TextFormat configured)
+    {
         if (!Place.BeginsAs(content, facts.Size, Offset)) return 0;
         var format = configured.For(content);
         if (facts.Modified <= Place.Modified || format.LastLineStart(content, facts.Size) < facts.Size)
