@@ -14,6 +14,7 @@ RUN deploy/package/publish.sh /weir && install -d -m 700 /state/weir
 
 FROM ${RUNTIME} AS weir
 COPY --from=build /weir /usr/lib/weir
+COPY --from=build /source/deploy/package/copyright /usr/share/doc/weir/copyright
 # Of the user that runs and closed to others, so that a fresh named volume is too.
 COPY --from=build --chown=1654:1654 /state /var/lib
 USER 1654:1654
