@@ -26,12 +26,16 @@ public sealed unsafe class FileWatches : IDisposable
     // together nine times a second, so that a hundred busy files are read in one go and each gives some lines a read.
     private const int MergeMilliseconds = 110;
 
+    // Files that are told of new bytes each time; the others wait for their turn. A read costs as much as a hundred
+    // lines do, so where thousands of files are written, each is read less often and gives more lines a read.
+    internal const int ToldAtOnceMax = 1000;
+
     private const int EventsBytes = 64 * 1024;
     private const int EventHeaderBytes = 16;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, Sharing> _watches = [];
-    private readonly HashSet<Watch> _postponed = []; // to be told of their last change with the next ones
+    private readonly Queue<Watch> _grown = []; // to be told of new bytes
     private readonly IProcessLog _log;
     private readonly int _inotify;
     private readonly int _stop;
@@ -56,7 +60,7 @@ public sealed unsafe class FileWatches : IDisposable
     }
 
     /// <summary>Watches what the descriptor is open on, under whatever name.</summary>
-    /// <param name="changed">Returns false to be told again with the next changes.</param>
+    /// <param name="changed">Returns false to be told of new bytes again, with the next changes.</param>
     /// <returns>Null: it must be polled.</returns>
     internal IDisposable? TryWatch(SafeFileHandle file, Func<FileChange, bool> changed)
     {
@@ -110,7 +114,7 @@ public sealed unsafe class FileWatches : IDisposable
     {
         lock (_lock)
         {
-            _postponed.Remove(watch);
+            watch.IsRemoved = true;
             if (!_watches.TryGetValue(watch.Descriptor, out var sharing) || !sharing.Remove(watch)) return;
             if (!sharing.IsEmpty) return;
             _watches.Remove(watch.Descriptor);
@@ -131,11 +135,11 @@ public sealed unsafe class FileWatches : IDisposable
     {
         var buffer = new byte[EventsBytes];
         var entries = stackalloc PollEntry[2];
-        for (;;)
+        for (var areAllTold = true; ;)
         {
             entries[0] = new PollEntry { Descriptor = _stop, Wanted = LibC.PollIn };
             entries[1] = new PollEntry { Descriptor = _inotify, Wanted = LibC.PollIn };
-            _ = LibC.Poll(entries, 2, TellPostponed() ? -1 : 0);
+            _ = LibC.Poll(entries, 2, areAllTold ? -1 : 0);
             if (entries[0].Got != 0) return;
             if (entries[1].Got != 0)
             {
@@ -146,17 +150,25 @@ public sealed unsafe class FileWatches : IDisposable
                 }
             }
 
+            areAllTold = TellGrown();
             if (LibC.Poll(entries, 1, MergeMilliseconds) > 0) return;
         }
     }
 
     /// <returns>Whether all have been told.</returns>
-    private bool TellPostponed()
+    private bool TellGrown()
     {
         lock (_lock)
         {
-            _postponed.RemoveWhere(static watch => watch.Changed(FileChange.Content));
-            return _postponed.Count == 0;
+            for (var (left, told) = (_grown.Count, 0); left > 0 && told < ToldAtOnceMax; left--)
+            {
+                var watch = _grown.Dequeue();
+                watch.HasGrown = !watch.IsRemoved && !watch.Changed(FileChange.Content);
+                if (watch.HasGrown) _grown.Enqueue(watch);
+                else told++;
+            }
+
+            return _grown.Count == 0;
         }
     }
 
@@ -187,9 +199,15 @@ public sealed unsafe class FileWatches : IDisposable
 
     private void Tell(Sharing sharing, uint mask, ReadOnlySpan<byte> paddedName)
     {
-        var change = mask == LibC.InotifyModify ? FileChange.Content : FileChange.Name;
         foreach (var watch in sharing.Find(paddedName.TrimEnd((byte)0)))
-            if (!watch.Changed(change)) _postponed.Add(watch);
+        {
+            if (mask != LibC.InotifyModify) watch.Changed(FileChange.Name);
+            else if (!watch.HasGrown)
+            {
+                watch.HasGrown = true;
+                _grown.Enqueue(watch);
+            }
+        }
     }
 
     /// <summary>The watches of one file or directory. In a directory thousands may wait, each for its own
@@ -230,6 +248,11 @@ public sealed unsafe class FileWatches : IDisposable
         public string? Name { get; } = name;
 
         public Func<FileChange, bool> Changed { get; } = changed;
+
+        /// <summary>It waits to be told of new bytes.</summary>
+        public bool HasGrown { get; set; }
+
+        public bool IsRemoved { get; set; }
 
         public void Dispose() => watches.Remove(this);
     }

@@ -262,9 +262,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {
         var problems = matches.Problems;
-        problems.AddRange(_tails.Values.Select(tail => tail.State).Where(state => state.Problem is not null)
+        var states = _tails.Values.Where(tail => tail.HasRemark).Select(tail => tail.State).ToList();
+        problems.AddRange(states.Where(state => state.Problem is not null)
             .Select(state => $"{state.Path}: {state.Problem}"));
-        var hints = _tails.Values.Select(tail => tail.State).Where(state => state.Hint is not null)
+        var hints = states.Where(state => state.Hint is not null)
             .Select(state => $"{state.Path}: {state.Hint}").ToList();
         if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
         else if (options.FileMatch.Enabled && matches.Targets.Count == 0

@@ -35,8 +35,11 @@ internal sealed class FileTail : IAsyncDisposable
         _hints = new FileHints(_path, _files);
     }
 
-    /// <summary>For the admin endpoint; replaced whole.</summary>
+    /// <summary>For the admin endpoint.</summary>
     public FileTailState State => _path.State;
+
+    /// <summary>Its state has a problem or a hint.</summary>
+    public bool HasRemark => (_path.Problem ?? _path.Hint) is not null;
 
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;

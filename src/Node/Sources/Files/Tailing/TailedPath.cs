@@ -9,6 +9,8 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class TailedPath
 {
     private readonly int _slot;
+    private readonly Lock _showing = new();
+    private (ulong Inode, long Position, long Size, int Pending) _progress;
     private LabelSet _labels;
     private bool _isRetiring;
     private volatile FileRestart _restart;
@@ -23,7 +25,6 @@ internal sealed class TailedPath
         Setting = setting;
         Name = name;
         Counters = setting.Metrics.For(name);
-        State = new FileTailState(name, labels.ToString(), 0, 0, 0, 0, Problem: null);
     }
 
     public FileTailSetting Setting { get; }
@@ -35,8 +36,24 @@ internal sealed class TailedPath
     /// <summary>Its files are compressed.</summary>
     public bool IsArchive => Setting.Decompression is not null;
 
-    /// <summary>For the admin endpoint; replaced whole.</summary>
-    public FileTailState State { get; private set; }
+    /// <summary>For the admin endpoint. Made when it is asked for: a file is read far more often.</summary>
+    public FileTailState State
+    {
+        get
+        {
+            lock (_showing)
+            {
+                var (inode, position, size, pending) = _progress;
+                return new(Name, Labels.ToString(), inode, position, size, pending, Problem) { Hint = Hint };
+            }
+        }
+    }
+
+    /// <summary>As in <see cref="FileTailState"/>.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>As in <see cref="FileTailState"/>.</summary>
+    public string? Hint { get; private set; }
 
     public LabelSet Labels
     {
@@ -68,36 +85,24 @@ internal sealed class TailedPath
     /// <param name="pending">Older files that are still open.</param>
     public void Show(OpenedFile? newest, long size, long position, int pending)
     {
-        if (newest is null)
-        {
-            State = State with { Inode = 0, Position = 0, Size = 0, Pending = 0 };
-            return;
-        }
-
+        lock (_showing) _progress = newest is null ? default : (newest.Identity.Inode, position, size, pending);
+        if (newest is null) return;
         Counters.FileBytes.Set(size);
         // Also where nothing was read since the start: alerts take the difference of the two for lag.
         Counters.ReadBytes.Set(position);
-        State = State with
-        {
-            Inode = newest.Identity.Inode,
-            Labels = Labels.ToString(),
-            Position = position,
-            Size = size,
-            Pending = pending,
-        };
     }
 
     /// <summary>The file is read to its end, and closed.</summary>
-    public void ShowFinished(in ReadPart read) => State = State with
+    public void ShowFinished(in ReadPart read)
     {
-        Inode = read.Place.Identity.Inode, Position = read.Offset, Size = read.Offset, Pending = 0,
-    };
+        lock (_showing) _progress = (read.Place.Identity.Inode, read.Offset, read.Offset, 0);
+    }
 
     /// <param name="hint">As in <see cref="FileTailState.Hint"/>.</param>
     public void ShowHint(string? hint)
     {
-        if (hint == State.Hint) return;
-        State = State with { Hint = hint };
+        if (hint == Hint) return;
+        Hint = hint;
         Setting.ProblemChanged.Pulse();
     }
 
@@ -113,9 +118,8 @@ internal sealed class TailedPath
     {
         _problem = problem;
         problem = IsRetiring ? null : problem ?? _damage; // a file that went with its target is no problem
-        var before = State.Problem;
-        State = State with { Problem = problem };
-        if (problem == before) return;
+        if (problem == Problem) return;
+        Problem = problem;
         Setting.ProblemChanged.Pulse();
         if (problem is not null) Warn("a file cannot be read now", new LogField("reason", problem));
     }
