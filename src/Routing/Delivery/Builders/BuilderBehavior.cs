@@ -46,6 +46,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private long? _sealedAt;
     private bool _isAfterLarge; // the fragment sealed last was large
     private long? _awaitedAt; // since when somebody waits for the open fragment
+    private (bool IsLarge, long? AwaitedAt, DestinationLimits Limits)? _timedFor; // what the timer's time follows from
 
     public BuilderBehavior(BuilderKey key, Destination destination, DeliveryContext context, Action lookAtClock)
     {
@@ -74,7 +75,23 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         if (_open.IsEmpty) return;
         var left = Left();
         if (left <= TimeSpan.Zero) await SealAsync(cancel);
-        else _timer.Change(WholeMilliseconds(left), Timeout.InfiniteTimeSpan); // it may be due earlier now
+        else SetTimer(left); // it may be due earlier now
+    }
+
+    /// <summary>Takes over a small batch, if it fits into the open fragment as it is. Never waits.</summary>
+    /// <returns>False: nothing has changed.</returns>
+    public bool TryAppend(LogBatch batch)
+    {
+        var limits = _destination.Limits;
+        if (limits.StreamsMax > 0 || Plan(batch, 0, limits) < batch.Count || _groups.Entries == 0) return false;
+        if (_open.IsEmpty) Open(limits);
+        else if (!Fits(limits, _groups.BytesMax, _groups.LineBytes, _groups.Entries)) return false;
+        batch.Checkpoint?.MarkSent();
+        _open.Append(_groups, batch, _context.Encoders);
+        NoteAwaited(batch);
+        batch.Dispose();
+        if (_timedFor != (IsLarge, _awaitedAt, limits)) SetTimer(Left());
+        return true;
     }
 
     public async ValueTask DisposeAsync()
@@ -108,7 +125,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
             if (batch is EncodedPart part) await AppendPartAsync(part, cancel);
             // The parts of one batch become durable together, so the last part should not wait for more lines.
             else if (await IsSplitAsync((LogBatch)batch, cancel)) await SealAsync(cancel);
-            if (batch.Checkpoint is { IsAwaited: true } && !_open.IsEmpty) _awaitedAt ??= _context.Time.GetTimestamp();
+            NoteAwaited(batch);
             done = true;
         }
         finally
@@ -194,11 +211,21 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         _streams.Clear();
         if (limits.StreamsMax > 0) _groups.AddStreamsTo(_streams);
         _openedAt = _context.Time.GetTimestamp();
+        _timedFor = null;
     }
 
-    /// <summary>Timers count whole milliseconds. Rounding up keeps a short rest from becoming zero.</summary>
-    private static TimeSpan WholeMilliseconds(TimeSpan left) =>
-        TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
+    private void NoteAwaited(IBatch batch)
+    {
+        if (batch.Checkpoint is { IsAwaited: true } && !_open.IsEmpty) _awaitedAt ??= _context.Time.GetTimestamp();
+    }
+
+    /// <remarks>Timers count whole milliseconds. Rounding up keeps a short rest from becoming zero.</remarks>
+    private void SetTimer(TimeSpan left)
+    {
+        _timedFor = (IsLarge, _awaitedAt, _destination.Limits);
+        var milliseconds = Math.Max(0, Math.Ceiling(left.TotalMilliseconds));
+        _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
+    }
 
     private async ValueTask SealAsync(CancellationToken cancel)
     {

@@ -196,16 +196,24 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private async ValueTask PostPartsAsync(LogBatch batch, CancellationToken cancel)
     {
         var targets = _targets.ToArray();
-        var parts = Split(batch);
-        batch.Dispose();
-        var sent = 0;
+        var parts = new BatchParts(batch, _targetOf, targets.Length);
+        LogBatch? unsent = null;
+        var copied = 0;
         try
         {
-            for (; sent < parts.Length; sent++) await PostAsync(parts[sent], targets[sent], cancel);
+            while (copied < targets.Length)
+            {
+                unsent = parts.Copy(copied++);
+                if (copied == targets.Length) batch.Dispose(); // a commit of the last part must not wait for it
+                await PostAsync(unsent, targets[copied - 1], cancel);
+                unsent = null;
+            }
         }
         finally
         {
-            for (var i = sent; i < parts.Length; i++) FanOut.Abandon(parts[i]);
+            if (unsent is not null) FanOut.Abandon(unsent);
+            while (copied < targets.Length) FanOut.Abandon(parts.Copy(copied++));
+            batch.Dispose();
         }
     }
 
@@ -214,6 +222,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var bytes = 0L;
         foreach (ref var entry in batch.Entries) bytes += entry.LineLength;
         destination.Came(batch, builder.Tenant, batch.Count, bytes);
+        if (builder.TryAppend(batch)) return;
         var taker = await destination.PostAsync(batch, builder, cancel);
         if (ReferenceEquals(taker, builder)) return;
         if (taker is null)
@@ -225,38 +234,6 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
         // The builder was idle and has ended, but this inlet still had it.
         _routes.Clear();
-    }
-
-    /// <returns>A batch for each target.</returns>
-    private LogBatch[] Split(LogBatch batch)
-    {
-        var sizes = new (int Bytes, int Count)[_targets.Count];
-        for (var i = 0; i < batch.Count; i++)
-        {
-            if (_targetOf[i] < 0) continue;
-            ref var size = ref sizes[_targetOf[i]];
-            size = (size.Bytes + batch[i].LineLength + batch[i].MetadataLength, size.Count + 1);
-        }
-
-        var parts = Array.ConvertAll(sizes, size => new LogBatch(Math.Max(size.Bytes, 1), size.Count));
-        for (var i = 0; i < batch.Count; i++)
-        {
-            if (_targetOf[i] < 0) continue;
-            var part = parts[_targetOf[i]];
-            ref var entry = ref batch[i];
-            var metadata = part.Append(batch.Metadata(entry));
-            ref var copy = ref part.Add(entry.Timestamp, entry.Labels, batch.Line(entry), entry.Resume);
-            copy.MetadataStart = metadata;
-            copy.MetadataLength = entry.MetadataLength;
-        }
-
-        foreach (var part in parts)
-        {
-            batch.Checkpoint?.Retain();
-            (part.Checkpoint, part.Losses, part.Arrival) = (batch.Checkpoint, batch.Losses, batch.Arrival);
-        }
-
-        return parts;
     }
 
     private void KeepTarget(LogBatch batch, int target)

@@ -35,6 +35,9 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     // Of lines that can be read later: a few full batches keep the builder busy, and more would only take memory.
     private const int ReadAheadBytesMax = 1280 * 1024;
 
+    // A source appends up to this much itself. Larger batches are worth a second core.
+    private const int AppendedBytesMax = 64 * 1024;
+
     private readonly Actor<BuilderMessage> _actor;
     private readonly Task _run;
     private readonly SealBarrier _barrier;
@@ -43,7 +46,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     private readonly CancellationTokenSource _givenUp = new();
     private readonly TimeProvider _time;
     private readonly Lock _use = new();
-    private int _posting;
+    private int _posting; // batches that are on their way to the actor, or wait for it
+    private BuilderBehavior? _resting; // null while the actor uses it
     private long _usedAt;
     private bool _isRetired;
 
@@ -62,7 +66,7 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         _actor = new Actor<BuilderMessage>(
             context.Supervisor.CreateChild(key.Name, "builder", $"{destination.Id} builder"),
             MailboxMax,
-            () => new BuilderBehavior(key, destination, context, LookAtClock),
+            () => new Turns(this, new BuilderBehavior(key, destination, context, LookAtClock)),
             RestartPolicy.Forever);
         _barrier.Add(this);
         _run = _actor.RunAsync(_givenUp.Token);
@@ -70,6 +74,22 @@ internal sealed class LaneBuilder : ISealer, IDisposable
 
     /// <summary>Which metadata of samples was sent lately.</summary>
     public SentMetadata Metadata { get; }
+
+    /// <summary>Takes over a small batch on the caller's thread, if the actor has no other one to append.</summary>
+    /// <remarks>A wake of the actor costs more than a few lines do. And it would wait behind all sources that woke at
+    /// the same time, while their batches pile up.</remarks>
+    /// <returns>False: the caller still owns the batch, and posts it.</returns>
+    public bool TryAppend(LogBatch batch)
+    {
+        if (batch.BytesUsed > AppendedBytesMax) return false;
+        lock (_use)
+        {
+            if (_isRetired || _posting > 0 || _resting?.TryAppend(batch) != true) return false;
+            _usedAt = _time.GetTimestamp();
+        }
+
+        return true;
+    }
 
     /// <summary>Takes over a batch that the destination's gate has admitted.</summary>
     /// <param name="mayWait">The source waits where the destination is full.</param>
@@ -103,11 +123,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
         {
             _gate.Exit(charge);
             entered?.Exit(charge);
-            throw;
-        }
-        finally
-        {
             lock (_use) _posting--;
+            throw;
         }
     }
 
@@ -171,4 +188,26 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     }
 
     private void LookAtClock() => _actor.TryPost(default);
+
+    /// <summary>Leaves the behavior to the sources between two messages.</summary>
+    private sealed class Turns(LaneBuilder owner, BuilderBehavior behavior) : IBehavior<BuilderMessage>
+    {
+        public async ValueTask HandleAsync(BuilderMessage message, CancellationToken cancel)
+        {
+            lock (owner._use)
+            {
+                owner._resting = null;
+                if (message.Batch is not null) owner._posting--;
+            }
+
+            await behavior.HandleAsync(message, cancel);
+            lock (owner._use) owner._resting = behavior;
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            lock (owner._use) owner._resting = null;
+            return behavior.DisposeAsync();
+        }
+    }
 }
