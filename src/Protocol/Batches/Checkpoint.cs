@@ -84,7 +84,7 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>Adds a note. Any thread that holds the checkpoint can call it.</summary>
     public void Note(in LedgerNote note)
     {
-        var notes = LazyInitializer.EnsureInitialized(ref _notes, static () => []);
+        var notes = LazyInitializer.EnsureInitialized(ref _notes, static () => new(capacity: 1));
         lock (notes) notes.Add(note);
     }
 

@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Delivery.Committing;
 
@@ -13,24 +14,30 @@ internal sealed class CommitPart(List<PendingFragment> fragments, List<Checkpoin
     private readonly Dictionary<SourceKey, long> _rest = FirstIn(fragments, count);
 
     /// <summary>For each source, the last position before its lines in the other fragments.</summary>
-    public SourcePosition[] Positions
+    /// <param name="room">Empty, and left so. For thousands of sources a new one would call for a full
+    /// collection.</param>
+    public SourcePosition[] GetPositions(Dictionary<SourceKey, SourcePosition> room)
     {
-        get
-        {
-            var positions = new Dictionary<SourceKey, SourcePosition>();
-            foreach (var checkpoint in ready)
-                if (IsBeforeRest(checkpoint)) positions[checkpoint.Source] = checkpoint.Position;
-            return [.. positions.Values];
-        }
+        foreach (var checkpoint in ready)
+            if (IsBeforeRest(checkpoint)) room[checkpoint.Source] = checkpoint.Position;
+        SourcePosition[] positions = [.. room.Values];
+        room.Clear();
+        return positions;
     }
 
-    /// <summary>The ledger's notes about the lines of this part.</summary>
+    /// <summary>Adds the ledger's notes about the lines of this part.</summary>
     /// <param name="complete">Checkpoints whose lines are all in the fragments or stored already.</param>
-    public IEnumerable<LedgerNote> NotesOf(List<Checkpoint> complete) =>
-    [
-        .. fragments.Take(count).SelectMany(pending => pending.Notes),
-        .. complete.Where(IsBeforeRest).SelectMany(checkpoint => checkpoint.Notes),
-    ];
+    public void AddNotes(List<Checkpoint> complete, LedgerNotes sums)
+    {
+        for (var i = 0; i < count; i++) Add(fragments[i].Notes);
+        foreach (var checkpoint in complete)
+            if (IsBeforeRest(checkpoint)) Add(checkpoint.Notes);
+
+        void Add(IReadOnlyList<LedgerNote> notes)
+        {
+            for (var i = 0; i < notes.Count; i++) sums.Add(notes[i]);
+        }
+    }
 
     /// <summary>Whether all lines of the checkpoint are in this part.</summary>
     public bool IsBeforeRest(Checkpoint checkpoint) =>

@@ -45,6 +45,10 @@ internal sealed class CommitterLoop(
     private readonly CommitterEvents _events = new(events);
     private readonly CommitCut _cut = new(inbox.Positions);
 
+    // Empty between two commits.
+    private readonly Dictionary<SourceKey, SourcePosition> _positions = [];
+    private readonly LedgerNotes _sums = new(); // each batch has a note for each tenant: megabytes a commit
+
     // Taken from the inbox, and kept until a commit succeeds.
     private readonly List<PendingFragment> _waiting = [];
     private readonly List<PendingFragment> _round = [];
@@ -287,7 +291,10 @@ internal sealed class CommitterLoop(
     {
         var started = time.GetTimestamp();
         var part = new CommitPart(_round, _ready, count);
-        var positions = part.Positions;
+        var positions = part.GetPositions(_positions);
+        List<LedgerNote> notes = [.. _notes];
+        part.AddNotes(_noted, _sums);
+        _sums.TakeTo(notes);
         for (var i = 0; i < count; i++) Storing?.Invoke(_round[i].Fragment);
         Debug.Assert(_ready.TrueForAll(checkpoint => checkpoint.IsComplete), "a position would go before its lines");
         await spool.CommitAsync(
@@ -296,7 +303,7 @@ internal sealed class CommitterLoop(
                 Fragments = _round.GetRange(0, count).ConvertAll(pending => pending.Fragment),
                 Positions = positions,
                 Forgotten = _forgotten,
-                Notes = [.. _notes, .. part.NotesOf(_noted)],
+                Notes = notes,
             }),
             cancel);
         _events.Committed(count, time.GetElapsedTime(started));

@@ -8,16 +8,19 @@ namespace Weir.Routing.Pipeline.Stages;
 /// string and no new set.</summary>
 /// <remarks>
 /// Safe from any thread without a lock: a place of the table holds an immutable transition or none, and whoever
-/// misses
-/// writes his own. Bounded by <see cref="PlacesMax"/>: values that clash replace each other.
+/// misses writes their own. Values that clash replace each other. Where that happens often, the table grows once.
 /// </remarks>
 public sealed class LabelTransitions(LabelSets sets, string name)
 {
-    /// <summary>Transitions remembered: enough for 200 streams with five values each; 8 KiB a label when
+    /// <summary>Transitions remembered at first: enough for 200 streams with five values each; 8 KiB a label when
     /// empty.</summary>
     public const int PlacesMax = 1024;
 
-    private readonly Transition?[] _places = new Transition?[PlacesMax];
+    // A thousand tenants find their place nine times in ten.
+    private const int GrownPlacesMax = 8 * PlacesMax;
+
+    private Transition?[] _places = new Transition?[PlacesMax];
+    private int _clashes; // threads may lose a count
 
     public string Name { get; } = name;
 
@@ -26,11 +29,14 @@ public sealed class LabelTransitions(LabelSets sets, string name)
     /// is no valid UTF-8 and so cannot be a label's.</returns>
     public LabelSet Apply(LabelSet from, ReadOnlySpan<byte> value)
     {
-        ref var place = ref _places[ByteHash.Of(value, from.Hash) & (PlacesMax - 1)];
+        var places = _places;
+        ref var place = ref places[ByteHash.Of(value, from.Hash) & (places.Length - 1)];
         var known = Volatile.Read(ref place);
         if (known is not null && ReferenceEquals(known.From, from) && value.SequenceEqual(known.Value)) return known.To;
         var to = Utf8.IsValid(value) ? sets.With(from, Name, Encoding.UTF8.GetString(value)) : from;
         Volatile.Write(ref place, new Transition(from, value.ToArray(), to));
+        if (known is not null && places.Length == PlacesMax && ++_clashes >= PlacesMax)
+            Volatile.Write(ref _places, new Transition?[GrownPlacesMax]);
         return to;
     }
 

@@ -108,7 +108,7 @@ public sealed class FullSpoolTests
             [.. one.Select(digit => ready[digit - '1'])]))];
 
         var count = CommitPart.EndOf(fragments, countMax);
-        var last = new CommitPart(fragments, ready[..(held.Max() - '0')], count).Positions[^1].Offset;
+        var last = new CommitPart(fragments, ready[..(held.Max() - '0')], count).GetPositions([])[^1].Offset;
 
         Assert.Equal((end, position), (count, $"{last}"));
     }
