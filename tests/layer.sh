@@ -7,6 +7,7 @@ set -euo pipefail
 layers=${XDG_CACHE_HOME:-$HOME/.cache}/weir/layers
 
 if [ "${1:?usage: tests/layer.sh [--keep] COMMAND…}" != --mount ]; then
+  [ -z "${WEIR_LAYER:-}" ] || exec "$@" # it is there already
   # Mounted over, these would take the results of the tests with them.
   for folder in "$PWD" "$HOME" "$layers"; do
     case $(realpath -m "$folder")/ in /etc/* | /usr/* | /var/*) echo "no layer: it would hide $folder" >&2; exit 1 ;; esac

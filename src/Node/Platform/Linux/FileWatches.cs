@@ -26,7 +26,7 @@ public sealed unsafe class FileWatches : IDisposable
     // together nine times a second, so that a hundred busy files are read in one go and each gives some lines a read.
     private const int MergeMilliseconds = 110;
 
-    // Files that are told of new bytes each time; the others wait for their turn. A read costs as much as a hundred
+    // Files that are told of new bytes each time; the others wait for their turn. A read costs as much as dozens of
     // lines do, so where thousands of files are written, each is read less often and gives more lines a read.
     internal const int ToldAtOnceMax = 1000;
 
