@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Foundation.Ports;
@@ -15,6 +16,7 @@ internal sealed class CommitCut(PositionLedger ledger)
     private readonly Dictionary<Checkpoint, int> _held = [];
     private readonly Dictionary<SourceKey, long> _completeUpTo = [];
     private readonly HashSet<FragmentKey> _blocked = [];
+    private (SourceKey? Source, long CompleteUpTo) _last; // the fragments of a thousand tenants often have one source
 
     /// <summary>Moves the ready fragments from <paramref name="sealedFragments"/> to <paramref name="ready"/>. The
     /// rest stays, in order.</summary>
@@ -23,8 +25,7 @@ internal sealed class CommitCut(PositionLedger ledger)
         _held.Clear();
         _blocked.Clear();
         foreach (var pending in sealedFragments)
-            foreach (var checkpoint in pending.Checkpoints)
-                _held[checkpoint] = _held.GetValueOrDefault(checkpoint) + 1;
+            foreach (var checkpoint in pending.Checkpoints) HeldOf(checkpoint)++;
 
         // A fragment that waits also holds back its checkpoints, and others may have to wait for them. So this is
         // repeated until nothing changes.
@@ -44,13 +45,14 @@ internal sealed class CommitCut(PositionLedger ledger)
     private bool MarkWaiting(List<PendingFragment> fragments, bool[] waiting)
     {
         _completeUpTo.Clear();
+        _last = default;
         var changed = false;
         for (var i = 0; i < waiting.Length; i++)
         {
             if (waiting[i] || (!_blocked.Contains(fragments[i].Fragment.Key) && IsReady(fragments[i]))) continue;
             waiting[i] = changed = true;
             _blocked.Add(fragments[i].Fragment.Key);
-            foreach (var checkpoint in fragments[i].Checkpoints) _held[checkpoint]--;
+            foreach (var checkpoint in fragments[i].Checkpoints) HeldOf(checkpoint)--;
         }
 
         return changed;
@@ -60,11 +62,20 @@ internal sealed class CommitCut(PositionLedger ledger)
     {
         foreach (var checkpoint in pending.Checkpoints)
         {
-            if (!_completeUpTo.TryGetValue(checkpoint.Source, out var sequence))
-                _completeUpTo[checkpoint.Source] = sequence = ledger.CompleteUpTo(checkpoint.Source, _held);
-            if (checkpoint.Sequence > sequence) return false;
+            if (checkpoint.Source != _last.Source)
+            {
+                ref var upTo = ref CollectionsMarshal.GetValueRefOrAddDefault(
+                    _completeUpTo, checkpoint.Source, out var isKnown);
+                if (!isKnown) upTo = ledger.CompleteUpTo(checkpoint.Source, _held);
+                _last = (checkpoint.Source, upTo);
+            }
+
+            if (checkpoint.Sequence > _last.CompleteUpTo) return false;
         }
 
         return true;
     }
+
+    private ref int HeldOf(Checkpoint checkpoint) =>
+        ref CollectionsMarshal.GetValueRefOrAddDefault(_held, checkpoint, out _);
 }

@@ -7,10 +7,11 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Fragments;
 
 /// <summary>A push request that is being written: its bytes, its facts, and the checkpoints of its lines.</summary>
-/// <remarks>Its buffer is rented only while it contains something, so an idle tenant costs nothing.</remarks>
+/// <remarks>A large buffer is rented only while it contains something, so an idle tenant costs little.</remarks>
 internal sealed class OpenFragment
 {
-    // A thousand tenants with some lines each must not take a large buffer each.
+    // A thousand tenants with some lines each must not take a large buffer each. One of this size is kept from fragment
+    // to fragment: the pool has only some dozens, and the collector would move each new one twice.
     private const int BufferBytesMin = 4 * 1024;
     private const int AdoptedBytesMin = 64 * 1024;
 
@@ -55,9 +56,10 @@ internal sealed class OpenFragment
     public void Append(EncodedPart part)
     {
         var facts = part.Facts;
-        if (_buffer.Length == 0 && facts.UncompressedLength >= AdoptedBytesMin)
+        if (IsEmpty && facts.UncompressedLength >= AdoptedBytesMin)
         {
             // Nearly always the whole fragment: there is nothing to join.
+            ReturnBuffer();
             _buffer = part.Detach();
         }
         else
@@ -142,8 +144,7 @@ internal sealed class OpenFragment
 
     private void Clear()
     {
-        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = [];
+        if (_buffer.Length > BufferBytesMin) ReturnBuffer();
         _used = _entries = _lineBytes = 0;
         _pieces.Clear();
         _streams.Clear();
@@ -157,7 +158,13 @@ internal sealed class OpenFragment
         if (_buffer.Length - Buffered >= bytes) return;
         var grown = ArrayPool<byte>.Shared.Rent(Math.Max(Buffered + bytes, BufferBytesMin));
         _buffer.AsSpan(0, Buffered).CopyTo(grown);
-        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+        ReturnBuffer();
         _buffer = grown;
+    }
+
+    private void ReturnBuffer()
+    {
+        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+        _buffer = [];
     }
 }
