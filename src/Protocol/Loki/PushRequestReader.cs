@@ -29,6 +29,8 @@ public enum PushToken
 /// </remarks>
 public ref struct PushRequestReader
 {
+    private const string LabelsFault = "labels that are no string";
+
     private readonly ReadOnlySpan<byte> _request;
     private FieldReader _streams;
     private FieldReader _entries;
@@ -41,6 +43,9 @@ public ref struct PushRequestReader
         _streams = new FieldReader(request);
         Fault = "";
     }
+
+    /// <summary>It leaves <see cref="Labels"/> empty, and so walks each stream once, not twice.</summary>
+    internal bool SkipsLabels { get; init; }
 
     /// <summary>Name of the current stream, <c>{a="b"}</c> in UTF-8; empty when the stream has none.</summary>
     public ReadOnlySpan<byte> Labels { get; private set; }
@@ -75,9 +80,10 @@ public ref struct PushRequestReader
                 while (_entries.TryRead())
                 {
                     Offset = _entriesStart + _entries.Offset;
-                    if (_entries.Field != PushRequestWriter.EntriesField) continue;
-
-                    return _entries.Type == WireType.Bytes ? ReadEntry() : Fail("an entry that is no message");
+                    if (_entries.Field == PushRequestWriter.EntriesField)
+                        return _entries.Type == WireType.Bytes ? ReadEntry() : Fail("an entry that is no message");
+                    if (_entries is { Field: PushRequestWriter.LabelsField, Type: not WireType.Bytes })
+                        return Fail(LabelsFault);
                 }
 
                 if (!_entries.AtEnd) return Fail("a malformed stream");
@@ -100,11 +106,13 @@ public ref struct PushRequestReader
         _entries = new FieldReader(_streams.Bytes);
         _inStream = true;
         Labels = default;
+        if (SkipsLabels) return PushToken.Stream;
+
         var fields = new FieldReader(_streams.Bytes);
         while (fields.TryRead())
         {
             if (fields.Field != PushRequestWriter.LabelsField) continue;
-            if (fields.Type != WireType.Bytes) return Fail("labels that are no string");
+            if (fields.Type != WireType.Bytes) return Fail(LabelsFault);
             Labels = fields.Bytes;
         }
 

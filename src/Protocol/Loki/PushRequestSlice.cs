@@ -10,7 +10,7 @@ public static class PushRequestSlice
     public static bool TryCount(ReadOnlySpan<byte> request, out int streams, out int entries)
     {
         streams = entries = 0;
-        var reader = new PushRequestReader(request);
+        var reader = new PushRequestReader(request) { SkipsLabels = true };
         while (true)
         {
             switch (reader.Read())

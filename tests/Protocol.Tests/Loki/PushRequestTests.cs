@@ -117,6 +117,7 @@ public sealed class PushRequestTests
 
             Assert.True(token == PushToken.End || reader.Fault.Length > 0);
             Assert.InRange(reader.Offset, 0, request.Length);
+            Assert.Equal(token == PushToken.End, PushRequestSlice.TryCount(request, out _, out _));
         });
     }
 
