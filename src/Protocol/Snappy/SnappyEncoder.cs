@@ -22,8 +22,8 @@ public sealed unsafe class SnappyEncoder
     // The last bytes are always literals: the search and the match extension then read 8 bytes without a check.
     private const int TailBytes = 16;
 
-    // 16: a short literal is stored with one 16-byte move; the source has TailBytes behind it, the target its slack.
-    private const int ShortLiteralBytes = 16;
+    // Its length is in its tag, and 16-byte moves store it: the source has TailBytes behind it, the target its slack.
+    private const int ShortLiteralBytes = 60;
     private const int CopyBytesMax = 64;
     private const int NearLengthMax = 11;
     private const int NearOffsetEnd = 2048;
@@ -190,6 +190,8 @@ public sealed unsafe class SnappyEncoder
 
         *output = (byte)((length - 1) << 2);
         SnappyFormat.Move(literal, output + 1);
+        for (var moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
+            SnappyFormat.Move(literal + moved, output + 1 + moved);
         return output + 1 + length;
     }
 

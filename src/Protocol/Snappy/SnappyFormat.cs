@@ -21,7 +21,7 @@ internal static unsafe class SnappyFormat
     public const int CopyFarthest = 3;
 
     /// <summary>Bytes of one <see cref="Move"/>.</summary>
-    private const int MoveBytes = 16;
+    public const int MoveBytes = 16;
 
     /// <summary>Copies 16 bytes with one instruction each way.</summary>
     /// <remarks>Not with <c>Vector128.Store</c>: a method that calls it is not compiled before the program runs, and
