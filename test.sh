@@ -123,14 +123,15 @@ if [ -n "$publishing" ]; then
   export WEIR_BINARY=$program/weir
 fi
 
-# Fleets over RabbitMQ mostly wait, and have servers, folders and ports of their own: they get a second lane.
+# These mostly wait, and have servers, folders and ports of their own: they get a second lane, as long as the first.
+second="$in.Fleet.|$in.Page.|$in.Prometheus."
 # Writers keep both cores busy, and exporters compare two readings of this host: they run with nothing beside them.
-others="$out.Broker.&$out.Fleet.&$out.Writers.&$out.Exporters."
+others="$out.Broker.&$out.Fleet.&$out.Page.&$out.Prometheus.&$out.Writers.&$out.Exporters."
 if [ "${WEIR_LANES:-2}" = 1 ]; then
-  run fleet Cluster "$in.Fleet."
+  run fleet Cluster "$second"
   run servers Cluster "$others"
 else
-  WEIR_LANE=1 begin run fleet Cluster "$in.Fleet." > "$results/fleet.log"
+  WEIR_LANE=1 begin run fleet Cluster "$second" > "$results/fleet.log"
   lane=$!
   WEIR_LANE=0 run servers Cluster "$others"
   wait "$lane"
