@@ -50,9 +50,10 @@ public sealed class FileLogKillTests(ITestOutputHelper output) : OtlpTrial
             await node.KillAsync();
         }
 
-        Sink.Mood = () => SinkMood.Accept;
         await File.AppendAllTextAsync(LogPath, _rest + Part(0, isLast: true) + Part(1, isLast: true));
         await using var last = Start(Configuration);
+        await last.AddressAsync(); // until then, the sink may still get to a push of the node before
+        Sink.Mood = () => SinkMood.Accept;
         await Eventually.SeeAsync("all parts", () => Task.FromResult(Arrived().Distinct().Count()),
             count => count == 2 * _parts);
         var (read, delivered) = await last.BalanceAsync();
