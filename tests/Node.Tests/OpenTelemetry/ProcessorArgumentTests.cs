@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Weir.Node.OpenTelemetry;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Bridges;
@@ -241,6 +242,18 @@ public sealed class ProcessorArgumentTests
         using var inlet = component.Open();
         await inlet.SendAsync(batch, default);
     }
+
+    [Fact]
+    public async Task A_name_server_that_refuses_leaves_the_name_that_the_kernel_has() => Assert.Equal(
+        "host.name=web.lan os.type=linux",
+        await DetectAsync("detectors = ['system']", _ => Task.FromException<string>(new SocketException())));
+
+    [Fact]
+    public async Task The_processor_is_told_when_it_is_switched_on() => Assert.Matches(
+        "^host.name=web.lan os.type=linux host.arch=(amd64|arm64)$",
+        await DetectAsync(
+            "detectors = ['system']; system { resource_attributes { host.arch { enabled = true } } }",
+            Task.FromResult));
 
     private async Task<string> DetectAsync(string arguments, Func<string, Task<string>> resolve)
     {

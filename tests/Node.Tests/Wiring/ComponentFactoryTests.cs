@@ -8,6 +8,7 @@ using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Wiring;
@@ -38,7 +39,7 @@ public sealed class ComponentFactoryTests
     }
 
     [Fact]
-    public async Task Every_block_of_the_catalog_has_a_maker_and_every_maker_a_block()
+    public async Task Every_block_of_the_catalog_has_a_maker_and_every_maker_takes_the_record_of_its_block()
     {
         var (time, metrics, labels) = (new ManualTime(), new MetricRegistry(), new LabelSets());
         var log = new ProcessLog(TextWriter.Null, time);
@@ -49,6 +50,12 @@ public sealed class ComponentFactoryTests
 
         Assert.Equal(
             Catalog.Names.Order(StringComparer.Ordinal), factory.Names.Order(StringComparer.Ordinal));
+        Assert.All(Catalog.Names, name =>
+        {
+            var type = factory.Make(name, new RecordingHost($"{name}.a", time)).GetType();
+            while (type is not null && type.Name != typeof(Component<>).Name) type = type.BaseType;
+            if (type is not null) Assert.True(Find(name).Options.IsAssignableTo(type.GenericTypeArguments[0]), name);
+        });
     }
 
     [Theory]

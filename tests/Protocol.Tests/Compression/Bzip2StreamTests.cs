@@ -66,6 +66,17 @@ public sealed class Bzip2StreamTests
         Assert.Equal("the disk", Assert.Throws<IOException>(() => stream.CopyTo(Stream.Null)).Message);
     }
 
+    [Fact]
+    public void It_only_reads_forward()
+    {
+        using var stream = new Bzip2Stream(new MemoryStream(Convert.FromBase64String(Small)));
+
+        Assert.Equal((true, false, false), (stream.CanRead, stream.CanSeek, stream.CanWrite));
+        Assert.Throws<NotSupportedException>(() => stream.Position = 0);
+        Assert.Throws<NotSupportedException>(() => stream.Seek(0, SeekOrigin.Begin));
+        Assert.Throws<NotSupportedException>(() => stream.Write([1], 0, 1));
+    }
+
     private sealed class FailingDisk(byte[] readable) : MemoryStream(readable)
     {
         public override int Read(Span<byte> buffer) =>

@@ -3,6 +3,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Sampling;
 using Weir.Routing.Pipeline.Telemetry;
 using Weir.Support;
@@ -18,6 +19,7 @@ public sealed class TailSamplerTests
     private static readonly TimeSpan Long = TimeSpan.FromHours(1);
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
 
+    private readonly RecordingHost _host = new(Id);
     private readonly MemorySpool _spool = new();
     private readonly CollectingTelemetry _receiver = new();
 
@@ -55,6 +57,38 @@ public sealed class TailSamplerTests
         Assert.Equal(["a", "c"], _receiver.Spans.Select(span => span.Name).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task Logs_do_not_wait_for_a_decision()
+    {
+        await RunAsync(Long, async sampler =>
+        {
+            using var inlet = sampler.Open();
+            await inlet.SendAsync(TelemetryText.Batch(OtlpSignal.Logs, "{'body':{'stringValue':'a'}}"), default);
+        });
+
+        Assert.Equal("a", Assert.Single(_receiver.Records).Body.StringValue);
+        Assert.Empty(_spool.Fragments);
+    }
+
+    [Fact]
+    public async Task Undecided_spans_in_half_of_the_spool_make_senders_wait_and_it_says_so()
+    {
+        await RunAsync(Long, async sampler =>
+        {
+            await SendAsync(sampler, Span(1, "a"));
+            await UntilStoredAsync(1);
+            _spool.BytesMax = _spool.Fragments[0].Body.Length * 3 / 2;
+            await _host.ReportedAsync(HealthState.Unhealthy, "set a shorter decision_wait");
+
+            var sending = SendAsync(sampler, Span(2, "b"));
+            Assert.False(sending.IsCompleted);
+
+            _spool.BytesMax = long.MaxValue;
+            await sending;
+            await UntilStoredAsync(2);
+        });
+    }
+
     private static OtlpMessage Span(byte trace, string name, bool isFailed = false)
     {
         var span = new OtlpMessage();
@@ -77,11 +111,10 @@ public sealed class TailSamplerTests
     /// <summary>Runs a node's delivery path with a sampler, over the spool of the one before.</summary>
     private async Task RunAsync(TimeSpan wait, Func<TailSampler, Task> body)
     {
-        var host = new RecordingHost(Id);
         await using var delivery = new NodeDelivery(
-            _spool, new LabelSets(), host.Events, TimeProvider.System, new Random(1));
+            _spool, new LabelSets(), _host.Events, TimeProvider.System, new Random(1));
         await delivery.StartAsync(default);
-        var sampler = new TailSampler(host, delivery);
+        var sampler = new TailSampler(_host, delivery);
         await sampler.ApplyAsync((object)new TailSamplingOptions
         {
             DecisionWait = wait,
@@ -92,7 +125,7 @@ public sealed class TailSamplerTests
                     Name = "errors", Kind = TracePolicyKind.StatusCode, StatusCode = new() { Codes = ["ERROR"] },
                 },
             ],
-            Output = new TelemetryOutputOptions { Traces = [_receiver] },
+            Output = new TelemetryOutputOptions { Traces = [_receiver], Logs = [_receiver] },
         }, default);
         using var stop = new CancellationTokenSource();
         var running = sampler.RunAsync(stop.Token);
