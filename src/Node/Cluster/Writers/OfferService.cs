@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
@@ -6,21 +8,30 @@ using Weir.Routing.Cluster.Writers;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Takes the offers of hosts.</summary>
-internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) : Offers.OffersBase
+/// <remarks>It binds the method of <c>offers.proto</c> itself, to read with <see cref="HostMessageReader"/>.</remarks>
+internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) : IServiceMethodProvider<OfferService>
 {
-    public override async Task Offer(
-        IAsyncStreamReader<HostMessage> requestStream, IServerStreamWriter<WriterMessage> responseStream,
+    private static readonly Method<HostMessageReader.Received, WriterMessage> Method = new(
+        MethodType.DuplexStreaming, Offers.Descriptor.FullName, nameof(Offers.OffersClient.Offer),
+        HostMessageReader.Marshaller,
+        Marshallers.Create<WriterMessage>(message => message.ToByteArray(), WriterMessage.Parser.ParseFrom));
+
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<OfferService> context) =>
+        context.AddDuplexStreamingMethod(Method, [], (_, reader, writer, call) => TakeAsync(reader, writer, call));
+
+    private async Task TakeAsync(
+        IAsyncStreamReader<HostMessageReader.Received> reader, IServerStreamWriter<WriterMessage> writer,
         ServerCallContext context)
     {
         await ready;
         var (caller, refusal) = door.Admit(context.GetHttpContext());
         if (caller is null)
         {
-            await responseStream.WriteAsync(new WriterMessage { Refusal = refusal });
+            await writer.WriteAsync(new WriterMessage { Refusal = refusal });
             return;
         }
 
-        using var call = new GrpcCall<WriterMessage, HostMessage>(responseStream, requestStream);
+        using var call = new GrpcCall<WriterMessage, HostMessage>(writer, new HostMessageReader(reader));
         await OfferCall.RunAsync(call, caller, intake, context.CancellationToken);
     }
 }

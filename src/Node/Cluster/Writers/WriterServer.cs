@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Weir.Node.Cluster.Enrolment;
@@ -44,6 +45,7 @@ internal sealed class WriterServer : IAsyncDisposable
         // Otherwise it would end by itself at a signal, while hosts wait for their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddRoutingCore();
+        builder.Services.AddSingleton<IServiceMethodProvider<OfferService>>(offers);
         builder.Services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
             .AddServiceOptions<LinkService>(link =>
                 link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);

@@ -9,6 +9,7 @@ internal interface ICall<in TSent, TReceived> : IDisposable
     /// <exception cref="CallException">The call has ended.</exception>
     ValueTask SendAsync(TSent message, CancellationToken cancel);
 
+    /// <returns>The bytes of a chunk are valid until the next receive.</returns>
     /// <exception cref="CallException">The call has ended.</exception>
     ValueTask<TReceived> ReceiveAsync(CancellationToken cancel);
 }

@@ -1,0 +1,48 @@
+using System.Buffers;
+using Google.Protobuf;
+using Grpc.Core;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Protobuf;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Reads what a host says. A chunk lies in rented memory, and is valid until the next message is asked for.
+/// </summary>
+/// <remarks>With the generated parser, every byte that a writer forwards would become garbage.</remarks>
+internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Received> messages)
+    : IAsyncStreamReader<HostMessage>
+{
+    private Received? _last;
+
+    public static Marshaller<Received> Marshaller { get; } = new(
+        (_, _) => throw new NotSupportedException("a writer only reads these"),
+        context => Parse(context.PayloadAsReadOnlySequence()));
+
+    public HostMessage Current => _last!.Message;
+
+    public async Task<bool> MoveNext(CancellationToken cancellationToken)
+    {
+        // Only here: when a call ends otherwise, a send to another writer may still read the chunk.
+        if (_last?.Rented is { } rented) ArrayPool<byte>.Shared.Return(rented);
+        _last = null;
+        if (await messages.MoveNext(cancellationToken)) _last = messages.Current;
+        return _last is not null;
+    }
+
+    /// <exception cref="InvalidProtocolBufferException">It is malformed.</exception>
+    public static Received Parse(in ReadOnlySequence<byte> payload)
+    {
+        var rented = ArrayPool<byte>.Shared.Rent((int)payload.Length);
+        var bytes = rented.AsMemory(0, (int)payload.Length);
+        payload.CopyTo(rented);
+        var fields = new FieldReader(bytes.Span);
+        if (fields.TryRead() && fields is { Field: HostMessage.ChunkFieldNumber, Type: WireType.Bytes, AtEnd: true })
+            return new(new() { Chunk = UnsafeByteOperations.UnsafeWrap(bytes[fields.BytesOffset..]) }, rented);
+        var message = HostMessage.Parser.ParseFrom(bytes.Span);
+        ArrayPool<byte>.Shared.Return(rented);
+        return new(message, Rented: null);
+    }
+
+    /// <param name="Rented">From the shared pool, where the message is a chunk.</param>
+    public sealed record Received(HostMessage Message, byte[]? Rented);
+}
