@@ -52,7 +52,7 @@ public static unsafe class SnappyDecoder
     /// <summary>Whether the elements end with the body and yield exactly what is stated.</summary>
     /// <remarks>Snappier reads blocks as streams: it takes a last element that is cut short. Joined with another body,
     /// that element would take in the other's bytes.</remarks>
-    private static bool HasWholeElements(ReadOnlySpan<byte> body, uint stated)
+    internal static bool HasWholeElements(ReadOnlySpan<byte> body, uint stated)
     {
         var elements = Elements;
         long yielded = 0, at = 0;
@@ -87,21 +87,27 @@ public static unsafe class SnappyDecoder
         };
     }
 
-    /// <summary>Straight into the destination: for spans, Snappier would decode into a buffer of its own.</summary>
     private static bool TryDecode(ReadOnlySpan<byte> block, Span<byte> destination)
     {
-        fixed (byte* input = block, output = destination)
+        fixed (byte* input = block)
+            return TryDecode(new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory), destination);
+    }
+
+    /// <summary>Straight into the destination: for spans, Snappier would decode into a buffer of its own.</summary>
+    internal static bool TryDecode(in ReadOnlySequence<byte> block, Span<byte> destination)
+    {
+        fixed (byte* output = destination)
         {
             try
             {
                 var target = new PinnedBytes(output, destination.Length);
-                Snappier.Snappy.Decompress(
-                    new ReadOnlySequence<byte>(new PinnedBytes(input, block.Length).Memory), target);
+                Snappier.Snappy.Decompress(block, target);
                 return target.IsFull;
             }
-            catch (InvalidDataException)
+            // A copy reaches before the start of the block, or a piece follows when all is decoded.
+            catch (Exception fault) when (fault is InvalidDataException or InvalidOperationException)
             {
-                return false; // a copy reaches before the start of the block
+                return false;
             }
         }
     }

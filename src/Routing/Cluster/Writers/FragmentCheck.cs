@@ -16,11 +16,11 @@ internal static class FragmentCheck
     {
         var facts = fragment.Facts;
         if (!PushBody.IsWhole(fragment)) return "it does not have the length that it states";
-        var buffer = ArrayPool<byte>.Shared.Rent(facts.UncompressedLength);
+        var buffer = ArrayPool<byte>.Shared.Rent(facts.UncompressedLength + SnappyProbe.Bytes);
         try
         {
             var request = buffer.AsSpan(0, facts.UncompressedLength);
-            if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out var length) || length != request.Length)
+            if (!SnappyProbe.TryDecompress(fragment.Body, buffer.AsSpan(0, request.Length + SnappyProbe.Bytes)))
                 return "it is no Snappy block by itself";
             var kind = FragmentKinds.Of(fragment.Key.Destination);
             if (!RequestParts.TryCount(kind, request, out _)) return "it is no whole request";

@@ -1,0 +1,50 @@
+using System.Buffers;
+using System.Security.Cryptography;
+
+namespace Weir.Protocol.Snappy;
+
+/// <summary>Decompresses a block joined with a known one. If that one comes out right, any other would. This saves
+/// the walk of <see cref="SnappyDecoder.TryDecompress"/>, two fifths of its time.</summary>
+/// <seealso href="docs/decisions/0002-own-snappy-encoder.md"/>
+internal static class SnappyProbe
+{
+    /// <summary>What the probe yields: its secret, twice.</summary>
+    public const int Bytes = 2 * SecretBytes;
+
+    private const int SecretBytes = 16;
+    private const byte LiteralTag = (SecretBytes - 1) << 2;
+
+    // Read as a tag, such a byte is a copy from 2 GiB back, which fails.
+    private const byte NoTag = 0x80 | SnappyFormat.CopyFarthest;
+
+    /// <summary>No sender can write it itself.</summary>
+    private static readonly byte[] Secret =
+        Array.ConvertAll(RandomNumberGenerator.GetBytes(SecretBytes), one => (byte)(one | NoTag));
+
+    private static readonly byte[] Probe = [LiteralTag, .. Secret, LiteralTag | SnappyFormat.CopyFar, SecretBytes, 0];
+
+    /// <summary>Accepts the same blocks as <see cref="SnappyDecoder.TryDecompress"/>.</summary>
+    /// <param name="destination">As long as the block must state, and <see cref="Bytes"/> more.</param>
+    public static bool TryDecompress(ReadOnlyMemory<byte> block, Span<byte> destination)
+    {
+        var length = destination.Length - Bytes;
+        if (!SnappyFormat.TryReadPreamble(block.Span, out var stated, out var body) || stated != length) return false;
+        var preamble = new byte[SnappyFormat.PreambleBytesMax];
+        var first = new Piece(preamble.AsMemory(0, SnappyFormat.WritePreamble(preamble, stated + Bytes)));
+        var joined = new ReadOnlySequence<byte>(first, 0, first.Append(block[body..]).Append(Probe), Probe.Length);
+        if (!SnappyDecoder.TryDecode(joined, destination)
+            || !destination[length..].StartsWith(Secret) || !destination.EndsWith(Secret)) return false;
+
+        // A literal that is cut short may have taken in the probe's tag and secret. Only the walk tells.
+        return destination[..length] is not [.., LiteralTag]
+            || SnappyDecoder.HasWholeElements(block.Span[body..], stated);
+    }
+
+    private sealed class Piece : ReadOnlySequenceSegment<byte>
+    {
+        public Piece(ReadOnlyMemory<byte> bytes) => Memory = bytes;
+
+        public Piece Append(ReadOnlyMemory<byte> bytes) =>
+            (Piece)(Next = new Piece(bytes) { RunningIndex = RunningIndex + Memory.Length });
+    }
+}
