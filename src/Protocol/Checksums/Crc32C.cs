@@ -33,11 +33,12 @@ public static class Crc32C
     private static uint AddStripes(uint state, ReadOnlySpan<ulong> words)
     {
         uint second = 0, third = 0;
-        for (var i = 0; i < StripeWords; i++)
+        ref var first = ref MemoryMarshal.GetReference(words[..(3 * StripeWords)]); // checked once
+        for (nint i = 0; i < StripeWords; i++)
         {
-            state = Add(state, words[i]);
-            second = Add(second, words[i + StripeWords]);
-            third = Add(third, words[i + 2 * StripeWords]);
+            state = Add(state, Unsafe.Add(ref first, i));
+            second = Add(second, Unsafe.Add(ref first, i + StripeWords));
+            third = Add(third, Unsafe.Add(ref first, i + 2 * StripeWords));
         }
 
         return Multiply(Multiply(state, StripeShift) ^ second, StripeShift) ^ third;
