@@ -88,6 +88,13 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
         lock (notes) notes.Add(note);
     }
 
+    /// <summary>Makes room for so many more notes at once.</summary>
+    internal void ReserveNotes(int count)
+    {
+        var notes = LazyInitializer.EnsureInitialized(ref _notes, static () => []);
+        lock (notes) notes.EnsureCapacity(notes.Count + count);
+    }
+
     public void MarkSent() => Volatile.Write(ref _sent, 1);
 
     public void Retain()

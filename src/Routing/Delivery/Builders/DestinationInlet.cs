@@ -197,6 +197,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     {
         var targets = _targets.ToArray();
         var parts = new BatchParts(batch, _targetOf, targets.Length);
+        batch.Checkpoint?.ReserveNotes(targets.Length);
         LogBatch? unsent = null;
         var copied = 0;
         try
