@@ -29,6 +29,10 @@ internal static class OfferLimits
     /// <summary>Bytes of lines in an offer, unless it is one fragment: a push of the default size.</summary>
     public const int LineBytesMax = 1024 * 1024;
 
+    /// <summary>The same while the writer says that it has room. The way of an offer costs both sides a third of what
+    /// 1 MiB of lines do, and two round trips.</summary>
+    public const int RoomyLineBytesMax = 8 * LineBytesMax;
+
     /// <summary>Fragments in an offer: at 60 bytes each, a proposal is smaller than a chunk.</summary>
     public const int FragmentsMax = 1000;
 

@@ -135,6 +135,7 @@ internal sealed class OfferForwarder : LaneRunner
         {
             case WriterMessage.BodyOneofCase.Outcome:
                 if (!said.IsRelayed) _owner = address;
+                NextLineBytesMax = said.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
                 return Settle(said.Outcome, said.Incarnation, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
                 _owner = said.MovedTo;

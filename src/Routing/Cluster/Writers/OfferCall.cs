@@ -120,7 +120,7 @@ internal sealed class OfferCall(
             slot.Add(offer);
             for (var ended = EndedAsync(offer); !await IsDoneWithinAsync(ended, OfferLimits.HeartbeatEvery);)
                 if (await BeatAsync(offer) is { } fault) return Refuse(fault);
-            return new WriterMessage { Outcome = await offer.Ended };
+            return new WriterMessage { Outcome = await offer.Ended, HasRoom = slot.HasRoom };
         }
         finally
         {

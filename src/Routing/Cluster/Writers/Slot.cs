@@ -70,6 +70,11 @@ internal sealed class Slot
         }
     }
 
+    /// <summary>Whether an offer of several pushes would harm nobody: others still find a pusher and memory, and what
+    /// a crash leaves in doubt can be looked up.</summary>
+    public bool HasRoom =>
+        Endpoint.Lookup is { IsOn: true } && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
+
     public TimeSpan IdleFor
     {
         get

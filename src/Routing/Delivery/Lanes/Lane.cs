@@ -16,6 +16,9 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// <summary>Compressed bytes read from the spool at once: about what one push of 1 MiB takes.</summary>
     private const int ReadBytesMax = 512 * 1024;
 
+    /// <summary>The same for a few lanes whose writers take as many bytes of lines at a time, or more.</summary>
+    private const int LargeReadBytesMax = 6 * ReadBytesMax;
+
     private const int ReadFragmentsMax = 256;
 
     private readonly Lock _gate = new();
@@ -31,6 +34,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _spilledTo; // ids up to here that are above _taken have to be read from the spool
     private long _fragments;
     private long _bytes;
+    private bool _hasLargeRead; // until the last fragment of it is released
     private long _usedAt = time.GetTimestamp();
 
     public LaneKey Key => key;
@@ -152,7 +156,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             }
 
             if (after >= until) await _more.WaitAsync(cancel);
-            else await ReadAsync(after, until, cancel);
+            else await ReadAsync(after, until, wantsMore: lineBytesMax >= LargeReadBytesMax, cancel);
         }
     }
 
@@ -197,6 +201,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             foreach (var fragment in fragments) Release(fragment);
             Spill();
+            EndLargeRead(); // one that has failed
             _spilledTo = Math.Max(_spilledTo, _taken);
             _taken = _acknowledged;
         }
@@ -257,9 +262,16 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         return isInDoubt;
     }
 
-    private async ValueTask ReadAsync(long after, long until, CancellationToken cancel)
+    private async ValueTask ReadAsync(long after, long until, bool wantsMore, CancellationToken cancel)
     {
-        var read = await spool.ReadAsync(key, after, ReadFragmentsMax, ReadBytesMax, cancel);
+        int bytesMax;
+        lock (_gate)
+        {
+            _hasLargeRead = _hasLargeRead || (wantsMore && window.LargeReads.TryEnter(0));
+            bytesMax = _hasLargeRead ? LargeReadBytesMax : ReadBytesMax;
+        }
+
+        var read = await spool.ReadAsync(key, after, ReadFragmentsMax, bytesMax, cancel);
         lock (_gate)
         {
             var before = _ready.Count;
@@ -277,6 +289,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             // Nothing was left: these fragments were acknowledged before a restart.
             var isNone = _ready.Count == before;
             _taken = isNone ? until : Math.Min(read[^1].Id, until);
+            if (isNone) EndLargeRead();
             if (!isNone || _spilledTo != until) return;
             _fragments = _bytes = 0;
             _empty.Raise();
@@ -292,6 +305,13 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private void Release(Fragment fragment)
     {
         if (fragment.Id > _readTo) window.Return(fragment.BytesHeld);
+        else if (fragment.Id == _readTo) EndLargeRead();
         fragment.Release();
+    }
+
+    private void EndLargeRead()
+    {
+        if (_hasLargeRead) window.LargeReads.Exit(0);
+        _hasLargeRead = false;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Delivery.Lanes;
 
@@ -8,7 +9,12 @@ internal sealed class Window(long bytesMax = Window.BytesMax)
     /// <summary>8 MiB: at 50 MB/s of compressed bodies a sixth of a second, longer than a group commit.</summary>
     public const long BytesMax = 8 * 1024 * 1024;
 
+    private const int LargeReadsMax = 2;
+
     private long _bytes;
+
+    /// <summary>Lanes that hold more of their backlog in memory than one push takes.</summary>
+    public ByteGate LargeReads { get; } = new(bytesMax: 0, LargeReadsMax);
 
     public long Bytes => Volatile.Read(ref _bytes);
 

@@ -9,7 +9,6 @@ namespace Weir.Routing.Delivery.Writers;
 /// <remarks>After a fault it starts again with the fragments that were not acknowledged.</remarks>
 /// <param name="role">What it is, for the log.</param>
 /// <param name="endpoint">Null for a forwarder.</param>
-/// <param name="lineBytesMax">How much it takes at a time; 0: one fragment.</param>
 internal abstract class LaneRunner(
     string role, ILaneQueue lane, EndpointSettings? endpoint, int lineBytesMax, WriterContext context)
 {
@@ -29,6 +28,9 @@ internal abstract class LaneRunner(
     public virtual bool IsDraining => !lane.IsEmpty && Progress.State is LaneState.Idle or LaneState.Sending;
 
     protected LaneProgress Progress { get; } = new(lane.Key, context.LaneEvents, context.Time);
+
+    /// <summary>How much it takes the next time; 0: one fragment.</summary>
+    protected int NextLineBytesMax { get; set; } = lineBytesMax;
 
     /// <summary>Fragments that were taken and are not acknowledged yet.</summary>
     protected List<Fragment> InFlight { get; } = [];
@@ -102,7 +104,7 @@ internal abstract class LaneRunner(
         {
             try
             {
-                IsInDoubt = await lane.TakeAsync(InFlight, lineBytesMax, cancel);
+                IsInDoubt = await lane.TakeAsync(InFlight, NextLineBytesMax, cancel);
                 return;
             }
             catch (IOException fault)

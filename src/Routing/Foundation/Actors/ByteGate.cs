@@ -21,6 +21,15 @@ internal sealed class ByteGate(long bytesMax, int countMax)
         }
     }
 
+    /// <summary>Less than a quarter of the limit is in use.</summary>
+    public bool IsMostlyFree
+    {
+        get
+        {
+            lock (_gate) return _bytes < _bytesMax / 4;
+        }
+    }
+
     /// <summary>Somebody waits because there is no room.</summary>
     public bool HasWaiting
     {

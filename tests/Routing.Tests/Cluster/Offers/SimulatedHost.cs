@@ -33,6 +33,9 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
 
     public RecordingLog Log { get; } = new();
 
+    /// <summary>Shorter lines are filled up with blanks.</summary>
+    public int LineBytesMin { get; set; }
+
     public int Lines => _tenants.Count;
 
     /// <summary>All is read, and nothing waits.</summary>
@@ -87,8 +90,8 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
             {
                 Label[] labels = _tenants[next].Length > 0
                     ? [new("host", id), new("__tenant_id__", _tenants[next])] : [new("host", id)];
-                batch.Add(
-                    1_700_000_000_000_000_000 + next, _labels.Of(labels), Encoding.UTF8.GetBytes($"{id}:{next}"), next);
+                var line = Encoding.UTF8.GetBytes($"{id}:{next}".PadRight(LineBytesMin));
+                batch.Add(1_700_000_000_000_000_000 + next, _labels.Of(labels), line, next);
             }
 
             await inlet.SendAsync(batch, default);

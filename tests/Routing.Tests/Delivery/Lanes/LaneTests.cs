@@ -46,7 +46,7 @@ public sealed class LaneTests
                     await AddAsync();
                     break;
                 case < 7:
-                    Take(random.Next(1, 6));
+                    Take(random.Next(8) == 0 ? int.MaxValue : random.Next(1, 6));
                     break;
                 case 7:
                     Acknowledge(random.Next(_inHand.Count + 1));
@@ -68,12 +68,27 @@ public sealed class LaneTests
 
         Assert.Equal(_added.Select(fragment => fragment.Id), _delivered);
         Assert.Equal(0, LaneBytes);
+        Assert.True(_window.LargeReads.TryEnter(0) && _window.LargeReads.TryEnter(0));
         Assert.All(_added, fragment => Assert.Throws<ObjectDisposedException>(() => fragment.Body));
     }
 
-    private async Task AddAsync()
+    [Theory]
+    [InlineData(1, 12)]
+    [InlineData(2, 2)]
+    public async Task Only_two_lanes_at_a_time_read_more_of_their_backlog_than_a_push_takes(int others, int fragments)
     {
-        var fragment = new Fragment(Key, ["a"], new FragmentFacts(BodyBytes, 1, 1, 0, 0), new byte[BodyBytes]);
+        for (var i = 0; i < others; i++) Assert.True(_window.LargeReads.TryEnter(0));
+        for (var i = 0; i < 20; i++) await AddAsync(256 * 1024);
+
+        await _lane.TakeAsync(_inHand, int.MaxValue, default);
+
+        Assert.Equal(fragments, _inHand.Count);
+        Assert.False(_window.LargeReads.TryEnter(0));
+    }
+
+    private async Task AddAsync(int bytes = BodyBytes)
+    {
+        var fragment = new Fragment(Key, ["a"], new FragmentFacts(bytes, 1, 1, 0, 0), new byte[bytes]);
         await _spool.CommitAsync(new SpoolTransaction { Fragments = [fragment] }, default);
         _lane.Add(fragment);
         fragment.Release();
