@@ -117,6 +117,7 @@ internal sealed class NodeProcess(
                 actors.System, events, _time),
             Address = () => server.Address,
             Shown = () => state.Shown,
+            Committed = new GarbagePace(_time).Look,
             ServedPath = Path.Combine(settings.StoragePath, StorageFolder.Served),
         };
         return await builder.BuildAsync(node => ServeAsync(node, events, state, server, access, store, stop.Token));

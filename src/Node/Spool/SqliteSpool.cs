@@ -58,6 +58,9 @@ public sealed class SqliteSpool : ISpool
 
     public IReadOnlyList<SourcePosition> PositionsAtOpen => _parts.Positions;
 
+    /// <summary>Called after each <see cref="CommitAsync"/>, on its thread.</summary>
+    internal Action? Committed { get; set; }
+
     /// <summary>Opens or creates a spool and repairs it. It reads and writes files on the calling thread.</summary>
     /// <param name="random">Creates the salt of a new spool's checksums.</param>
     /// <param name="disk">Null: the real disk.</param>
@@ -74,7 +77,11 @@ public sealed class SqliteSpool : ISpool
     }
 
     public ValueTask CommitAsync(SpoolTransaction transaction, CancellationToken cancel) =>
-        new(Task.Run(() => Commit(transaction, []), cancel));
+        new(Task.Run(() =>
+        {
+            Commit(transaction, []);
+            Committed?.Invoke();
+        }, cancel));
 
     public ValueTask<IReadOnlyList<Fragment>> ReadAsync(
         LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>

@@ -46,6 +46,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>Null: the store gets only what is pushed to it.</summary>
     public CopySettings? Copy { get; init; }
 
+    /// <summary>Called after each commit of the spool.</summary>
+    public Action? Committed { get; init; }
+
     /// <summary>Builds the node, lets it be used, and takes it apart from the bottom up: sources first.</summary>
     /// <param name="use">Starts what it needs: nothing runs yet.</param>
     /// <exception cref="IOException">The storage or the fleet cannot be opened.</exception>
@@ -53,6 +56,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     {
         var time = TimeProvider.System;
         await using var spool = SqliteSpool.Open(Spool, new SpoolEvents(Log, Events.Metrics), time, Random.Shared);
+        spool.Committed = Committed;
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
         await using var fleet = OpenFleet(identity, spool);
         await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time);

@@ -1,0 +1,34 @@
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Has young garbage collected early, where that is cheap. The runtime has one limit for it: a small one costs
+/// a thousand tenants a fifth of their CPU, a large one a quiet host 10 MB.</summary>
+internal class GarbagePace(TimeProvider time)
+{
+    /// <summary>A quarter of <c>Gen0MaxBudget</c>.</summary>
+    private const long BytesMax = 8 * 1024 * 1024;
+
+    /// <summary>Between two collections lie so many times the length of one, at the least.</summary>
+    private const int GapFactor = 100;
+
+    private (int Count, long Allocated, long At) _seen;
+
+    protected virtual int Count => GC.CollectionCount(0);
+
+    protected virtual long Allocated => GC.GetTotalAllocatedBytes();
+
+    protected virtual TimeSpan LastPause => GC.GetGCMemoryInfo(GCKind.Ephemeral).PauseDurations[0];
+
+    /// <summary>Call it now and then while there is work, from one thread at a time.</summary>
+    public void Look()
+    {
+        if (Count == _seen.Count)
+        {
+            if (Allocated - _seen.Allocated < BytesMax || time.GetElapsedTime(_seen.At) < LastPause * GapFactor) return;
+            Collect();
+        }
+
+        _seen = (Count, Allocated, time.GetTimestamp());
+    }
+
+    protected virtual void Collect() => GC.Collect(0);
+}

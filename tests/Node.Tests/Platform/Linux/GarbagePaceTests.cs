@@ -1,0 +1,48 @@
+using Weir.Node.Platform.Linux;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Platform.Linux;
+
+public sealed class GarbagePaceTests
+{
+    [Theory]
+    [InlineData(1, 2, "8 16")]
+    [InlineData(0, 2, "")]
+    [InlineData(12, 50, "5 10 15")] // a hundredth of the time
+    [InlineData(8, 50, "", 4)] // the runtime comes first
+    public void Garbage_goes_when_there_is_enough_and_that_is_cheap(
+        int mebibytesASecond, int pauseMs, string seconds, int runtimeEvery = 100)
+    {
+        var time = new ManualTime();
+        var heap = new ScriptedHeap(time, TimeSpan.FromMilliseconds(pauseMs));
+        heap.Look();
+        var collected = new List<int>();
+
+        for (var second = 1; second <= 16; second++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            heap.Bytes += mebibytesASecond << 20;
+            if (second % runtimeEvery == 0) heap.Collections++;
+            var before = heap.Collections;
+            heap.Look();
+            if (heap.Collections > before) collected.Add(second);
+        }
+
+        Assert.Equal(seconds, string.Join(' ', collected));
+    }
+
+    private sealed class ScriptedHeap(TimeProvider time, TimeSpan pause) : GarbagePace(time)
+    {
+        public int Collections { get; set; } = 1;
+
+        public long Bytes { get; set; }
+
+        protected override int Count => Collections;
+
+        protected override long Allocated => Bytes;
+
+        protected override TimeSpan LastPause => pause;
+
+        protected override void Collect() => Collections++;
+    }
+}
