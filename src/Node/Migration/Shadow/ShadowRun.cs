@@ -113,7 +113,9 @@ internal sealed class ShadowRun(NodeSettings settings, ProcessLog log, TimeSpan 
         var result = await comparison.CompareAsync(streams, others, cancel);
         while (result.Problem.Length == 0 && _time.GetElapsedTime(began) < Patience)
         {
-            var lacking = result.Findings.Where(one => one.Difference == ShadowDifference.Lacking)
+            // Where the other program sends more lines, one of those passes for another text of a late line.
+            var lacking = result.Findings
+                .Where(one => one.Difference is ShadowDifference.Lacking or ShadowDifference.Text)
                 .Select(one => one.Stream).ToHashSet(StringComparer.Ordinal);
             if (lacking.Count == 0) break;
             await Task.Delay(AskAgainAfter, _time, cancel);
