@@ -9,9 +9,6 @@ public static unsafe class SnappyDecoder
     /// <summary>Largest uncompressed length accepted: 1 GiB. Callers with a tighter limit check it first.</summary>
     public const int UncompressedBytesMax = 1 << 30;
 
-    // The longest literal whose length stands in its tag.
-    private const int ShortLiteralMax = 60;
-
     /// <summary>By tag: the bytes that its element takes and yields. A table, because the kinds follow each other in
     /// no order that a processor could guess.</summary>
     private static readonly (byte Takes, byte Yields)[] Elements = [.. Enumerable.Range(0, 256).Select(Describe)];
@@ -79,7 +76,8 @@ public static unsafe class SnappyDecoder
         var length = (tag >> 2) + 1;
         return (tag & 3) switch
         {
-            SnappyFormat.Literal when length > ShortLiteralMax => ((byte)(1 + length - ShortLiteralMax), 0),
+            SnappyFormat.Literal when length > SnappyFormat.ShortLiteralMax =>
+                ((byte)(1 + length - SnappyFormat.ShortLiteralMax), 0),
             SnappyFormat.Literal => ((byte)(1 + length), (byte)length),
             SnappyFormat.CopyNear => (2, (byte)(((tag >> 2) & 7) + 4)),
             SnappyFormat.CopyFar => (3, (byte)length),

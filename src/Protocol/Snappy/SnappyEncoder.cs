@@ -22,8 +22,6 @@ public sealed unsafe class SnappyEncoder
     // The last bytes are always literals: the search and the match extension then read 8 bytes without a check.
     private const int TailBytes = 16;
 
-    // Its length is in its tag, and 16-byte moves store it: the source has TailBytes behind it, the target its slack.
-    private const int ShortLiteralBytes = 60;
     private const int CopyBytesMax = 64;
     private const int NearLengthMax = 11;
     private const int NearOffsetEnd = 2048;
@@ -185,9 +183,10 @@ public sealed unsafe class SnappyEncoder
     private static byte* WriteShortOrLongLiteral(byte* output, byte* literal, byte* position)
     {
         var length = (int)(position - literal);
-        if (length > ShortLiteralBytes) return WriteLiteral(output, literal, length);
+        if (length > SnappyFormat.ShortLiteralMax) return WriteLiteral(output, literal, length);
         if (length == 0) return output;
 
+        // The moves may overrun: the source has TailBytes behind the literal, the target its slack.
         *output = (byte)((length - 1) << 2);
         SnappyFormat.Move(literal, output + 1);
         for (var moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
@@ -198,14 +197,14 @@ public sealed unsafe class SnappyEncoder
     private static byte* WriteLiteral(byte* output, byte* literal, int length)
     {
         var stated = (uint)length - 1;
-        if (stated < 60)
+        if (length <= SnappyFormat.ShortLiteralMax)
         {
             *output++ = (byte)(stated << 2);
         }
         else
         {
             var bytes = (BitOperations.Log2(stated) >> 3) + 1;
-            *output++ = (byte)((59 + bytes) << 2);
+            *output++ = (byte)((SnappyFormat.ShortLiteralMax - 1 + bytes) << 2);
             Span<byte> field = stackalloc byte[sizeof(uint)];
             BinaryPrimitives.WriteUInt32LittleEndian(field, stated);
             field[..bytes].CopyTo(new Span<byte>(output, bytes));

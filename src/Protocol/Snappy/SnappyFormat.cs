@@ -11,6 +11,9 @@ internal static unsafe class SnappyFormat
     /// <summary>Element kind, in the two low bits of its tag.</summary>
     public const int Literal = 0;
 
+    /// <summary>The longest literal whose length stands in its tag.</summary>
+    public const int ShortLiteralMax = 60;
+
     /// <summary>4 to 11 bytes, 11-bit offset: 2 bytes in all.</summary>
     public const int CopyNear = 1;
 

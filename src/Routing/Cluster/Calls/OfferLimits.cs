@@ -40,7 +40,7 @@ internal static class OfferLimits
     /// cut; a line has at most 8 MiB.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Below the size from which .NET keeps an array until a full collection.</summary>
+    /// <summary>Bytes of an offer in one message of a call. A writer refuses messages of twice that.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
     /// <summary>Offers whose bytes a host sends at a time, and that a writer demands of it at a time.</summary>
