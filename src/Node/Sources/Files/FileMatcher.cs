@@ -40,12 +40,11 @@ internal static class FileMatcher
         var glob = GlobPattern.Parse(path);
         var exclude = pattern.TryGetValue(ExcludeLabel, out var excluded) && excluded.Length > 0
             ? GlobPattern.ParseExclusion(excluded) : null;
-        var (files, walk) = GlobWalker.Find(glob);
+        var (files, walk) = GlobWalker.Find(glob, exclude);
         matches.Folders.UnionWith(walk.Folders);
         foreach (var (folder, reason) in walk.Unreadable) matches.Problems.Add($"{folder}: {reason}");
         foreach (var file in files)
         {
-            if (exclude is not null && exclude.Matches(file)) continue;
             if (youngerThan > 0 && FileFacts.TryRead(file, out var facts, out _) && facts.Modified < youngerThan)
                 continue;
             matches.Targets.Add(TargetOf(pattern, file));

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Globbing;
 using Weir.Support;
 
@@ -199,6 +200,32 @@ public sealed class GlobTests
 
         Assert.Equal([$"{root}/a/b/two.log", $"{root}/a/link.log", $"{root}/a/one.log"], files);
         Assert.Contains($"{root}/a/b", walk.Folders);
+        Directory.Delete(root, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("ROOT/private/**", "a.log", false)]
+    [InlineData("**/priv*/**", "a.log", false)]
+    [InlineData("ROOT/{a.log,private/**}", "", false)]
+    [InlineData("ROOT/private/*", "a.log,private/d/c.log", true)]
+    [InlineData("ROOT/private/d/**", "a.log,private/b.log", true)]
+    [InlineData("ROOT/private", "a.log,private/b.log,private/d/c.log", true)]
+    public void A_folder_is_not_entered_when_all_in_it_is_left_out(string exclusion, string expected, bool isEntered)
+    {
+        var root = Directory.CreateTempSubdirectory("weir-glob-").FullName;
+        Directory.CreateDirectory($"{root}/private/d");
+        foreach (var name in (string[])["a.log", "private/b.log", "private/d/c.log"])
+            File.WriteAllText($"{root}/{name}", "");
+        var target = new Dictionary<string, string>
+        {
+            ["__path__"] = $"{root}/**/*.log",
+            ["__path_exclude__"] = exclusion.Replace("ROOT", root, StringComparison.Ordinal),
+        };
+
+        var matches = FileMatcher.Match([target], youngerThan: 0);
+
+        Assert.Equal(expected, string.Join(',', matches.Targets.Select(one => one["__path__"][(root.Length + 1)..])));
+        Assert.Equal(isEntered, matches.Folders.Contains($"{root}/private"));
         Directory.Delete(root, recursive: true);
     }
 }

@@ -36,6 +36,13 @@ public sealed class GlobPattern
         return Array.Exists(_alternatives, segments => Matches(segments, names));
     }
 
+    /// <summary>It ends in <c>**</c> at or above this folder, so it matches whatever is there.</summary>
+    internal bool MatchesAllBelow(string folder)
+    {
+        var names = AbsolutePath.NamesOf(folder).ToArray();
+        return Array.Exists(_alternatives, one => one is [.., { IsAnyDepth: true }] && Matches(one, names));
+    }
+
     private static GlobPattern Parse(string text, Func<string, string> fromRoot)
     {
         var expanded = new List<string>();

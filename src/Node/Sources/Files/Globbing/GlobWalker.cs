@@ -20,10 +20,9 @@ internal sealed class GlobWalker
 
     private readonly SortedSet<string> _found = new(StringComparer.Ordinal);
     private readonly List<FileIdentity> _above = [];
+    private readonly GlobPattern? _excluded;
 
-    private GlobWalker()
-    {
-    }
+    private GlobWalker(GlobPattern? excluded) => _excluded = excluded;
 
     /// <summary>Folders that were looked into, to be watched for new names.</summary>
     public HashSet<string> Folders { get; } = new(StringComparer.Ordinal);
@@ -31,11 +30,15 @@ internal sealed class GlobWalker
     /// <summary>Folders that may not be read, with the reason.</summary>
     public SortedDictionary<string, string> Unreadable { get; } = new(StringComparer.Ordinal);
 
+    /// <param name="excluded">Files to leave out. A folder that can have no others is not entered, so it need not be
+    /// readable.</param>
     /// <returns>The files, sorted; and what was met on the way.</returns>
-    public static (IReadOnlyCollection<string> Files, GlobWalker Walk) Find(GlobPattern pattern)
+    public static (IReadOnlyCollection<string> Files, GlobWalker Walk) Find(
+        GlobPattern pattern, GlobPattern? excluded = null)
     {
-        var walker = new GlobWalker();
+        var walker = new GlobWalker(excluded);
         foreach (var segments in pattern.Alternatives) walker.Enter("", segments);
+        if (excluded is not null) walker._found.RemoveWhere(excluded.Matches);
         return (walker._found, walker);
     }
 
@@ -57,7 +60,7 @@ internal sealed class GlobWalker
         }
 
         var listed = folder.Length == 0 ? "/" : folder;
-        if (segments.IsEmpty || _above.Count == DepthMax
+        if (segments.IsEmpty || _above.Count == DepthMax || _excluded?.MatchesAllBelow(listed) == true
             || !FileFacts.TryRead(listed, out var here, out _) || here.Kind != FileKind.Directory
             || _above.Contains(here.Identity)) return;
         _above.Add(here.Identity);
