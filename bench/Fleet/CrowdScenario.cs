@@ -38,7 +38,7 @@ internal static class CrowdScenario
             await MeasureAsync("lines", () => OfferAsync(duration));
             var (median, high) = latencies.Take();
             Console.WriteLine($"Latency from the fragment's making: median {median} ms, 99 % {high} ms.");
-            if (count >= AskedMax) await Task.WhenAll(OfferAsync(every), TimeStatusAsync(setup, fleet));
+            if (count >= AskedMax) await Task.WhenAll(OfferAsync(duration), TimeStatusAsync(setup, fleet));
             if (await fleet.ReadMetricAsync("weir_fleet_hosts") is var linked && linked < count)
                 throw new InvalidDataException($"the writer has links of {linked} hosts, not of {count}");
         }

@@ -29,8 +29,12 @@ internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/cluster", context => AnswerAsync(context, view => new ClusterAnswer(
-            cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)));
+        routes.MapGet("/api/v1/cluster", context => AnswerAsync(context, view =>
+        {
+            var all = new ClusterAnswer(
+                cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters);
+            return context.Request.Query["brief"] == "true" ? BriefCluster.Of(all) : all;
+        }));
         routes.MapGet("/api/v1/nodes", context => AnswerAsync(context, view => view.Members));
         routes.MapGet("/api/v1/shards", context => AnswerAsync(context, view => view.Shards));
         routes.MapGet("/api/v1/tenants", context => AnswerAsync(context, view => view.Tenants));

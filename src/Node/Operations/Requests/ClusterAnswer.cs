@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.Requests;
@@ -9,7 +10,14 @@ internal sealed record ClusterAnswer(
     string Node, IReadOnlyList<MemberView> Members, IReadOnlyList<ShardView> Shards, IReadOnlyList<LaneView> Lanes,
     BrokerView? Broker, DeadLettersView DeadLetters)
 {
+    /// <summary>Null: it is whole.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LeftOutOfCluster? LeftOut { get; init; }
+
     /// <summary>A node alone is agent and writer.</summary>
     public bool IsFleetWithoutBroker() =>
-        Members is not [{ Roles.Count: 2 }] && Members.All(member => member.Broker is null);
+        (LeftOut is not null || Members is not [{ Roles.Count: 2 }]) && Members.All(member => member.Broker is null);
 }
+
+/// <summary>What a brief answer counts and does not list.</summary>
+internal sealed record LeftOutOfCluster(int Nodes, int LiveNodes, int TroubledNodes, int TroubledLanes);

@@ -76,7 +76,7 @@ internal static class StatusCommand
     {
         // At once: of a large fleet each answer takes a moment.
         var (all, named, judged) = (
-            client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel),
+            client.GetAsync<ClusterAnswer>("/api/v1/cluster?brief=true", cancel),
             client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
         var (cluster, destinations) = (await all, await named);
         if (await judged is { } overview) ProblemText.Print(overview, client.Screen);
@@ -90,6 +90,12 @@ internal static class StatusCommand
         foreach (var line in ProblemText.Wrap(Describe(cluster), client.Screen.Width)) client.Screen.WriteLine(line);
         client.Screen.WriteLine();
         NodesCommand.Print(cluster.Members, client.Screen);
+        if (cluster.LeftOut is { Nodes: > 0 } more)
+        {
+            var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them in trouble" : "";
+            client.Screen.WriteLine($"and {more.Nodes} more{troubled}: `weir nodes` lists all");
+        }
+
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
         PrintTroubled(cluster, client.Screen);
         return ExitCodes.Done;
@@ -105,7 +111,7 @@ internal static class StatusCommand
 
         var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
         var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));
-        return $"{Many(live.Count, "node")}, {Many(writers, "writer")}"
+        return $"{Many(live.Count + (cluster.LeftOut?.LiveNodes ?? 0), "node")}, {Many(writers, "writer")}"
             + (cluster.IsFleetWithoutBroker() ? "" : $", {ShardsOf(cluster)}, broker: {BrokerOf(cluster)}");
     }
 
@@ -169,8 +175,8 @@ internal static class StatusCommand
         if (troubled.Count == 0) return;
         screen.WriteLine();
         LanesCommand.Print(troubled.Take(TroubledMax), cluster.Members, screen);
-        if (troubled.Count > TroubledMax)
-            screen.WriteLine($"and {troubled.Count - TroubledMax} more: `weir lanes` lists all");
+        if (troubled.Count + (cluster.LeftOut?.TroubledLanes ?? 0) - TroubledMax is > 0 and var more)
+            screen.WriteLine($"and {more} more: `weir lanes` lists all");
     }
 
     private static string Many(int count, string what) =>
