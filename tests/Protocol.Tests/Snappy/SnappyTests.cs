@@ -152,12 +152,10 @@ public sealed class SnappyTests
         var block = new byte[SnappyEncoder.MaxCompressedLength(input.Length)];
         var back = new byte[input.Length];
         var length = _encoder.Compress(input, block);
-        SnappyDecoder.TryDecompress(block.AsSpan(0, length), back, out _);
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        SnappyDecoder.TryDecompress(block.AsSpan(0, length), back, out _);
+        var allocated = Allocations.CountBytes(() => SnappyDecoder.TryDecompress(block.AsSpan(0, length), back, out _));
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 256);
+        Assert.InRange(allocated, 0, 256);
         Allocations.AssertNone(() => _encoder.Compress(input, block));
 
         Assert.Equal(input, back);

@@ -24,13 +24,17 @@ public sealed class HostMessageReaderTests
     public void A_chunk_leaves_no_garbage_of_its_size()
     {
         var bytes = new HostMessage { Chunk = ByteString.CopyFrom(new byte[64 * 1024]) }.ToByteArray();
-        ArrayPool<byte>.Shared.Return(HostMessageReader.Parse(new ReadOnlySequence<byte>(bytes)).Rented!);
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var length = 0;
 
-        var received = HostMessageReader.Parse(new ReadOnlySequence<byte>(bytes));
+        var allocated = Allocations.CountBytes(() =>
+        {
+            var received = HostMessageReader.Parse(new ReadOnlySequence<byte>(bytes));
+            length = received.Message.Chunk.Length;
+            ArrayPool<byte>.Shared.Return(received.Rented!);
+        });
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1024);
-        Assert.Equal(64 * 1024, received.Message.Chunk.Length);
+        Assert.InRange(allocated, 0, 1024);
+        Assert.Equal(64 * 1024, length);
     }
 
     private static HostMessage Choose(Random random) => random.Next(4) switch

@@ -192,13 +192,14 @@ public sealed class ContainerOperatorTests
         using var lines = BatchOf(Enumerable.Range(0, 1000).Select(i => i % 2 == 0 ? Docker : $"{At} stdout F a"));
         lines.Reserve(1024 * 1024);
         var joiner = new ContainerJoiner(Any);
-        joiner.Join(lines, lines.Count, maker);
-        writer.Finish().Dispose();
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        joiner.Join(lines, joiner.FindEnd(lines, 0), maker);
+        var allocated = Allocations.CountBytes(() =>
+        {
+            joiner.Join(lines, joiner.FindEnd(lines, 0), maker);
+            writer.Finish().Dispose();
+        });
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, lines.Count);
+        Assert.InRange(allocated, 0, lines.Count);
     }
 
     private static string Lines(params string[] lines) => string.Concat(lines.Select(line => $"{At} {line}\n"));
