@@ -84,7 +84,9 @@ esac
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin}
 
 say "build"
-dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true || { note failed build; finish; }
+# The variables are for the compiler's server: see CscEnvironment in Directory.Build.props.
+DOTNET_TieredPGO=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_gcConcurrent=0 \
+  dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true || { note failed build; finish; }
 
 # The program as packages have it, for the tests with real servers. It takes the time that other steps leave.
 publishing=""
