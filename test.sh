@@ -75,6 +75,23 @@ build_former_release() {
   [ ! -x "$former/weir" ] || export WEIR_OLD=$former/weir
 }
 
+# The native build takes minutes, so the last one is kept until something that it is made of changes.
+# shellcheck disable=SC2317 # begin calls it
+build_native() {
+  local kept
+  kept=src/Node/obj/native-$({
+    git rev-parse HEAD
+    dotnet --version
+    find src deploy/package/publish.sh Directory.*.props global.json \( -name bin -o -name obj \) -prune \
+      -o -type f -exec sha256sum {} + | sort
+  } | sha256sum | cut -c 1-16)
+  if [ ! -d "$kept" ]; then
+    rm -rf src/Node/obj/native-*
+    nice -n 19 deploy/package/publish.sh "$kept.part" && mv "$kept.part" "$kept" || return
+  fi
+  cp -r "$kept/." "$program"
+}
+
 tests/install.sh "$which"
 case $? in
   0) ;;
@@ -92,7 +109,7 @@ DOTNET_TieredPGO=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_gcConcurrent=0 \
 publishing=""
 if [ "$which" = all ]; then
   if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then
-    begin nice -n 19 deploy/package/publish.sh "$program" > "$results/publish.log" 2>&1
+    begin build_native > "$results/publish.log" 2>&1
     publishing=$!
   else
     note skipped "the native build" "needs the packages gcc and zlib1g-dev; the tests took the ordinary build"
@@ -109,7 +126,7 @@ tests/lint/run.sh >> "$results/outcomes"
 
 # With asserts: simulations get to states that nothing else reaches.
 say "build with asserts"
-dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q || { note failed "build with asserts"; finish; }
+dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -p:UseSharedCompilation=true -v q || { note failed "build with asserts"; finish; }
 run simulations Routing 'Kind=Simulation' Debug
 [ "${WEIR_LONG:-}" != 1 ] || [ -n "${WEIR_OLD:-}" ] || build_former_release
 
