@@ -140,15 +140,22 @@ public sealed class MonitorTroubleTests
         await rig.SeeAsync(MonitorResourceTests.OfService);
 
         rig.PutService("shop", "cart");
-        await rig.SeeAsync("service='cart'} 1;");
+        // Each resource scrapes it at a moment of its own, and only what was scraped can become stale.
+        await SeeCartOfBothAsync("} 1;");
         Assert.Single(rig.Cluster.Asked, asked => asked.Contains("/pods?limit", StringComparison.Ordinal));
         rig.DeleteResource("m");
         rig.DeleteResource("second");
-        await rig.SeeAsync("job='cart', namespace='shop', pod='cart-0', service='cart'" + Stale);
+        await SeeCartOfBothAsync(Stale);
         await rig.Host.ReportedLastAsync("0 ServiceMonitors, 0 targets");
 
         rig.PutResource(Web);
         await rig.Cluster.AskedAsync("/pods?limit=500", times: 2);
+
+        async Task SeeCartOfBothAsync(string value)
+        {
+            await rig.SeeAsync("job='cart', namespace='shop', pod='cart-0', service='cart'" + value);
+            await rig.SeeAsync("job='blue', namespace='shop', pod='cart-0', service='cart'" + value);
+        }
     }
 
     [Fact]
