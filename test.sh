@@ -80,8 +80,9 @@ build_former_release() {
 build_native() {
   local kept
   kept=src/Node/obj/native-$({
-    git rev-parse HEAD
+    echo "${WEIR_COMMIT:-$(git rev-parse HEAD)}"
     dotnet --version
+    gcc --version
     find src deploy/package/publish.sh Directory.*.props global.json \( -name bin -o -name obj \) -prune \
       -o -type f -exec sha256sum {} + | sort
   } | sha256sum | cut -c 1-16)
@@ -101,9 +102,8 @@ esac
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin}
 
 say "build"
-# The variables are for the compiler's server: see CscEnvironment in Directory.Build.props.
-DOTNET_TieredPGO=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_gcConcurrent=0 \
-  dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true || { note failed build; finish; }
+export UseSharedCompilation=true # several builds follow, and the compiler's server is warm after the first
+dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true || { note failed build; finish; }
 
 # The program as packages have it, for the tests with real servers. It takes the time that other steps leave.
 publishing=""
@@ -126,7 +126,7 @@ tests/lint/run.sh >> "$results/outcomes"
 
 # With asserts: simulations get to states that nothing else reaches.
 say "build with asserts"
-dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -p:UseSharedCompilation=true -v q || { note failed "build with asserts"; finish; }
+dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q || { note failed "build with asserts"; finish; }
 run simulations Routing 'Kind=Simulation' Debug
 [ "${WEIR_LONG:-}" != 1 ] || [ -n "${WEIR_OLD:-}" ] || build_former_release
 
