@@ -74,6 +74,9 @@ public abstract class KafkaTrial : IAsyncLifetime
             CompressionType = messages.Any(one => one.Value?.Length > 100_000) ? CompressionType.Lz4 : null,
         };
         using var producer = new ProducerBuilder<byte[], byte[]>(settings).Build();
+        // Messages for a topic that it does not know yet reach their partition one by one, and the flush may part them.
+        using (var admin = new DependentAdminClientBuilder(producer.Handle).Build())
+            admin.GetMetadata(partition.Topic, Signals.Patience);
         var sent = Array.ConvertAll(messages, message => producer.ProduceAsync(partition, message));
         Assert.Equal(0, producer.Flush(Signals.Patience));
         Task.WaitAll(sent);
