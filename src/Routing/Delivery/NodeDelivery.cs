@@ -100,6 +100,8 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     public SpoolUsage SpoolUsage => _spool.Usage;
 
+    internal bool UsesBroker => _context.Cluster?.Placeholder == LaneKey.Broker;
+
     public BacklogReader Backlogs => new(_spool);
 
     /// <summary>What is wrong with the spool, and what to do; null when nothing is. A loss is shown for an hour, its

@@ -32,6 +32,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private static readonly TimeSpan HealthEvery = TimeSpan.FromSeconds(10);
 
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
+    private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
     private readonly List<(TEndpoint Options, EndpointSettings Settings)> _endpoints = [];
     private int _undefinedLooks;
 
@@ -101,15 +102,34 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             return (Options: endpoint, Settings: known.Settings
                 ?? Open(endpoint, EndpointName.Of(endpoint), host) with { FormerNames = former });
         }).ToArray();
-        if (RemembersNames) _history.Note(all);
 
         var settings = settingsOf([.. endpoints.Select(one => one.Settings)]);
+        if (RemembersNames)
+        {
+            _history.Note(all);
+            settings = settings with
+            {
+                Successors = _succession.Apply([.. all.Select(one => ((IEndpointOptions)one, GetAccount(one)))]),
+            };
+        }
+
         await Delivery.ApplyAsync(Id, settings);
         if (writers is not null) await writers.ApplyAsync(Id, settings);
         _endpoints.Clear();
         _endpoints.AddRange(endpoints);
         foreach (var (_, former) in before)
             if (!endpoints.Any(one => ReferenceEquals(one.Settings, former))) Close(former);
+    }
+
+    /// <returns>As <see cref="EndpointAccount"/> hashes it; null: unknown, so no backlog is inherited.</returns>
+    private protected virtual long? GetAccount(TEndpoint endpoint) => null;
+
+    /// <exception cref="ComponentException">This node delivers through RabbitMQ.</exception>
+    private protected void RejectOverBroker(string option)
+    {
+        if (!Delivery.UsesBroker) return;
+        throw new ComponentException(
+            $"{option} is not supported over RabbitMQ; remove it, or use a fleet of writers (`weir cluster create`)");
     }
 
     private static void Close(EndpointSettings settings)
@@ -180,8 +200,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         LaneState.Orphaned when lane.BacklogFragments > 0 && Carrier.Of(lane.Lane) is { } carrier =>
             $"{lane.BacklogFragments} fragments wait for {carrier.WhenGone}",
         LaneState.Orphaned when lane.BacklogFragments > 0 =>
-            $"no endpoint has this name, and {lane.BacklogFragments} fragments wait for it; name an endpoint so, "
-            + "or discard them",
+            $"this endpoint is no longer configured, and {lane.BacklogFragments} fragments wait for it; "
+            + "`weir status` shows how to move or discard them",
         _ when lane.RefusedLately > 0 =>
             $"{lane.LastRefusal}: weir deadletters lists them with the answers",
         _ => null,

@@ -33,11 +33,15 @@ public sealed class RemoteWriteComponent(
                 + "by the configuration of the agents");
         }
 
+        if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
         Host.Export(new RemoteWriteExports { Receiver = Delivery.SamplesReceiverOf(Id) });
     }
+
+    private protected override long? GetAccount(RemoteWriteEndpointOptions endpoint) =>
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Client);
 
     protected override EndpointSettings Open(RemoteWriteEndpointOptions endpoint, string name, string host) => new()
     {
@@ -53,6 +57,7 @@ public sealed class RemoteWriteComponent(
         BackoffMax = endpoint.Queue.MaxBackoff,
         RetryOnRateLimit = endpoint.Queue.RetryOnHttp429,
         TenantLimits = endpoint.TenantLimits?.ToLimits(),
+        Backlog = endpoint.Backlog?.ToLimit() ?? default,
         View = endpoint.View,
     };
 

@@ -104,6 +104,10 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
 
+    /// <summary>Limits the backlog of this endpoint, so that its outage does not stop the others.</summary>
+    [Block("backlog")]
+    public BacklogOptions? Backlog { get; init; }
+
     /// <summary>How types, help texts and units are sent.</summary>
     [Block("metadata_config")]
     public RemoteWriteMetadataOptions Metadata { get; init; } = new();

@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Ports;
@@ -60,22 +57,7 @@ internal sealed class TwinEndpoints(string component, ISourcePositions positions
             .Release();
     }
 
-    /// <summary>Of who it is to the server. A password that comes with a user is left out: it changes more often.
-    /// </summary>
     private static long HashOf(
-        IEndpointOptions endpoint, (IReadOnlyDictionary<string, string> Headers, HttpClientOptions Http) client)
-    {
-        var http = client.Http;
-        string?[] parts =
-        [
-            endpoint.Url, http.BasicAuth?.Username, http.BearerToken?.Reveal(), http.BearerTokenFile,
-            http.Authorization?.Credentials?.Reveal(), http.Authorization?.CredentialsFile, http.OAuth2?.ClientId,
-            http.Tls?.CertificateFile,
-            .. client.Headers.Select(header => $"{header.Key}={header.Value}").Order(StringComparer.Ordinal),
-            .. http.HttpHeaders.SelectMany(header => header.Value.Select(value => $"{header.Key}={value.Reveal()}"))
-                .Order(StringComparer.Ordinal),
-        ];
-        return BinaryPrimitives.ReadUInt32LittleEndian(
-            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', parts))));
-    }
+        IEndpointOptions endpoint, (IReadOnlyDictionary<string, string> Headers, HttpClientOptions Http) client) =>
+        EndpointAccount.Hash(endpoint.Url, client.Headers, client.Http);
 }

@@ -22,11 +22,15 @@ public sealed class WriteComponent(
 
     protected override async ValueTask ApplyAsync(WriteOptions options, CancellationToken cancel)
     {
+        if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
         Host.Export(new WriteExports { Receiver = Delivery.ReceiverOf(Id) });
     }
+
+    private protected override long? GetAccount(EndpointOptions endpoint) =>
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http);
 
     protected override EndpointSettings Open(EndpointOptions endpoint, string name, string host) => new()
     {
@@ -47,6 +51,7 @@ public sealed class WriteComponent(
         RetriesMax = endpoint.MaxBackoffRetries ?? 0,
         RetryOnRateLimit = endpoint.RetryOnHttp429,
         TenantLimits = endpoint.TenantLimits?.ToLimits(),
+        Backlog = endpoint.Backlog?.ToLimit() ?? default,
     };
 
     private static DestinationSettings SettingsOf(WriteOptions options, IReadOnlyList<EndpointSettings> endpoints)

@@ -141,6 +141,10 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
 
+    /// <summary>Limits the backlog of this endpoint, so that its outage does not stop the others.</summary>
+    [Block("backlog")]
+    public BacklogOptions? Backlog { get; init; }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {

@@ -58,6 +58,8 @@ public sealed record EndpointSettings
 
     /// <summary>What each tenant may send, over all nodes together; null: as much as the endpoint takes.</summary>
     public TenantLimits? TenantLimits { get; init; }
+
+    internal BacklogLimit Backlog { get; init; }
 }
 
 /// <summary>What a destination does with entries on the way to its endpoints.</summary>
@@ -68,6 +70,15 @@ public sealed record DestinationSettings
     /// <summary>The endpoint that has the name, or had it; null where none is configured.</summary>
     public EndpointSettings? EndpointOf(string name) =>
         Endpoints.FirstOrDefault(one => one.Name == name || one.FormerNames.Contains(name));
+
+    /// <summary>By the name of an endpoint. One that is missing accepts all tenants.</summary>
+    internal IReadOnlyDictionary<string, TenantRouting> Tenants { get; init; } =
+        new Dictionary<string, TenantRouting>();
+
+    /// <summary>By the name of an endpoint that was replaced: the endpoint that inherits its backlog.</summary>
+    internal IReadOnlyDictionary<string, string> Successors { get; init; } = new Dictionary<string, string>();
+
+    internal TenantRouting GetTenants(string endpoint) => Tenants.GetValueOrDefault(endpoint, TenantRouting.SendAll);
 
     /// <summary>The tenant that entries are shown with: their own, or what the first endpoint puts there.</summary>
     internal string TenantOf(string own) => own.Length == 0 && Endpoints is [var first, ..] ? first.TenantId : own;

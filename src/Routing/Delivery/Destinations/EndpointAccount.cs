@@ -1,0 +1,39 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>Identifies the account that an endpoint pushes with, by 32 bits of a hash.</summary>
+internal static class EndpointAccount
+{
+    /// <summary>Hashes tenant and account, without the address of the server.</summary>
+    public static long Hash(
+        IEndpointOptions endpoint, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
+    {
+        var url = HttpAddress.Parse(endpoint.Url);
+        // With AWS and Azure, the URL names the workspace, so another URL is another account.
+        var workspace = http is { SigV4: null, AzureAd: null } ? "" : endpoint.Url;
+        var scope = string.Join(
+            '\n', endpoint.TenantId, url.UserInfo.Split(':')[0], url.Query, http.Tls?.CertificatePem, workspace);
+        return Hash(scope, headers, http);
+    }
+
+    /// <summary>A password that comes with a user is left out: it changes more often. Spools store the
+    /// result.</summary>
+    public static long Hash(string scope, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
+    {
+        string?[] parts =
+        [
+            scope, http.BasicAuth?.Username, http.BearerToken?.Reveal(), http.BearerTokenFile,
+            http.Authorization?.Credentials?.Reveal(), http.Authorization?.CredentialsFile, http.OAuth2?.ClientId,
+            http.Tls?.CertificateFile,
+            .. headers.Select(header => $"{header.Key}={header.Value}").Order(StringComparer.Ordinal),
+            .. http.HttpHeaders.SelectMany(header => header.Value.Select(value => $"{header.Key}={value.Reveal()}"))
+                .Order(StringComparer.Ordinal),
+        ];
+        return BinaryPrimitives.ReadUInt32LittleEndian(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', parts))));
+    }
+}

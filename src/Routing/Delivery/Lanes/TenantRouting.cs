@@ -1,0 +1,24 @@
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>How an endpoint treats the data of a tenant.</summary>
+internal enum TenantRule : byte
+{
+    Send,
+
+    /// <summary>The data waits in the spool, and is reported.</summary>
+    Hold,
+
+    /// <summary>The data is not meant for this endpoint.</summary>
+    Skip,
+}
+
+/// <summary>The tenants that an endpoint accepts.</summary>
+/// <param name="Listed">Tenants with an entry, as lanes name them: it includes "" if the endpoint's own
+/// <c>tenant_id</c> has an entry.</param>
+/// <param name="Others">The rule for all other tenants.</param>
+internal sealed record TenantRouting(IReadOnlySet<string> Listed, TenantRule Others)
+{
+    public static TenantRouting SendAll { get; } = new(new HashSet<string>(), TenantRule.Send);
+
+    public TenantRule GetRule(string tenant) => Listed.Contains(tenant) ? TenantRule.Send : Others;
+}
