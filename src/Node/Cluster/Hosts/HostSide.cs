@@ -15,7 +15,6 @@ internal sealed class HostSide : IDisposable
 {
     private readonly Membership _member;
     private readonly NodeEvents _events;
-    private readonly Uploads _uploads;
     private readonly Signal _learned = new();
     private readonly StoredMembership _saved; // as it was at the start
 
@@ -24,8 +23,7 @@ internal sealed class HostSide : IDisposable
         Membership member, IMaterializer streams, Func<string?> linkTrouble, NodeEvents events, TimeProvider time)
     {
         (_member, _saved, _events) = (member, member.Stored, events);
-        _uploads = new Uploads(streams);
-        Calls = new WriterCalls(member, _uploads);
+        Calls = new WriterCalls(member, streams, time);
         Route = new WritersRoute(Calls, new WriterAddresses(time, Random.Shared), new RefusalEvents(events, time))
         {
             LinkTrouble = linkTrouble,
@@ -93,9 +91,5 @@ internal sealed class HostSide : IDisposable
         _learned.Set();
     }
 
-    public void Dispose()
-    {
-        Calls.Dispose();
-        _uploads.Dispose();
-    }
+    public void Dispose() => Calls.Dispose();
 }

@@ -1,4 +1,6 @@
 using System.Net.Security;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
@@ -7,7 +9,8 @@ using Weir.Routing.Cluster.Calls;
 namespace Weir.Node.Cluster.Hosts;
 
 /// <summary>A node's calls to writers: gRPC, over one connection for each address. Any thread.</summary>
-internal sealed class WriterCalls(Membership member, Uploads uploads) : IWriterCalls, IDisposable
+internal sealed class WriterCalls(Membership member, IMaterializer streams, TimeProvider time)
+    : IWriterCalls, IDisposable
 {
     /// <summary>With more addresses, all channels are made anew: writers in containers have new ones all the
     /// time.</summary>
@@ -16,13 +19,16 @@ internal sealed class WriterCalls(Membership member, Uploads uploads) : IWriterC
     private readonly Dictionary<string, WriterChannel> _channels = new(StringComparer.Ordinal);
     private (Google.Protobuf.ByteString Of, SslStreamCertificateContext Context)? _certificate;
 
+    public Uplink Uplink { get; } = new(time);
+
     public ICall<HostMessage, WriterMessage> Offer(string address) =>
         Of(new Offers.OffersClient(ChannelTo(address).Grpc).Offer());
 
     public ICall<LinkMessage, LinkMessage> Attend(string address) =>
         Of(new Links.LinksClient(ChannelTo(address).Grpc).Attend());
 
-    public Task UploadAsync(Func<Task> send) => uploads.RunAsync(send);
+    public Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync) =>
+        HostGraph.Create(readSpoolAsync).RunWith(Sink.Ignore<IOfferAttempt>(), streams);
 
     /// <remarks>The node is enrolled.</remarks>
     public WriterChannel ChannelTo(string address)

@@ -5,7 +5,8 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Joins offers into batches by bytes and time. The first after a quiet time goes at once, and so does a
 /// batch that is half full; others wait for the gap, or for as long as downstream has no demand.</summary>
-/// <remarks>It takes all that comes: a slot has demand for a few batches only.</remarks>
+/// <remarks>It stops pulling when it holds a full batch. Akka's <c>GroupedWeightedWithin</c> would delay the first
+/// offer, and its timer would wake an idle writer.</remarks>
 /// <param name="gap">Shortest time between a batch and a small one after it.</param>
 internal sealed class OfferBatches<T>(Func<T, int> bytesOf, int bytesMax, int countMax, TimeSpan gap)
     : GraphStage<FlowShape<T, List<T>>>
@@ -48,7 +49,6 @@ internal sealed class OfferBatches<T>(Func<T, int> bytesOf, int bytesMax, int co
             var offer = Grab(_shape.Inlet);
             _waiting.Enqueue(offer);
             _bytes += _bytesOf(offer);
-            Pull(_shape.Inlet);
             PushIfDue();
         }
 
@@ -64,6 +64,8 @@ internal sealed class OfferBatches<T>(Func<T, int> bytesOf, int bytesMax, int co
             }
 
             if (isEnding && _waiting.Count == 0) CompleteStage();
+            var isFull = _bytes >= _limits.Bytes || _waiting.Count >= _limits.Count;
+            if (!isEnding && !isFull && !HasBeenPulled(_shape.Inlet)) Pull(_shape.Inlet);
         }
 
         private List<T> TakeBatch()

@@ -1,4 +1,3 @@
-using Akka;
 using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -78,16 +77,7 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
     {
         try
         {
-            await ChannelSource.FromReader(slot.Offers)
-                .Select(slot.Check)
-                .Via(new OfferBatches<Offer>(
-                    offer => offer.RequestBytes, slot.BatchBytes, WriterLimits.OffersMax, WriterLimits.PushGap))
-                .SelectAsyncUnordered(WriterLimits.PushesMax, async batch =>
-                {
-                    await slot.PushAsync(batch);
-                    return Done.Instance;
-                })
-                .RunWith(Sink.Ignore<Done>(), parts.Streams);
+            await WriterGraph.Create(slot).RunWith(Sink.Ignore<IReadOnlyList<Offer>>(), parts.Streams);
         }
         finally
         {

@@ -17,14 +17,17 @@ internal interface ICall<in TSent, TReceived> : IDisposable
 /// <summary>Calls writers. A call that does not come about fails at its first use.</summary>
 internal interface IWriterCalls
 {
+    Uplink Uplink { get; }
+
     /// <param name="address">As <c>host:port</c>.</param>
     ICall<HostMessage, WriterMessage> Offer(string address);
 
     /// <inheritdoc cref="Offer"/>
     ICall<LinkMessage, LinkMessage> Attend(string address);
 
-    /// <summary>Sends the bytes of an offer when it is their turn.</summary>
-    Task UploadAsync(Func<Task> send);
+    /// <summary>Runs the stream of one lane: reads an attempt, takes it through its steps, and only then reads the
+    /// next. Ends with the exception of the first step that throws or is cancelled.</summary>
+    Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync);
 }
 
 /// <summary>A call did not come about, broke, or was ended by the other side.</summary>

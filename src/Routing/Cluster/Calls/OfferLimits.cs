@@ -19,7 +19,7 @@ internal static class OfferLimits
     /// <summary>How often a writer says that it has no demand yet.</summary>
     public static readonly TimeSpan WaitsEvery = TimeSpan.FromSeconds(4);
 
-    /// <summary>A call ends when the other side takes longer for its turn.</summary>
+    /// <summary>A call ends when the other side makes no progress for this long.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
     /// <summary>A lane whose offers follow each other within this time keeps its call. The writer waits twice as
@@ -43,7 +43,7 @@ internal static class OfferLimits
     /// <summary>Bytes of an offer in one message of a call. A writer refuses messages of twice that.</summary>
     public const int ChunkBytesMax = 64 * 1024;
 
-    /// <summary>Offers whose bytes a host sends at a time, and that a writer demands of it at a time.</summary>
+    /// <summary>Offers whose bytes a writer demands of one host at a time.</summary>
     public const int UploadsMax = 4;
 
     /// <summary>Endpoints of its own that a host names when it calls.</summary>

@@ -1,18 +1,15 @@
-using System.Buffers;
-using Google.Protobuf;
-using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
-using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>Offers the fragments of a lane to the writer that owns it, one offer at a time. The spool keeps each
 /// fragment until the writer has told its outcome.</summary>
+/// <remarks>It supplies both ends of the lane's stream: it reads attempts, and concludes them.</remarks>
 /// <seealso href="docs/formats/fleet-protocol.md"/>
 internal sealed class OfferForwarder : LaneRunner
 {
@@ -25,25 +22,22 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly ILaneQueue _lane;
     private readonly string _endpoint;
     private readonly WritersRoute _route;
-    private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly OutcomeBook _book;
     private readonly LaneCall _call;
-    private readonly long _startedAt;
+    private readonly LaneOffer _offer;
     private string? _owner; // its address
-    private Lease? _lease; // while a writer may push the fragments in flight
-    private TimeSpan? _pushTimeout; // the longest that a writer has named
-    private bool _isInDoubt;
+    private TimeSpan _delay; // before the next attempt
     private int _attempts; // in a row, that finished no fragment
 
     /// <param name="endpoint">Its name in the directory; the lane may have a former one.</param>
     public OfferForwarder(ILaneQueue lane, string endpoint, WritersRoute route, WriterContext context, Random random)
         : base("forwarder", lane, endpoint: null, OfferLimits.LineBytesMax, context)
     {
-        (_lane, _endpoint, _route, _time, _random) = (lane, endpoint, route, context.Time, random);
+        (_lane, _endpoint, _route, _random) = (lane, endpoint, route, random);
         _book = new OutcomeBook(lane, context);
-        _call = new LaneCall(route.Calls, _time);
-        _startedAt = _time.GetTimestamp();
+        _call = new LaneCall(route.Calls, context.Time);
+        _offer = new LaneOffer(lane, InFlight, route.LeaseEnd, context.Time);
     }
 
     public override LaneStatus Status
@@ -55,77 +49,76 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
+    /// <summary>Updates the lane's status from any message of a writer.</summary>
+    public void NoteMessage(WriterMessage said, string address)
+    {
+        _route.Addresses.NoteWorking(address);
+        if (said.Waits || said.Heartbeat) _lane.Release();
+        if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
+        if (said.Trouble is not { } trouble) return;
+        var state = Enum.TryParse<LaneState>(trouble.State, ignoreCase: true, out var known)
+            ? known : LaneState.Retrying;
+        if (state == LaneState.Paused) Progress.Paused();
+        else Progress.Troubled(state, trouble.Text, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
+    }
+
+    /// <summary>Acknowledges the fragments that an attempt has finished, and schedules the next attempt.</summary>
+    public void Conclude(OfferAttempt attempt)
+    {
+        if (attempt.Last is { } last)
+        {
+            _call.Finish(attempt.Proposal, last);
+            _delay = End(last, attempt.Proposal, attempt.Address);
+        }
+        else
+        {
+            _call.Close();
+            _route.Addresses.NoteFailure(attempt.Address);
+            _delay = Retry($"no writer answers: {attempt.Address}: {attempt.Failure!.Message}; see whether the writers "
+                + "run, and whether this host can reach their port");
+        }
+
+        _offer.EndAttempt(attempt.Last);
+    }
+
+    /// <summary>The stream starts with the lane's first fragments, and runs until the forwarder stops.</summary>
     protected override async ValueTask DeliverAsync(CancellationToken cancel)
     {
-        // What is in doubt at the start was offered by an earlier process, to a writer that nobody remembers.
-        if (IsInDoubt) _lease ??= new Lease(Writer: 0, _startedAt);
-        NoteDoubt(IsInDoubt);
-        while (InFlight.Count > 0)
-        {
-            if (_book.TryRefuseFirst(InFlight)) continue;
-            Progress.Sending(InFlight.Count);
-            await ResumedAsync(cancel);
-            var delay = await AttemptAsync(cancel);
-            if (delay > TimeSpan.Zero) await DelayAsync(delay, cancel);
-        }
+        _offer.Begin(wasOffered: IsInDoubt);
+        await _route.Calls.ForwardAsync(() => ReadAsync(cancel));
     }
 
     protected override void Stop() => _call.Close();
 
-    /// <returns>How long to wait before the next attempt.</returns>
-    private async ValueTask<TimeSpan> AttemptAsync(CancellationToken cancel)
+    /// <summary>Waits for the next attempt: with the fragments that the last one left, or else with new ones.</summary>
+    private async Task<IOfferAttempt> ReadAsync(CancellationToken cancel)
     {
-        _attempts++;
-        if (_route.Addresses.Choose(_owner) is not { } address)
-            return Retry(_route.LinkTrouble() ?? "no writer is known; `weir cluster join` names them");
-        var proposal = Propose(wantsRelay: _owner is not null && _owner != address);
-        try
+        while (true)
         {
-            var last = await ConverseAsync(_call.Open(address, cancel), proposal, address);
-            _call.Finish(proposal, last);
-            return End(last, proposal, address);
-        }
-        catch (CallException failure)
-        {
-            _call.Close();
-            _route.Addresses.NoteFailure(address);
-            return Retry($"no writer answers: {address}: {failure.Message}; see whether the writers run, and whether "
-                + "this host can reach their port");
+            if (_delay > TimeSpan.Zero) await DelayAsync(_delay, cancel);
+            _delay = TimeSpan.Zero;
+            if (InFlight.Count == 0)
+            {
+                Progress.Waiting();
+                await TakeAsync(cancel);
+                _offer.Begin(wasOffered: IsInDoubt);
+            }
+
+            if (_book.TryRefuseFirst(InFlight)) continue;
+            Progress.Sending(InFlight.Count);
+            await ResumedAsync(cancel);
+            _attempts++;
+            if (_route.Addresses.Choose(_owner) is { } address) return CreateAttempt(address, cancel);
+            _delay = Retry(_route.LinkTrouble() ?? "no writer is known; `weir cluster join` names them");
         }
     }
 
-    /// <returns>The message that ends the offer.</returns>
-    private async ValueTask<WriterMessage> ConverseAsync(
-        TimedCall<HostMessage, WriterMessage> call, Proposal proposal, string address)
+    private OfferAttempt CreateAttempt(string address, CancellationToken cancel)
     {
-        await call.SendAsync(new HostMessage { Proposal = proposal });
-        for (var wasInDoubt = _isInDoubt; ;)
-        {
-            var said = await call.ReceiveAsync();
-            Heard(said, address);
-            switch (said.BodyCase)
-            {
-                case WriterMessage.BodyOneofCase.Waits:
-                    _lane.Release();
-                    break;
-                case WriterMessage.BodyOneofCase.Demands:
-                    NoteDoubt(true);
-                    // The lease is noted first: a process can stop between any two steps.
-                    _lease = new Lease(said.Incarnation, _time.GetTimestamp());
-                    await _route.Calls.UploadAsync(() => SendBodiesAsync(call, proposal.Fragments.Count));
-                    break;
-                case WriterMessage.BodyOneofCase.Heartbeat:
-                    _lane.Release();
-                    _lease = new Lease(said.Incarnation, _time.GetTimestamp());
-                    await call.SendAsync(new HostMessage { IsAlive = true });
-                    break;
-                case WriterMessage.BodyOneofCase.Outcome:
-                    said.Outcome.IsRestInDoubt |= wasInDoubt;
-                    return said;
-                default:
-                    return said;
-            }
-        }
+        var uplink = _route.Calls.Uplink;
+        var proposal = _offer.CreateProposal(_endpoint, uplink.OfferBytes);
+        (proposal.WantsRelay, proposal.KeepsCall) = (_owner is not null && _owner != address, _call.IsBusy);
+        return new OfferAttempt(this, _offer, proposal, address, _call.Open(address, cancel), uplink);
     }
 
     /// <returns>How long to wait before the next attempt.</returns>
@@ -135,13 +128,13 @@ internal sealed class OfferForwarder : LaneRunner
         {
             case WriterMessage.BodyOneofCase.Outcome:
                 if (!said.IsRelayed) _owner = address;
-                NextLineBytesMax = said.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
-                return Settle(said.Outcome, said.Incarnation, proposal.Fragments.Count);
+                NextLineBytesMax = said.HasRoom ? GetRoomyLineBytes(proposal) : OfferLimits.LineBytesMax;
+                return Settle(said.Outcome, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
                 _owner = said.MovedTo;
                 return _attempts == 1 ? TimeSpan.Zero : Retry("no writer takes the lane; see `weir nodes` on a writer");
             case WriterMessage.BodyOneofCase.IsLeased:
-                var delay = TimeSpan.FromTicks(Math.Clamp(LeaseLeft.Ticks, 0, Pause.Max.Ticks));
+                var delay = TimeSpan.FromTicks(Math.Clamp(_offer.LeaseLeft.Ticks, 0, Pause.Max.Ticks));
                 Progress.Troubled(
                     LaneState.Retrying, "the writer that had the last offer may still push it; Weir waits for that",
                     delay);
@@ -158,18 +151,13 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
-    private TimeSpan Settle(Outcome outcome, ulong writer, int offered)
+    private TimeSpan Settle(Outcome outcome, int offered)
     {
         var finished = Math.Min(outcome.Finished.Count, offered);
-        if (_lease?.Writer == writer || finished == InFlight.Count) _lease = null;
-        if (finished > 0)
-        {
-            Progress.Settled(_book.Finish(InFlight, finished, outcome));
-            _attempts = 0;
-        }
-
-        if (InFlight.Count > 0) NoteDoubt(outcome.IsRestInDoubt);
-        return finished > 0 ? TimeSpan.Zero : Pause.Delay(_attempts, _random);
+        if (finished == 0) return Pause.Delay(_attempts, _random);
+        Progress.Settled(_book.Finish(InFlight, finished, outcome));
+        _attempts = 0;
+        return TimeSpan.Zero;
     }
 
     private TimeSpan Retry(string trouble)
@@ -179,77 +167,9 @@ internal sealed class OfferForwarder : LaneRunner
         return delay;
     }
 
-    private void Heard(WriterMessage said, string address)
-    {
-        _route.Addresses.NoteWorking(address);
-        var timeout = TimeSpan.FromMilliseconds(said.PushTimeoutMs);
-        if (said.PushTimeoutMs > 0 && !(_pushTimeout >= timeout)) _pushTimeout = timeout;
-        if (said.Trouble is not { } trouble) return;
-        var state = Enum.TryParse<LaneState>(trouble.State, ignoreCase: true, out var known)
-            ? known : LaneState.Retrying;
-        if (state == LaneState.Paused) Progress.Paused();
-        else Progress.Troubled(state, trouble.Text, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
-    }
-
-    private TimeSpan LeaseLeft => _lease is not { } lease ? TimeSpan.Zero
-        : _pushTimeout is { } timeout ? _route.LeaseEnd(timeout) - _time.GetElapsedTime(lease.AnsweredAt)
-        : _route.LeaseEnd(TimeSpan.MaxValue / 2);
-
-    private void NoteDoubt(bool isInDoubt)
-    {
-        _isInDoubt = isInDoubt;
-        // What the lane called doubtful stays so, and so may the fragments behind it.
-        if (!IsInDoubt) _lane.NoteBegun(isInDoubt ? InFlight[^1].Id : InFlight[0].Id - 1);
-    }
-
-    private Proposal Propose(bool wantsRelay)
-    {
-        var (destination, _, tenant, partition) = _lane.Key;
-        var proposal = new Proposal
-        {
-            Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = _endpoint, Tenant = tenant,
-            Partition = partition, IsInDoubt = _isInDoubt, WantsRelay = wantsRelay, KeepsCall = _call.IsBusy,
-            IsLeased = LeaseLeft > TimeSpan.Zero, LeasedTo = _lease?.Writer ?? 0,
-        };
-        var bytes = 0L;
-        foreach (var fragment in InFlight.Take(OfferLimits.FragmentsMax))
-        {
-            bytes += OutcomeBook.SizeOf(fragment);
-            if (bytes > OfferLimits.BytesMax || !PushBody.IsWhole(fragment)) break;
-            proposal.Fragments.Add(new ProposedFragment
-            {
-                Id = fragment.Id, Length = fragment.Body.Length, Checksum = Crc32C.Of(fragment.Body.Span),
-                Contents = fragment.Facts.ToContents(), Account = fragment.Account,
-            });
-        }
-
-        return proposal;
-    }
-
-    /// <summary>Small fragments share a chunk, large ones are cut.</summary>
-    private async Task SendBodiesAsync(TimedCall<HostMessage, WriterMessage> call, int count)
-    {
-        var chunk = ArrayPool<byte>.Shared.Rent(OfferLimits.ChunkBytesMax);
-        var used = 0;
-        for (var i = 0; i < count; i++)
-        {
-            for (var left = InFlight[i].Body; left.Length > 0;)
-            {
-                var length = Math.Min(left.Length, OfferLimits.ChunkBytesMax - used);
-                left[..length].CopyTo(chunk.AsMemory(used));
-                left = left[length..];
-                used += length;
-                if (used < OfferLimits.ChunkBytesMax && (left.Length > 0 || i < count - 1)) continue;
-                await call.SendAsync(
-                    new HostMessage { Chunk = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, used)) });
-                used = 0;
-            }
-        }
-
-        ArrayPool<byte>.Shared.Return(chunk); // not after a failure: the send may still read it
-    }
-
-    /// <param name="Writer">Its incarnation; 0: not known.</param>
-    /// <param name="AnsweredAt">When this host got the last heartbeat that it answered.</param>
-    private readonly record struct Lease(ulong Writer, long AnsweredAt);
+    /// <summary>Bytes of lines that fit the link, if they compress like those of the last offer.</summary>
+    private int GetRoomyLineBytes(Proposal last) => (int)Math.Clamp(
+        _route.Calls.Uplink.OfferBytes * last.Fragments.Sum(one => (long)one.Contents.LineBytes)
+            / last.Fragments.Sum(one => one.Length),
+        OfferLimits.LineBytesMax, OfferLimits.RoomyLineBytesMax);
 }

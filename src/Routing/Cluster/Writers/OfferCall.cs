@@ -23,6 +23,11 @@ internal sealed class OfferCall(
     private Caller _host = caller;
     private EndpointSettings? _endpoint;
     private Slot? _slot;
+    private long _askedAt; // when the demand or the last heartbeat was sent
+
+    /// <summary>Counted from the sending of the last one, as the lease is.</summary>
+    private TimeSpan UntilHeartbeat =>
+        TimeSpan.FromTicks(Math.Max((OfferLimits.HeartbeatEvery - _context.Time.GetElapsedTime(_askedAt)).Ticks, 0));
 
     /// <summary>Returns when the call is over, and nothing of its offer is left on this writer.</summary>
     /// <param name="cancel">The call has broken.</param>
@@ -102,12 +107,17 @@ internal sealed class OfferCall(
 
     private async Task<WriterMessage> ServeAsync(Proposal proposal, Slot slot, HostLanes.Use lane)
     {
+        var announced = new Announcement(Offer.RequestBytesOf(proposal));
         Offer? offer = null;
         try
         {
             try
             {
-                await WaitAsync(async stop => offer = await slot.AdmitAsync(_host, proposal, lane.Uploads, stop));
+                await WaitAsync(async stop =>
+                {
+                    await slot.AnnounceAsync(announced, stop);
+                    if (!slot.IsClosed) offer = await slot.ReserveAsync(_host, proposal, lane.Uploads, stop);
+                });
                 if (slot.IsClosed) return new WriterMessage { Outcome = new Outcome() };
                 if (await ReceiveAsync(offer!) is { } fault) return Refuse(fault);
             }
@@ -116,14 +126,21 @@ internal sealed class OfferCall(
                 if (offer is not null) lane.Uploads.Exit(0);
             }
 
+            if (slot.IsClosed && offer!.LeaseLeft < LeaseMin && await OpenSuccessorAsync(slot, proposal) is { } next)
+            {
+                (_slot, slot, announced) = (next, next, new Announcement(offer.RequestBytes));
+                await WaitAsync(stop => next.AnnounceAsync(announced, stop));
+            }
+
             if (offer!.LeaseLeft < LeaseMin && await BeatAsync(offer) is { } early) return Refuse(early);
-            slot.Add(offer);
-            for (var ended = EndedAsync(offer); !await IsDoneWithinAsync(ended, OfferLimits.HeartbeatEvery);)
+            slot.Add(announced, offer);
+            for (var ended = EndedAsync(offer); !await IsDoneWithinAsync(ended, UntilHeartbeat);)
                 if (await BeatAsync(offer) is { } fault) return Refuse(fault);
             return new WriterMessage { Outcome = await offer.Ended, HasRoom = slot.HasRoom };
         }
         finally
         {
+            slot.Withdraw(announced);
             if (offer is not null)
             {
                 slot.Revoke(offer);
@@ -135,21 +152,31 @@ internal sealed class OfferCall(
         static async Task EndedAsync(Offer offer) => await offer.Ended;
     }
 
+    /// <summary>A slow upload can outlast every stand-in, so it moves on to the next one.</summary>
+    /// <returns>Null when the offer has to go back to its host.</returns>
+    private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal) =>
+        (proposal.WantsRelay || await intake.LocateAsync(closed.Key, cancel) is null)
+        && intake.TryServe(closed.Key, out var next, out _) && next.Endpoint == closed.Endpoint ? next : null;
+
     /// <summary>Demands the bytes of an offer, and reads them.</summary>
     /// <returns>Null when they have arrived.</returns>
     private async ValueTask<Refusal?> ReceiveAsync(Offer offer)
     {
-        var demandedAt = _context.Time.GetTimestamp();
-        await SendAsync(new WriterMessage { Demands = true });
+        _askedAt = _context.Time.GetTimestamp();
+        // A relay gives the receipts itself. An older one would not pass them on during the upload.
+        await SendAsync(new WriterMessage { Demands = true, GivesReceipts = offer.Proposal.RelayedFor is null });
+        var upload = new UploadReader(call, _context.Incarnation, _context.Time);
         for (var left = offer.Bodies; left.Length > 0;)
         {
-            var chunk = (await call.ReceiveAsync()).Chunk;
+            var chunk = await upload.ReadAsync();
             if (chunk.IsEmpty || chunk.Length > left.Length) return ProposalCheck.Undemanded;
             chunk.Memory.CopyTo(left);
             left = left[chunk.Length..];
+            // Slow hosts must not use up the endpoint's part of the budget.
+            if (_context.Time.GetElapsedTime(_askedAt) > WriterLimits.SlowFetchAfter) offer.Room.TryStall();
         }
 
-        offer.Renew(demandedAt);
+        offer.Renew(_askedAt);
         return offer.HasArrivedWhole() ? null : Refusals.Of("checksum",
             "the writer refuses a fragment that has changed on its way; the host offers it again; if this goes on, "
             + "test the memory of both");
@@ -159,10 +186,10 @@ internal sealed class OfferCall(
     private async ValueTask<Refusal?> BeatAsync(Offer offer)
     {
         if (intake.IsRevoked(_host.Id)) return Refusals.Revoked;
-        var sentAt = _context.Time.GetTimestamp();
+        _askedAt = _context.Time.GetTimestamp();
         await SendAsync(new WriterMessage { Heartbeat = true });
         if (!(await call.ReceiveAsync()).IsAlive) return ProposalCheck.Undemanded;
-        offer.Renew(sentAt);
+        offer.Renew(_askedAt);
         return null;
     }
 

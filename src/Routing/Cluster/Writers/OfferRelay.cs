@@ -31,22 +31,22 @@ internal static class OfferRelay
         if (said.BodyCase == WriterMessage.BodyOneofCase.MovedTo) return false;
         for (; ; said = await owner.ReceiveAsync())
         {
-            said.IsRelayed = true;
+            (said.IsRelayed, said.GivesReceipts) = (true, said.Demands);
             await host.SendAsync(said);
             if (said.Heartbeat) await owner.SendAsync(await host.ReceiveAsync());
-            else if (said.Demands) await PassBytesAsync(host, owner, Offer.BytesOf(proposal));
+            else if (said.Demands)
+                await PassBytesAsync(new UploadReader(host, said.Incarnation, time), owner, Offer.BytesOf(proposal));
             else if (!said.Waits) return true;
         }
     }
 
-    private static async Task PassBytesAsync(
-        TimedCall<WriterMessage, HostMessage> host, TimedCall<HostMessage, WriterMessage> owner, int bytes)
+    private static async Task PassBytesAsync(UploadReader host, TimedCall<HostMessage, WriterMessage> owner, int bytes)
     {
         while (bytes > 0)
         {
-            var message = await host.ReceiveAsync();
-            await owner.SendAsync(message);
-            bytes = message.Chunk.IsEmpty ? 0 : bytes - message.Chunk.Length; // the owner refuses what is no chunk
+            var chunk = await host.ReadAsync();
+            await owner.SendAsync(new HostMessage { Chunk = chunk });
+            bytes = chunk.IsEmpty ? 0 : bytes - chunk.Length; // the owner refuses an empty chunk
         }
     }
 }

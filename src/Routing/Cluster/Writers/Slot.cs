@@ -10,7 +10,7 @@ namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>The state and the rules of one writer actor: the offers of many hosts for one endpoint and tenant. Any
 /// thread.</summary>
-/// <remarks>Its actor reads <see cref="Offers"/>, has each one checked, makes batches and pushes them, up to
+/// <remarks>Its stream reads <see cref="Announcements"/>, fetches and checks the offers, and pushes batches, up to
 /// <see cref="WriterLimits.PushesMax"/> at a time.</remarks>
 internal sealed class Slot
 {
@@ -19,9 +19,9 @@ internal sealed class Slot
     private readonly IntakeContext _context;
     private readonly IPushGate _tenant;
     private readonly string _laneId;
-    private readonly ByteGate _room;
     private readonly ByteGate _flowing;
-    private readonly Channel<Offer> _offers = Channel.CreateUnbounded<Offer>(); // the room bounds it
+    private readonly Channel<Announcement> _queue = Channel.CreateBounded<Announcement>(WriterLimits.AnnouncementsMax);
+    private readonly HashSet<Announcement> _announced = []; // until they are fetched or withdrawn
     private readonly HashSet<Offer> _inHand = [];
     private readonly List<Pusher> _pushers = [];
     private readonly ChangeSignal _changed = new();
@@ -35,8 +35,6 @@ internal sealed class Slot
         (Key, Endpoint, _tenant, _context) = (key, endpoint, tenant, context);
         Lane = new LaneKey(key.Destination, endpoint.Name, key.Tenant, key.Slot);
         _laneId = LanePauses.IdOf(Lane);
-        _room = new ByteGate(
-            (long)WriterLimits.BatchesMax * BatchBytes, WriterLimits.BatchesMax * WriterLimits.OffersMax);
         _flowing = context.Budget.PartOf(key.Destination, endpoint.Name);
         _usedAt = context.Time.GetTimestamp();
         OpenedAt = context.Time.GetUtcNow();
@@ -54,8 +52,11 @@ internal sealed class Slot
     /// <summary>Bytes of the requests that make a full batch.</summary>
     public int BatchBytes => Math.Max(Endpoint.BatchBytes, OfferLimits.LineBytesMax);
 
+    /// <summary>Limits the fetches in progress, by <see cref="GetFetchCost"/>.</summary>
+    public long FetchCostMax => (long)WriterLimits.FetchedBatchesMax * BatchBytes;
+
     /// <summary>Ends when the slot is closed.</summary>
-    public ChannelReader<Offer> Offers => _offers.Reader;
+    public ChannelReader<Announcement> Announcements => _queue.Reader;
 
     /// <summary>Guards the slot, its pushers and its offers.</summary>
     public Lock Gate { get; } = new();
@@ -80,7 +81,8 @@ internal sealed class Slot
         get
         {
             lock (Gate)
-                return _inHand.Count > 0 || Trouble is not null ? TimeSpan.Zero : _context.Time.GetElapsedTime(_usedAt);
+                return _inHand.Count + _announced.Count > 0 || Trouble is not null
+                    ? TimeSpan.Zero : _context.Time.GetElapsedTime(_usedAt);
         }
     }
 
@@ -115,29 +117,51 @@ internal sealed class Slot
         }
     }
 
-    /// <summary>Waits until there is demand for an offer, or the slot is closed.</summary>
-    /// <param name="uploads">Limits the offers of one host that are on their way: it may never send them.</param>
-    /// <returns>The offer without its bytes. The caller revokes it in the end, and leaves
-    /// <paramref name="uploads"/>.</returns>
-    public async Task<Offer> AdmitAsync(Caller host, Proposal proposal, ByteGate uploads, CancellationToken cancel)
+    /// <summary>The share of a batch that an offer fills, by bytes or by count.</summary>
+    public int GetFetchCost(Announcement announced) =>
+        Math.Clamp(announced.RequestBytes, BatchBytes / WriterLimits.OffersMax, BatchBytes);
+
+    /// <summary>Waits until the stream demands the offer, or the slot is closed. The stream sees no new offers while
+    /// the endpoint is failing or paused. The caller ends with <see cref="Withdraw"/>.</summary>
+    public async Task AnnounceAsync(Announcement announced, CancellationToken cancel)
     {
         for (var seen = _changed.Version; !_isClosed && Trouble is not null; seen = _changed.Version)
             await _changed.WaitAsync(seen, cancel);
-        var room = new Admission(
-            _context.Budget, Offer.BytesOf(proposal), Math.Min(Offer.RequestBytesOf(proposal), BatchBytes));
-        var isHostIn = false;
+        lock (Gate) _announced.Add(announced);
         try
         {
-            await room.EnterSlotAsync(_room, cancel);
-            await uploads.EnterAsync(0, cancel);
-            isHostIn = true;
-            await room.EnterBudgetAsync(_flowing, cancel);
-            return new Offer(host, proposal, room, _context.Time);
+            await _queue.Writer.WriteAsync(announced, cancel);
+            await announced.AwaitDemandAsync(cancel);
+        }
+        catch (ChannelClosedException)
+        {
+            // The caller finds the slot closed.
+        }
+    }
+
+    /// <summary>Has no effect after <see cref="Add"/>.</summary>
+    public void Withdraw(Announcement announced)
+    {
+        lock (Gate) _announced.Remove(announced);
+        announced.Complete(null);
+    }
+
+    /// <summary>Waits for memory in the writer's budget, which all slots share.</summary>
+    /// <param name="uploads">Limits the reservations of one host: it may never send the bytes.</param>
+    /// <returns>The offer without its bytes. The caller revokes it in the end, and leaves
+    /// <paramref name="uploads"/>.</returns>
+    public async Task<Offer> ReserveAsync(Caller host, Proposal proposal, ByteGate uploads, CancellationToken cancel)
+    {
+        var bytes = Offer.BytesOf(proposal);
+        await uploads.EnterAsync(0, cancel);
+        try
+        {
+            await _flowing.EnterAsync(bytes, cancel);
+            return new Offer(host, proposal, new Admission(_context.Budget, bytes, _flowing), _context.Time);
         }
         catch (OperationCanceledException)
         {
-            if (isHostIn) uploads.Exit(0);
-            room.Dispose();
+            uploads.Exit(0);
             throw;
         }
     }
@@ -148,14 +172,17 @@ internal sealed class Slot
         if (Trouble is null) _changed.Set();
     }
 
-    /// <summary>Takes an offer whose bytes have arrived.</summary>
-    public void Add(Offer offer)
+    /// <summary>Gives the stream an offer whose bytes have arrived.</summary>
+    public void Add(Announcement announced, Offer offer)
     {
         lock (Gate)
         {
-            _inHand.Add(offer);
-            if (!_offers.Writer.TryWrite(offer)) End(offer);
+            _announced.Remove(announced);
+            if (_isClosed) End(offer);
+            else _inHand.Add(offer);
         }
+
+        announced.Complete(offer);
     }
 
     /// <summary>Call it before an offer goes into a batch.</summary>
@@ -171,8 +198,8 @@ internal sealed class Slot
         return offer;
     }
 
-    /// <summary>Returns when all offers of the batch have ended.</summary>
-    public async Task PushAsync(IReadOnlyList<Offer> batch)
+    /// <summary>Returns the batch when all its offers have ended.</summary>
+    public async Task<IReadOnlyList<Offer>> PushAsync(IReadOnlyList<Offer> batch)
     {
         Pusher? pusher;
         lock (Gate)
@@ -184,6 +211,7 @@ internal sealed class Slot
 
         await pusher.RunAsync();
         _changed.Set();
+        return batch;
     }
 
     /// <summary>Ends an offer as soon as no push of it is under way.</summary>
@@ -217,13 +245,16 @@ internal sealed class Slot
     /// <summary>Takes no more offers, and gives back those that it has. Pushes under way are finished.</summary>
     public void Close()
     {
+        Announcement[] announced;
         lock (Gate)
         {
             if (_isClosed) return;
             _isClosed = true;
-            _offers.Writer.Complete();
+            _queue.Writer.Complete();
+            announced = [.. _announced];
         }
 
+        foreach (var one in announced) Withdraw(one);
         RevokeAll();
         _changed.Set();
     }

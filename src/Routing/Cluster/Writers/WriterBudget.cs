@@ -2,7 +2,7 @@ using Weir.Routing.Foundation.Actors;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>The bytes that a writer holds, and so its demand. Offers are admitted in the order of their asking, and a
+/// <summary>The bytes that a writer holds in all its slots. Offers are admitted in the order of their asking, and a
 /// lane asks for one at a time: that is fair among hosts.</summary>
 /// <remarks>An endpoint that is slow uses up only its own part. Offers whose endpoint takes nothing leave that part to
 /// the endpoint's other tenants.</remarks>
@@ -54,24 +54,11 @@ internal sealed class WriterBudget(long bytes)
 
 /// <summary>The room that one offer has. One caller at a time.</summary>
 /// <param name="bytes">Compressed.</param>
-/// <param name="charge">What it counts for in its slot.</param>
-internal sealed class Admission(WriterBudget budget, int bytes, int charge) : IDisposable
+/// <param name="flowing">The endpoint's part of the budget, which the offer has entered.</param>
+internal sealed class Admission(WriterBudget budget, int bytes, ByteGate flowing) : IDisposable
 {
-    private ByteGate? _slot;
-    private ByteGate? _flowing;
+    private ByteGate? _flowing = flowing;
     private bool _isStalled;
-
-    public async ValueTask EnterSlotAsync(ByteGate slot, CancellationToken cancel)
-    {
-        await slot.EnterAsync(charge, cancel);
-        _slot = slot;
-    }
-
-    public async ValueTask EnterBudgetAsync(ByteGate flowing, CancellationToken cancel)
-    {
-        await flowing.EnterAsync(bytes, cancel);
-        _flowing = flowing;
-    }
 
     /// <returns>False when too much is stalled already.</returns>
     public bool TryStall()
@@ -87,8 +74,7 @@ internal sealed class Admission(WriterBudget budget, int bytes, int charge) : ID
     public void Dispose()
     {
         _flowing?.Exit(bytes);
-        _slot?.Exit(charge);
         if (_isStalled) budget.EndStall(bytes);
-        (_flowing, _slot, _isStalled) = (null, null, false);
+        (_flowing, _isStalled) = (null, false);
     }
 }

@@ -4,15 +4,21 @@ namespace Weir.Routing.Cluster.Writers;
 internal static class WriterLimits
 {
     /// <summary>Compressed bytes of all offers that a writer holds. Half is for those that flow, in equal parts for
-    /// the endpoints; half for those whose endpoint takes nothing.</summary>
+    /// the endpoints; half for those whose endpoint takes nothing or whose upload is slow.</summary>
     public const long BudgetBytes = 256L << 20;
 
     /// <summary>Pushes of one writer actor at a time. With 16 slots a tenant has 64: 400 MiB a second at 150 ms a
     /// push.</summary>
     public const int PushesMax = 4;
 
-    /// <summary>Batches that a writer actor has demand for: those under way, and as many behind them.</summary>
-    public const int BatchesMax = 2 * PushesMax;
+    /// <summary>Announcements queued for a slot's stream. Further calls wait for a place, in order.</summary>
+    public const int AnnouncementsMax = 256;
+
+    /// <summary>Batches whose bytes a writer actor fetches at a time: one for each push.</summary>
+    public const int FetchedBatchesMax = PushesMax;
+
+    /// <summary>A fetch that takes longer makes way for those of other hosts, and continues beside them.</summary>
+    public static readonly TimeSpan SlowFetchAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Offers in a push. A lookup asks for the streams of all of them.</summary>
     public const int OffersMax = 256;

@@ -62,7 +62,8 @@ internal abstract class LaneRunner(
         }
     }
 
-    /// <summary>Delivers the fragments <see cref="InFlight"/>, acknowledges them and clears the list.</summary>
+    /// <summary>Delivers the fragments <see cref="InFlight"/>, acknowledges them and clears the list. It may go on
+    /// to take and deliver more.</summary>
     protected abstract ValueTask DeliverAsync(CancellationToken cancel);
 
     /// <summary>Its loop has ended, by a stop or a fault. After a fault it starts again.</summary>
@@ -98,7 +99,7 @@ internal abstract class LaneRunner(
 
     /// <summary>Takes the next fragments. While the disk cannot be read, it tries again and shows the problem. The
     /// spool gives up fragments that stay unreadable.</summary>
-    private async ValueTask TakeAsync(CancellationToken cancel)
+    protected async ValueTask TakeAsync(CancellationToken cancel)
     {
         for (var failures = 1; ; failures++)
         {

@@ -4,8 +4,6 @@ using Akka.Streams.TestKit;
 using Akka.TestKit.Xunit2;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Cluster.Writers;
-using Weir.Routing.Cluster.Calls;
-using Weir.Support;
 
 namespace Weir.Node.Tests.Cluster.Writers;
 
@@ -43,38 +41,82 @@ public sealed class StreamTests() : TestKit("akka.test.single-expect-default = 3
     [Fact]
     public async Task Without_demand_offers_join_up_to_the_limits_and_none_is_lost_at_the_end()
     {
-        var (offers, batches) = Run(Never);
+        var batches = Source.From<string>(["aaaaaa", "bbbb", "cccccccccccc", "d", "e", "f", "g", "h"])
+            .Via(new OfferBatches<string>(offer => offer.Length, bytesMax: 10, countMax: 4, Never))
+            .RunWith(this.SinkProbe<List<string>>(), Sys.Materializer());
 
-        foreach (var offer in (string[])["aaaaaa", "bbbb", "cccccccccccc", "d", "e", "f", "g", "h"])
-            await offers.SendNextAsync(offer);
-        await offers.SendCompleteAsync();
-        await batches.RequestAsync(10);
+        string[][] expected = [["aaaaaa", "bbbb"], ["cccccccccccc"], ["d", "e", "f", "g"], ["h"]];
+        foreach (var batch in expected)
+        {
+            await batches.RequestAsync(1);
+            Assert.Equal(batch, await batches.ExpectNextAsync());
+        }
 
-        Assert.Equal(["aaaaaa", "bbbb"], await batches.ExpectNextAsync());
-        Assert.Equal(["cccccccccccc"], await batches.ExpectNextAsync());
-        Assert.Equal(["d", "e", "f", "g"], await batches.ExpectNextAsync());
-        Assert.Equal(["h"], await batches.ExpectNextAsync());
         await batches.ExpectCompleteAsync();
     }
 
     [Fact]
-    public async Task A_host_uploads_a_few_offers_at_a_time_and_a_failure_is_that_of_its_lane_alone()
+    public async Task Steps_start_up_to_their_cost_and_only_while_there_is_demand()
     {
-        using var uploads = new Uploads(Sys.Materializer());
-        var sends = Enumerable.Range(0, OfferLimits.UploadsMax + 1).Select(_ => new TaskCompletionSource()).ToArray();
-        var lanes = sends.Select((send, i) => uploads.RunAsync(() =>
+        var (offers, results) = RunSteps(slowAfter: Never);
+        await results.RequestAsync(1);
+        foreach (var offer in (string[])["aaaaaa", "bbbb", "c"]) await offers.SendNextAsync(offer);
+        await offers.SendCompleteAsync();
+        var (first, second) = (await ExpectStepAsync(), await ExpectStepAsync());
+
+        second.SetResult("b");
+        await results.ExpectNextAsync("b");
+        first.SetResult("a");
+
+        await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
+        await results.RequestAsync(2);
+        await results.ExpectNextAsync("a");
+        (await ExpectStepAsync()).SetResult(null);
+        await results.ExpectCompleteAsync();
+    }
+
+    [Fact]
+    public async Task A_slow_step_does_not_block_the_next_and_its_result_still_arrives()
+    {
+        var (offers, results) = RunSteps(slowAfter: TimeSpan.FromMilliseconds(20));
+        await results.RequestAsync(2);
+        foreach (var offer in (string[])["aaaaaaaaaa", "b"]) await offers.SendNextAsync(offer);
+        var slow = await ExpectStepAsync();
+
+        (await ExpectStepAsync()).SetResult("b");
+
+        await results.ExpectNextAsync("b");
+        slow.SetResult("a");
+        await results.ExpectNextAsync("a");
+    }
+
+    [Fact]
+    public async Task A_step_that_throws_fails_the_stream_with_its_own_exception()
+    {
+        var (offers, results) = RunSteps(slowAfter: Never);
+        await results.RequestAsync(1);
+        await offers.SendNextAsync("a");
+
+        (await ExpectStepAsync()).SetException(new IOException("the disk"));
+
+        Assert.IsType<IOException>(await results.ExpectErrorAsync());
+    }
+
+    private ValueTask<TaskCompletionSource<string?>> ExpectStepAsync() =>
+        ExpectMsgAsync<TaskCompletionSource<string?>>();
+
+    private (TestPublisher.Probe<string> Offers, TestSubscriber.Probe<string> Results) RunSteps(TimeSpan slowAfter)
+    {
+        var offers = this.CreatePublisherProbe<string>();
+        return (offers, Source.FromPublisher(offers).SelectOnDemand(Start, text => text.Length, costMax: 10, slowAfter)
+            .RunWith(this.SinkProbe<string>(), Sys.Materializer()));
+
+        Task<string?> Start(string text)
         {
-            TestActor.Tell((i, sends[0].Task.IsCompleted), Akka.Actor.ActorRefs.NoSender);
-            return send.Task;
-        })).ToArray();
-        for (var i = 0; i < OfferLimits.UploadsMax; i++) await ExpectMsgAsync((i, false));
-
-        sends[0].SetException(new CallException("the connection broke"));
-
-        await ExpectMsgAsync((OfferLimits.UploadsMax, true));
-        await Assert.ThrowsAsync<CallException>(() => lanes[0]);
-        foreach (var send in sends[1..]) send.SetResult();
-        await Task.WhenAll(lanes[1..]).WaitAsync(Signals.Patience);
+            var step = new TaskCompletionSource<string?>();
+            TestActor.Tell(step, Akka.Actor.ActorRefs.NoSender);
+            return step.Task;
+        }
     }
 
     private (TestPublisher.Probe<string> Offers, TestSubscriber.Probe<List<string>> Batches) Run(TimeSpan gap) =>

@@ -36,6 +36,9 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
     /// <summary>Shorter lines are filled up with blanks.</summary>
     public int LineBytesMin { get; set; }
 
+    /// <summary>Fills lines up with random letters instead, which do not compress.</summary>
+    public bool HasRandomLines { get; set; }
+
     public int Lines => _tenants.Count;
 
     /// <summary>All is read, and nothing waits.</summary>
@@ -91,6 +94,8 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
                 Label[] labels = _tenants[next].Length > 0
                     ? [new("host", id), new("__tenant_id__", _tenants[next])] : [new("host", id)];
                 var line = Encoding.UTF8.GetBytes($"{id}:{next}".PadRight(LineBytesMin));
+                if (HasRandomLines)
+                    random.GetItems("abcdefghijklmnopqrstuvwxyzABCDEF"u8, line.AsSpan($"{id}:{next} ".Length));
                 batch.Add(1_700_000_000_000_000_000 + next, _labels.Of(labels), line, next);
             }
 

@@ -11,9 +11,19 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 {
     private readonly Dictionary<(string From, string To), DateTimeOffset> _cuts = [];
     private readonly List<(string Caller, string Writer, Action Reset)> _open = [];
+    private readonly Dictionary<string, DateTimeOffset> _busyUntil = [];
     private int _begun;
 
     public TimeSpan LatencyMax { get; set; } = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Added to the random latency, each way.</summary>
+    public TimeSpan Latency { get; set; }
+
+    /// <summary>Bytes a second that a node can send. All its calls share one unlimited queue.</summary>
+    public Dictionary<string, int> Bandwidths { get; } = [];
+
+    /// <summary>False: uploads run as between nodes of which one is older.</summary>
+    public bool HasReceipts { get; set; } = true;
 
     /// <summary>Every message that a writer has sent to a host.</summary>
     public List<(string Host, WriterMessage Said)>? Transcript { get; set; }
@@ -71,6 +81,7 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 
         void Send(WriterMessage message)
         {
+            message.GivesReceipts &= HasReceipts;
             if (Loses(message)) Reset();
             Transcript?.Add((caller.Id, message.Clone()));
             down.Add(message);
@@ -79,11 +90,19 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 
     private TimeSpan Until(DateTimeOffset due) => TimeSpan.FromTicks(Math.Max((due - fleet.Time.GetUtcNow()).Ticks, 0));
 
-    private DateTimeOffset DueFor(string from, string to)
+    private DateTimeOffset DueFor(string from, string to, int bytes)
     {
         var now = fleet.Time.GetUtcNow();
+        if (Bandwidths.TryGetValue(from, out var bandwidth))
+        {
+            const int framingBytes = 43; // of gRPC, HTTP/2 and TLS
+            var busy = _busyUntil.GetValueOrDefault(from);
+            now = _busyUntil[from] =
+                (busy > now ? busy : now).AddMilliseconds(Math.Ceiling((bytes + framingBytes) * 1000.0 / bandwidth));
+        }
+
         var open = _cuts.GetValueOrDefault((from, to));
-        return (open > now ? open : now) + TimeSpan.FromMilliseconds(
+        return (open > now ? open : now) + Latency + TimeSpan.FromMilliseconds(
             random.Next((int)LatencyMax.TotalMilliseconds + 1));
     }
 
@@ -91,11 +110,23 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 
     private sealed class Calls(SimulatedNetwork network, Caller caller) : IWriterCalls
     {
+        public Uplink Uplink { get; } = new(network.Time);
+
         public ICall<HostMessage, WriterMessage> Offer(string address) => network.Open(caller, address);
 
         public ICall<LinkMessage, LinkMessage> Attend(string address) => throw new NotSupportedException();
 
-        public Task UploadAsync(Func<Task> send) => send();
+        public async Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync)
+        {
+            while (true)
+            {
+                var attempt = await readSpoolAsync();
+                await attempt.OfferAsync();
+                await attempt.UploadAsync();
+                await attempt.AwaitOutcomeAsync();
+                attempt.Acknowledge();
+            }
+        }
     }
 
     private sealed class Pipe<T>(SimulatedNetwork network, string from, string to, MessageParser<T> parser)
@@ -122,7 +153,7 @@ internal sealed class SimulatedNetwork(OfferFleet fleet, Random random)
 
         private DateTimeOffset Add(byte[]? bytes)
         {
-            var due = network.DueFor(from, to);
+            var due = network.DueFor(from, to, bytes?.Length ?? 0);
             _onTheWay.Enqueue((bytes, due));
             _more.Set();
             return due;

@@ -116,17 +116,25 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
 
     private string? OwnerOf(SlotKey key) => Believed.Count > 0 ? Believed[key.Slot % Believed.Count] : null;
 
+    /// <summary>Like the writer's graph, it starts no fetch while a full batch waits.</summary>
     private async Task RunAsync(Slot slot)
     {
-        var (intake, pushes) = (Intake, new ByteGate(0, WriterLimits.PushesMax));
-        while (await slot.Offers.WaitToReadAsync())
+        var (intake, pushes, demand) = (Intake, new ByteGate(0, WriterLimits.PushesMax), new Signal());
+        var waiting = new List<Offer>();
+        while (await slot.Announcements.WaitToReadAsync())
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(fleet.GatherMs ?? random.Next(400)), fleet.Time);
-            await pushes.EnterAsync(0, default);
-            var batch = new List<Offer>();
-            while (slot.Offers.TryRead(out var offer)) batch.Add(slot.Check(offer));
+            while (waiting.Sum(offer => offer.RequestBytes) >= slot.BatchBytes) await demand.WaitAsync(default);
+            if (!slot.Announcements.TryRead(out var announced)) continue;
             fleet.Run(Process, async () =>
             {
+                if (await announced.FetchAsync() is not { } offer) return;
+                waiting.Add(slot.Check(offer));
+                if (waiting.Count > 1) return;
+                await Task.Delay(TimeSpan.FromMilliseconds(fleet.GatherMs ?? random.Next(400)), fleet.Time);
+                await pushes.EnterAsync(0, default);
+                Offer[] batch = [.. waiting];
+                waiting.Clear();
+                demand.Set();
                 await slot.PushAsync(batch);
                 pushes.Exit(0);
             });

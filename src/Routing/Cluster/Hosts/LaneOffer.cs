@@ -1,0 +1,117 @@
+using Weir.Protocol.Checksums;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>Whether the unacknowledged fragments of an offer can have reached the endpoint.</summary>
+internal enum OfferState
+{
+    /// <summary>No writer has pushed them, and none can.</summary>
+    Unsent,
+
+    /// <summary>The writer of the current attempt has them. Its outcome will say whether it pushed them.</summary>
+    Uploaded,
+
+    /// <summary>They may have been pushed, so a writer asks the endpoint first. This state is final.</summary>
+    InDoubt,
+}
+
+/// <summary>The one offer that a lane has in flight, over all its attempts: its state and its lease.</summary>
+/// <param name="fragments">Taken from the lane and not yet acknowledged.</param>
+/// <param name="leaseEnd">See <see cref="WritersRoute.LeaseEnd"/>.</param>
+internal sealed class LaneOffer(
+    ILaneQueue lane, IReadOnlyList<Fragment> fragments, Func<TimeSpan, TimeSpan> leaseEnd, TimeProvider time)
+{
+    private readonly long _startedAt = time.GetTimestamp();
+    private Lease? _lease; // while a writer may push the fragments
+    private TimeSpan? _pushTimeout; // the longest that a writer has named
+
+    public OfferState State { get; private set; }
+
+    public IReadOnlyList<Fragment> Fragments => fragments;
+
+    public TimeSpan LeaseLeft => _lease is not { } lease ? TimeSpan.Zero
+        : _pushTimeout is { } timeout ? leaseEnd(timeout) - time.GetElapsedTime(lease.AnsweredAt)
+        : leaseEnd(TimeSpan.MaxValue / 2);
+
+    /// <summary>Starts the next offer with fragments that were just taken.</summary>
+    /// <param name="wasOffered">By an earlier process or forwarder, to a writer that is no longer known.</param>
+    public void Begin(bool wasOffered)
+    {
+        // The spool's mark stays where it is, because it may also cover later fragments.
+        if (wasOffered) (State, _lease) = (OfferState.InDoubt, _lease ?? new Lease(Writer: 0, _startedAt));
+        else MoveTo(OfferState.Unsent);
+    }
+
+    /// <summary>Call it before the last chunk is sent. A writer never pushes an incomplete offer.</summary>
+    public void NoteUploaded(ulong writer)
+    {
+        if (State == OfferState.Unsent) MoveTo(OfferState.Uploaded);
+        RenewLease(writer);
+    }
+
+    /// <summary>Call it before the answer to a heartbeat is sent.</summary>
+    public void RenewLease(ulong writer) => _lease = new Lease(writer, time.GetTimestamp());
+
+    public void NotePushTimeout(TimeSpan timeout)
+    {
+        if (!(_pushTimeout >= timeout)) _pushTimeout = timeout;
+    }
+
+    /// <summary>Call it after the finished fragments were acknowledged.</summary>
+    /// <param name="last">The writer's last message; null when the call failed.</param>
+    public void EndAttempt(WriterMessage? last)
+    {
+        var outcome = last?.Outcome;
+        if (outcome is not null && (_lease?.Writer == last!.Incarnation || fragments.Count == 0)) _lease = null;
+        var next = (State, outcome) switch
+        {
+            (OfferState.InDoubt, _) or (OfferState.Uploaded, null) or (_, { IsRestInDoubt: true }) =>
+                OfferState.InDoubt,
+            _ => OfferState.Unsent,
+        };
+        if (fragments.Count > 0 && next != State) MoveTo(next);
+    }
+
+    /// <param name="linkBytesMax">Compressed; the first fragment may exceed it. An offer in doubt ignores it, because
+    /// a writer repeats a lost outcome only for a proposal with all the fragments of that outcome.</param>
+    public Proposal CreateProposal(string endpoint, long linkBytesMax)
+    {
+        var (destination, _, tenant, partition) = lane.Key;
+        var proposal = new Proposal
+        {
+            Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = endpoint, Tenant = tenant,
+            Partition = partition, IsInDoubt = State == OfferState.InDoubt, IsLeased = LeaseLeft > TimeSpan.Zero,
+            LeasedTo = _lease?.Writer ?? 0,
+        };
+        var (bytes, linkBytes) = (0L, 0L);
+        foreach (var fragment in fragments.Take(OfferLimits.FragmentsMax))
+        {
+            (bytes, linkBytes) = (bytes + OutcomeBook.SizeOf(fragment), linkBytes + fragment.Body.Length);
+            if (bytes > OfferLimits.BytesMax || !PushBody.IsWhole(fragment)) break;
+            if (linkBytes > linkBytesMax && proposal.Fragments.Count > 0 && State == OfferState.Unsent) break;
+            proposal.Fragments.Add(new ProposedFragment
+            {
+                Id = fragment.Id, Length = fragment.Body.Length, Checksum = Crc32C.Of(fragment.Body.Span),
+                Contents = fragment.Facts.ToContents(), Account = fragment.Account,
+            });
+        }
+
+        return proposal;
+    }
+
+    /// <summary>The spool's mark follows, so that every state but Unsent is InDoubt after a restart.</summary>
+    private void MoveTo(OfferState state)
+    {
+        State = state;
+        lane.NoteBegun(state == OfferState.Unsent ? fragments[0].Id - 1 : fragments[^1].Id);
+    }
+
+    /// <param name="Writer">Its incarnation; 0: not known.</param>
+    /// <param name="AnsweredAt">When this host got the last heartbeat that it answered.</param>
+    private readonly record struct Lease(ulong Writer, long AnsweredAt);
+}

@@ -1,0 +1,137 @@
+using System.Buffers;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Routing.Cluster.Hosts;
+
+/// <summary>The host's side of the call for one attempt, from the proposal to the writer's last message.</summary>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal sealed class OfferAttempt(
+    OfferForwarder forwarder, LaneOffer offer, Proposal proposal, string address,
+    TimedCall<HostMessage, WriterMessage> call, Uplink uplink) : IOfferAttempt
+{
+    private (int Fragment, int Offset) _next; // the first byte that is not sent yet
+    private bool _isPaced;
+
+    public Proposal Proposal => proposal;
+
+    public string Address => address;
+
+    /// <summary>The writer's latest message; null before the first, and after a failure.</summary>
+    public WriterMessage? Last { get; private set; }
+
+    public CallException? Failure { get; private set; }
+
+    private bool HasEnded =>
+        Failure is not null || Last is { Waits: false, Demands: false, Receipt: false, Heartbeat: false };
+
+    public Task<IOfferAttempt> OfferAsync() => RunStepAsync(async () =>
+    {
+        await call.SendAsync(new HostMessage { Proposal = proposal });
+        await ReceiveUntilAsync(WriterMessage.BodyOneofCase.Demands);
+    });
+
+    public Task<IOfferAttempt> UploadAsync() => RunStepAsync(async () =>
+    {
+        uplink.BeginUpload(Last!.GivesReceipts);
+        try
+        {
+            var bytes = proposal.Fragments.Sum(one => one.Length);
+            // On a fast link a segment soon outgrows every offer, and receipts stop.
+            _isPaced = Last.GivesReceipts && bytes > uplink.SegmentBytes;
+            await (_isPaced ? SendPacedAsync(bytes) : SendSegmentAsync(bytes));
+        }
+        finally
+        {
+            uplink.EndUpload();
+        }
+    });
+
+    public Task<IOfferAttempt> AwaitOutcomeAsync() =>
+        RunStepAsync(() => ReceiveUntilAsync(WriterMessage.BodyOneofCase.Outcome));
+
+    public void Acknowledge() => forwarder.Conclude(this);
+
+    /// <summary>A failed call ends the attempt, not the lane's stream.</summary>
+    private async Task<IOfferAttempt> RunStepAsync(Func<Task> step)
+    {
+        try
+        {
+            if (!HasEnded) await step();
+        }
+        catch (CallException failure)
+        {
+            (Failure, Last) = (failure, null);
+            if (_next != default) uplink.Reset();
+        }
+
+        return this;
+    }
+
+    /// <summary>Also returns when the writer ends the offer.</summary>
+    private async Task ReceiveUntilAsync(WriterMessage.BodyOneofCase wanted)
+    {
+        do
+        {
+            Last = await call.ReceiveAsync();
+            forwarder.NoteMessage(Last, address);
+            // The writer is still waiting for bytes that the window expected to arrive at once.
+            if (Last.Waits && _next != default && !_isPaced) uplink.Reset();
+            if (!Last.Heartbeat) continue;
+            offer.RenewLease(Last.Incarnation);
+            await call.SendAsync(new HostMessage { IsAlive = true });
+        }
+        while (Last.BodyCase != wanted && !HasEnded);
+    }
+
+    private async Task SendPacedAsync(int bytes)
+    {
+        var unconfirmed = new Queue<Uplink.Segment>(Uplink.SegmentsMax);
+        while (bytes > 0 || unconfirmed.Count > 0)
+        {
+            while (bytes > 0 && unconfirmed.Count < Uplink.SegmentsMax)
+            {
+                var segment = uplink.BeginSegment(Math.Min(bytes, uplink.SegmentBytes));
+                unconfirmed.Enqueue(segment);
+                bytes -= segment.Bytes;
+                await SendSegmentAsync(segment.Bytes);
+            }
+
+            await ReceiveUntilAsync(WriterMessage.BodyOneofCase.Receipt);
+            if (HasEnded) return;
+            uplink.Confirm(unconfirmed.Dequeue());
+        }
+    }
+
+    private async Task SendSegmentAsync(int bytes)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(OfferLimits.ChunkBytesMax);
+        while (bytes > 0)
+        {
+            var chunk = buffer.AsMemory(0, Math.Min(bytes, OfferLimits.ChunkBytesMax));
+            Fill(chunk.Span);
+            bytes -= chunk.Length;
+            if (_next.Fragment == proposal.Fragments.Count) offer.NoteUploaded(Last!.Incarnation);
+            await call.SendAsync(new HostMessage
+            {
+                Chunk = UnsafeByteOperations.UnsafeWrap(chunk), WantsReceipt = _isPaced && bytes == 0,
+            });
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer); // not after a failure: the send may still read it
+    }
+
+    /// <summary>Small fragments share a chunk, and large ones are split.</summary>
+    private void Fill(Span<byte> chunk)
+    {
+        while (!chunk.IsEmpty)
+        {
+            var left = offer.Fragments[_next.Fragment].Body.Span[_next.Offset..];
+            var length = Math.Min(left.Length, chunk.Length);
+            left[..length].CopyTo(chunk);
+            chunk = chunk[length..];
+            _next = length == left.Length ? (_next.Fragment + 1, 0) : (_next.Fragment, _next.Offset + length);
+        }
+    }
+}

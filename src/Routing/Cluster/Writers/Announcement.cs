@@ -1,0 +1,35 @@
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>An offer whose bytes are still on its host. It passes the demand of a slot's stream to the host's call,
+/// and the fetched offer back. Any thread.</summary>
+/// <param name="requestBytes">Uncompressed.</param>
+internal sealed class Announcement(int requestBytes)
+{
+    private readonly TaskCompletionSource _demanded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Offer?> _fetched = new();
+
+    public int RequestBytes => requestBytes;
+
+    /// <summary>Lets the call demand the bytes from the host.</summary>
+    /// <returns>Null when the call has failed or the slot is closed.</returns>
+    public Task<Offer?> FetchAsync()
+    {
+        _demanded.TrySetResult();
+        return _fetched.Task;
+    }
+
+    /// <summary>Also returns when the announcement is withdrawn.</summary>
+    public async Task AwaitDemandAsync(CancellationToken cancel)
+    {
+        await using var stopped = cancel.UnsafeRegister(
+            static (demanded, token) => ((TaskCompletionSource)demanded!).TrySetCanceled(token), _demanded);
+        await _demanded.Task;
+    }
+
+    /// <param name="offer">With its bytes; null withdraws the announcement.</param>
+    public void Complete(Offer? offer)
+    {
+        _demanded.TrySetResult();
+        _fetched.TrySetResult(offer);
+    }
+}
