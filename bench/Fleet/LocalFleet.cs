@@ -17,6 +17,9 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
 
     public List<MeasuredProcess> Hosts { get; } = [];
 
+    /// <summary>Maps a writer's listen address to the one that hosts call.</summary>
+    public Func<string, string> Advertise { get; init; } = address => address;
+
     /// <summary>Of the first writer.</summary>
     public string AdminAddress => _adminAddresses[0];
 
@@ -27,14 +30,16 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
     {
         var tokens = Path.Combine(_folder, "tokens");
         string[] addresses = [.. Enumerable.Range(0, count).Select(_ => FindAddress())];
+        string[] advertised = [.. addresses.Select(Advertise)];
         await setup.CallAsync(
-            ["cluster", "prepare", tokens, .. addresses.SelectMany(one => new[] { "--address", one })]);
+            ["cluster", "prepare", tokens, .. advertised.SelectMany(one => new[] { "--address", one })]);
         foreach (var address in addresses)
         {
             _adminAddresses.Add(FindAddress());
             Writers.Add(Start(
                 $"writer-{Writers.Count}", Case.Destination(endpoint), Path.Combine(tokens, "writers", "token"),
-                _adminAddresses[^1], "--cluster.listen-addr", address, "--cluster.actor-port", $"{Broker.FreePort()}"));
+                _adminAddresses[^1], "--cluster.listen-addr", address, "--cluster.actor-port", $"{Broker.FreePort()}",
+                "--cluster.advertise-addr", advertised[Writers.Count]));
             await Setup.AwaitAsync(
                 async () => Writers[^1].Exited.IsCompleted ? throw new InvalidDataException("a writer has ended")
                     : await ReadMetricAsync("weir_fleet_members") == Writers.Count,

@@ -1,10 +1,12 @@
 using Weir.Bench.Fleet;
 
-// Weir.Fleet WEIR SCENARIO [--beside WEIR] [--hosts N] [--lines N] [--seconds N] [--every N]
+// Weir.Fleet WEIR SCENARIO [--beside WEIR] [--hosts N] [--lines N] [--seconds N] [--every N] [--rate N] [--tenants N]
 // Runs a fleet of Weir processes on loopback, and prints the figures of one scenario: bench/results/fleet.md.
 var scenarios = new Dictionary<string, Func<Setup, Task>>
 {
     ["cost"] = CostScenario.RunAsync,
+    ["compare"] = CompareScenario.RunAsync,
+    ["slow-link"] = SlowLinkScenario.RunAsync,
     ["tenant"] = TenantScenario.RunAsync,
     ["crowd"] = CrowdScenario.RunAsync,
     ["idle"] = IdleScenario.RunAsync,
