@@ -79,9 +79,9 @@ internal sealed class LaneOffer(
 
     /// <param name="linkBytesMax">Compressed; the first fragment may exceed it. An offer in doubt ignores it, because
     /// a writer repeats a lost outcome only for a proposal with all the fragments of that outcome.</param>
-    public Proposal CreateProposal(string endpoint, long linkBytesMax)
+    public Proposal CreateProposal(LaneKey offeredAs, long linkBytesMax)
     {
-        var (destination, _, tenant, partition) = lane.Key;
+        var (destination, endpoint, tenant, partition) = offeredAs;
         var proposal = new Proposal
         {
             Protocol = OfferLimits.Protocol, Destination = destination, Endpoint = endpoint, Tenant = tenant,

@@ -3,6 +3,7 @@ using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -20,7 +21,7 @@ internal sealed class OfferForwarder : LaneRunner
     private static readonly Backoff RefusedPause = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30));
 
     private readonly ILaneQueue _lane;
-    private readonly string _endpoint;
+    private readonly LaneKey _offeredAs;
     private readonly WritersRoute _route;
     private readonly Random _random;
     private readonly OutcomeBook _book;
@@ -32,9 +33,15 @@ internal sealed class OfferForwarder : LaneRunner
 
     /// <param name="endpoint">Its name in the directory; the lane may have a former one.</param>
     public OfferForwarder(ILaneQueue lane, string endpoint, WritersRoute route, WriterContext context, Random random)
+        : this(lane, lane.Key with { Endpoint = endpoint }, route, context, random)
+    {
+    }
+
+    /// <param name="offeredAs">The lane under the names that the writers know.</param>
+    public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, WriterContext context, Random random)
         : base("forwarder", lane, endpoint: null, OfferLimits.LineBytesMax, context)
     {
-        (_lane, _endpoint, _route, _random) = (lane, endpoint, route, random);
+        (_lane, _offeredAs, _route, _random) = (lane, offeredAs, route, random);
         _book = new OutcomeBook(lane, context);
         _call = new LaneCall(route.Calls, context.Time);
         _offer = new LaneOffer(lane, InFlight, route.LeaseEnd, context.Time);
@@ -116,7 +123,7 @@ internal sealed class OfferForwarder : LaneRunner
     private OfferAttempt CreateAttempt(string address, CancellationToken cancel)
     {
         var uplink = _route.Calls.Uplink;
-        var proposal = _offer.CreateProposal(_endpoint, uplink.OfferBytes);
+        var proposal = _offer.CreateProposal(_offeredAs, uplink.OfferBytes);
         (proposal.WantsRelay, proposal.KeepsCall) = (_owner is not null && _owner != address, _call.IsBusy);
         return new OfferAttempt(this, _offer, proposal, address, _call.Open(address, cancel), uplink);
     }

@@ -11,6 +11,10 @@ internal sealed class HostLanes
     private const int OutcomeBytes = 400;
     private const int FragmentBytes = 24;
 
+    /// <summary>Fragments that are remembered from before a lane's last outcome: a host that is killed forgets its
+    /// latest acknowledgements. If it offers older ones again, it waits for the lease.</summary>
+    private const int EarlierFragmentsMax = 64;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, Shared> _turns = [];
     private readonly Dictionary<string, Shared> _uploads = new(StringComparer.Ordinal);
@@ -70,15 +74,19 @@ internal sealed class HostLanes
                 ? last.Outcome.Clone() : null;
 
         /// <summary>Whether this writer has finished the fragments, so that no other one has reason to push them.
-        /// A host that has restarted may propose them in other groups.</summary>
-        public bool HasFinished(Proposal proposal) => Last?.Finished[^1].Id >= proposal.Fragments[^1].Id;
+        /// A host that has restarted may propose them in other groups. Ids are no watermark: a backlog that is moved
+        /// into the lane has lower ones.</summary>
+        public bool HasFinished(Proposal proposal) =>
+            Last is { } last && !proposal.Fragments.Select(NameOf).Except(last.Earlier.Concat(last.Finished)).Any();
 
         public void Remember(Proposal proposal, Outcome outcome)
         {
             if (outcome.Finished.Count == 0) return;
-            var bytes = OutcomeBytes + outcome.Finished.Count * FragmentBytes + outcome.CalculateSize();
-            var remembered = new Remembered(
-                key, [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)], outcome, bytes);
+            FragmentName[] earlier = Last is { } last ? [.. last.Earlier, .. last.Finished] : [];
+            if (earlier.Length > EarlierFragmentsMax) earlier = earlier[^EarlierFragmentsMax..];
+            FragmentName[] finished = [.. proposal.Fragments.Take(outcome.Finished.Count).Select(NameOf)];
+            var bytes = OutcomeBytes + (earlier.Length + finished.Length) * FragmentBytes + outcome.CalculateSize();
+            var remembered = new Remembered(key, earlier, finished, outcome, bytes);
             lock (lanes._gate)
             {
                 if (lanes._outcomes.TryGetValue(key, out var former)) lanes.Forget(former);
@@ -107,14 +115,16 @@ internal sealed class HostLanes
         }
 
         // A host that was set back to a copy of its spool uses ids again, for other bytes.
-        private static (long Id, int Length, uint Checksum) NameOf(ProposedFragment fragment) =>
-            (fragment.Id, fragment.Length, fragment.Checksum);
+        private static FragmentName NameOf(ProposedFragment fragment) =>
+            new(fragment.Id, fragment.Length, fragment.Checksum);
     }
 
     internal readonly record struct Key(string Host, string Destination, string Endpoint, string Tenant, int Partition);
 
+    private readonly record struct FragmentName(long Id, int Length, uint Checksum);
+
     private sealed record Remembered(
-        Key Lane, (long Id, int Length, uint Checksum)[] Finished, Outcome Outcome, int Bytes);
+        Key Lane, FragmentName[] Earlier, FragmentName[] Finished, Outcome Outcome, int Bytes);
 
     private sealed class Shared(ByteGate gate)
     {
