@@ -49,6 +49,23 @@ public sealed class NativeBuildTests : IDisposable
         Assert.Equal(expected, native.Errors);
     }
 
+    [Fact]
+    [Needs(Need.NativeBuild)]
+    public async Task It_is_position_independent_and_has_full_RELRO()
+    {
+        // readelf comes with the linker that the native build needs.
+        var start = new ProcessStartInfo("readelf", ["--segments", "--dynamic", "--wide", WeirProcess.Binary]);
+        (start.RedirectStandardOutput, start.Environment["LC_ALL"]) = (true, "C");
+        using var readelf = Process.Start(start)!;
+
+        var headers = await readelf.StandardOutput.ReadToEndAsync();
+
+        Assert.Contains("Elf file type is DYN", headers);
+        Assert.Contains("GNU_RELRO", headers);
+        Assert.Contains("BIND_NOW", headers);
+        Assert.DoesNotContain("TEXTREL", headers);
+    }
+
     /// <param name="records">That of the block, after those around it.</param>
     private static void Write(StringBuilder text, string header, Type[] records, string value)
     {

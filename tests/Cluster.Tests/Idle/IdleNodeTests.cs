@@ -1,5 +1,4 @@
 using Weir.Cluster.Tests.Support;
-using Weir.Support;
 
 namespace Weir.Cluster.Tests.Idle;
 
@@ -50,26 +49,5 @@ public sealed class IdleNodeTests : SinkTrial
 
         Assert.InRange(least.Wakes, 0, WakesMax);
         Assert.Equal(0, least.Written);
-    }
-
-    [Fact]
-    [Needs(Need.NativeBuild)]
-    public async Task Less_than_a_fifth_of_the_native_program_is_writable_and_has_to_stay_in_memory()
-    {
-        await using var weir = Start(Configure(""));
-        await weir.SaidAsync("listening");
-        var program = new FileInfo(new FileInfo($"/proc/{weir.Id}/exe").LinkTarget!);
-
-        using var patience = new CancellationTokenSource(Signals.Patience);
-        while (Writable() is var bytes && bytes > program.Length / 5)
-        {
-            Assert.False(patience.IsCancellationRequested, $"{bytes} of {program.Length} bytes are writable");
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
-
-        long Writable() => File.ReadLines($"/proc/{weir.Id}/maps")
-            .Where(line => line.Contains(" rw-p ") && line.EndsWith(program.FullName, StringComparison.Ordinal))
-            .Select(line => line.Split('-', ' '))
-            .Sum(range => Convert.ToInt64(range[1], 16) - Convert.ToInt64(range[0], 16));
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 
 namespace Weir.Node.Platform.Linux;
 
@@ -8,7 +7,6 @@ namespace Weir.Node.Platform.Linux;
 internal static class ProgramPages
 {
     private const int DontNeed = 4;
-    private const int ReadOnly = 1;
 
     /// <summary>Parts of a file in memory that are as they are on disk, and stay so.</summary>
     /// <param name="maps">Lines of <c>/proc/PID/smaps</c>.</param>
@@ -31,19 +29,7 @@ internal static class ProgramPages
 
     public static void Release()
     {
-        if (!RuntimeFeature.IsDynamicCodeSupported) ProtectTypeTables();
         foreach (var (start, length) in Find(File.ReadLines("/proc/self/smaps"), Environment.ProcessPath ?? ""))
             _ = LibC.Advise(start, length, DontNeed); // nothing depends on it
-    }
-
-    /// <summary>Makes 15 MB of the native build count among its constants.</summary>
-    /// <remarks>Its compiler puts the tables of all types side by side among the variables: plain types first, arrays
-    /// last. Nothing writes to them, and for Windows that compiler makes them read-only itself.</remarks>
-    private static void ProtectTypeTables()
-    {
-        var page = (nuint)Environment.SystemPageSize;
-        var start = ((nuint)typeof(object).TypeHandle.Value / page + 1) * page;
-        var end = (nuint)typeof(int[]).TypeHandle.Value / page * page;
-        if (start < end) _ = LibC.Protect(start, end - start, ReadOnly);
     }
 }
