@@ -11,6 +11,10 @@ namespace Weir.Routing.Pipeline.Process;
 public sealed class ProcessInlet(
     Func<CompiledPipeline> pipeline, ILogsInlet next, LineSampler sampler, TimeProvider time) : ILogsInlet
 {
+    // Thousands of files may release a line each at the same time, so these batches start small.
+    private const int ReleasedBytesFirst = 1024;
+    private const int ReleasedLinesFirst = 16;
+
     private CompiledPipeline? _compiled;
     private PipelineInstance? _instance;
 
@@ -20,6 +24,9 @@ public sealed class ProcessInlet(
     // Of the source's last batch: lines that a stage held are the same source's.
     private ILossCounter? _losses;
     private string _arrival = LedgerOutcome.Read;
+
+    // When the source first had nothing to read after its last batch.
+    private long? _idleSince;
 
     public bool HoldsLines => _instance is { HoldsLines: true } || next.HoldsLines;
 
@@ -31,6 +38,7 @@ public sealed class ProcessInlet(
         {
             sampler.Offer(batch);
             var instance = await FollowAsync(batch.Checkpoint, cancel);
+            (_idleSince, instance.IdleTime) = (null, TimeSpan.Zero);
             var delay = instance.Run(batch, Now(), Elapsed(), ending: false);
             instance.NoteDropped(batch);
             if (!instance.HoldsLines) _held = null;
@@ -47,7 +55,12 @@ public sealed class ProcessInlet(
 
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
-        if (_instance is { HoldsLines: true } instance) await ReleaseAsync(instance, ending, null, cancel);
+        if (_instance is { HoldsLines: true } instance)
+        {
+            instance.IdleTime = time.GetElapsedTime(_idleSince ??= time.GetTimestamp());
+            await ReleaseAsync(instance, ending, null, cancel);
+        }
+
         await next.ReleaseAsync(ending, cancel);
     }
 
@@ -69,7 +82,7 @@ public sealed class ProcessInlet(
         PipelineInstance instance, bool ending, Checkpoint? current, CancellationToken cancel)
     {
         var earliest = instance.EarliestHeld;
-        var batch = new LogBatch { Losses = _losses, Arrival = _arrival };
+        var batch = new LogBatch(ReleasedBytesFirst, ReleasedLinesFirst) { Losses = _losses, Arrival = _arrival };
         var sent = false;
         try
         {

@@ -58,6 +58,13 @@ public sealed class PipelineInstance
     /// <summary>The earliest <see cref="Entry.Resume"/> among held lines.</summary>
     public long EarliestHeld => _stages.EarliestHeld;
 
+    /// <inheritdoc cref="StageBatch.IdleTime"/>
+    internal TimeSpan IdleTime
+    {
+        get => _batch.IdleTime;
+        set => _batch.IdleTime = value;
+    }
+
     /// <summary>Runs the stages over the batch, in place.</summary>
     /// <param name="now">Nanoseconds since the epoch.</param>
     /// <param name="elapsed">Nanoseconds of a clock that nobody sets.</param>

@@ -50,6 +50,10 @@ internal sealed class CriStage(CriPlan plan) : Stage
     /// <summary>A joined line that reaches this goes out unfinished, as no fragment could hold more.</summary>
     public const int JoinedBytesMax = 1024 * 1024;
 
+    /// <summary>An unfinished line is flushed when its source has been idle this long. A container's last output
+    /// without a newline is a P record that no F record follows.</summary>
+    public static readonly TimeSpan IdleTimeMax = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<LabelSet, HeldEntry> _partial = [];
     private readonly Stack<HeldEntry> _spare = [];
     private Rfc3339Reader _times;
@@ -84,7 +88,9 @@ internal sealed class CriStage(CriPlan plan) : Stage
             }
         }
 
-        if (batch.Ending) Flush(batch, StageBatch.OrderLast);
+        var isOverdue = batch.IdleTime >= IdleTimeMax;
+        if (isOverdue) plan.Flushed.Add(_partial.Count);
+        if (batch.Ending || isOverdue) Flush(batch, StageBatch.OrderLast);
         batch.FinishOutput();
         if (malformed > 0) plan.Failed.Add(malformed);
     }

@@ -48,6 +48,9 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>No more lines come: whatever is held goes out.</summary>
     public bool Ending { get; private set; }
 
+    /// <summary>How long the source has had nothing to read. Time under backpressure does not count.</summary>
+    internal TimeSpan IdleTime { get; set; }
+
     /// <summary>How long the batch must wait before it goes on, for stages that limit a rate.</summary>
     public TimeSpan Delay { get; private set; }
 

@@ -53,6 +53,33 @@ public sealed class ProcessComponentTests
     }
 
     [Fact]
+    public async Task An_unfinished_CRI_line_is_flushed_after_30_idle_seconds_not_counting_backpressure()
+    {
+        var component = await StartAsync(new CriOptions());
+        using var inlet = component.Open();
+        await SendAsync(inlet, 1, "t stderr P pa");
+        await IdleAsync(0, 20);
+        _host.Clock.Advance(TimeSpan.FromHours(1));
+        await SendAsync(inlet, 2, "t stderr P nic");
+
+        await IdleAsync(3600, 29);
+        Assert.Empty(_sink.Lines);
+        await IdleAsync(1);
+
+        Assert.Equal(["panic"], _sink.Lines);
+        Assert.Equal(2, _sink.Offsets[^1]);
+
+        async Task IdleAsync(params int[] secondsBefore)
+        {
+            foreach (var seconds in secondsBefore)
+            {
+                _host.Clock.Advance(TimeSpan.FromSeconds(seconds));
+                await inlet.ReleaseAsync(ending: false, default);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_batch_whose_lines_are_held_moves_the_position_only_to_before_them()
     {
         var component = await StartAsync(new CriOptions());

@@ -121,7 +121,7 @@ internal sealed class FileTail : IAsyncDisposable
             }
 
             foreach (var file in _files)
-                if (file.Inlet.HoldsLines) await file.Inlet.ReleaseAsync(ending: false, cancel);
+                if (file.Inlet.HoldsLines) await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             if (_path.IsRetiring && !_files.HasReplaced)

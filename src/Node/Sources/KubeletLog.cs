@@ -1,0 +1,21 @@
+using System.Globalization;
+
+namespace Weir.Node.Sources;
+
+/// <summary>The kubelet names container logs <c>NAMESPACE_POD_UID/CONTAINER/RESTARTS.log</c>.</summary>
+internal static class KubeletLog
+{
+    // A UUID, or the hash of a static pod.
+    private static readonly string[] UidFormats = ["D", "N"];
+
+    /// <summary>Whether the container has been restarted, so that nothing more is written to this log.</summary>
+    /// <returns>False for any other kind of file.</returns>
+    public static bool HasNextRun(string path) =>
+        path.EndsWith(".log", StringComparison.Ordinal)
+        && uint.TryParse(
+            Path.GetFileNameWithoutExtension(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture,
+            out var restarts)
+        && path.Split('/') is [.., var pod, _, _] && pod.Split('_') is [_, _, var uid]
+        && UidFormats.Any(format => Guid.TryParseExact(uid, format, out _))
+        && File.Exists(Path.Join(Path.GetDirectoryName(path), $"{restarts + 1L}.log"));
+}
