@@ -50,7 +50,7 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
     /// own.</summary>
     private long TimeOf(in GelfMessage message) =>
         options.UseIncomingTimestamp && message.Timestamp > 0 ? message.Timestamp
-            : _last = Math.Max(UnixNanoseconds.Of(host.Time.GetUtcNow()), _last + 1);
+            : _last = ArrivalTime.GetNext(_last, UnixNanoseconds.Of(host.Time.GetUtcNow()));
 
     /// <returns>Null: a rule drops it.</returns>
     private LabelSet? LabelsOf(in GelfMessage message)

@@ -87,7 +87,7 @@ internal sealed class MessageLines(KafkaContext context)
     {
         var sent = message.Message.Timestamp.UnixTimestampMs;
         return options.UseIncomingTimestamp && sent is > 0 and <= MillisecondsMax
-            ? sent * UnixNanoseconds.PerMillisecond : _last = Math.Max(_now, _last + 1);
+            ? sent * UnixNanoseconds.PerMillisecond : _last = ArrivalTime.GetNext(_last, _now);
     }
 
     private void Warn(ConsumeResult<int, int> message, string text) => context.Warn(

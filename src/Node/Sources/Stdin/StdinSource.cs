@@ -81,7 +81,7 @@ internal sealed class StdinSource(
             if (!hasBreak && !isOver && left.Length < _buffer.Length) break;
             if (!hasBreak) length = left.Length;
             // Loki keeps one of two equal lines with equal timestamps, so each line gets a nanosecond of its own.
-            _last = Math.Max(now, _last + 1);
+            _last = ArrivalTime.GetNext(_last, now);
             var line = left[..length].TrimEnd((byte)'\r');
             // Loki refuses what is no UTF-8: such bytes are replaced.
             if (!Utf8.IsValid(line)) line = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(line));

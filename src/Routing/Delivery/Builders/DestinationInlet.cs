@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
@@ -66,6 +67,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         finally
         {
             if (!isSent) FanOut.Abandon(batch);
+            ArrayPool<int>.Shared.Return(_targetOf); // thousands of idle files must not keep one each
+            _targetOf = [];
         }
     }
 
@@ -86,7 +89,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         _targets.Clear();
         _places?.Clear();
         Route? route = null;
-        if (_targetOf.Length < batch.Count) _targetOf = new int[batch.Count + batch.Count / 2];
+        _targetOf = ArrayPool<int>.Shared.Rent(batch.Count);
         var (unlabelled, unlabelledBytes, refused) = (0, 0L, 0);
         var entries = batch.Entries;
         for (var i = 0; i < entries.Length; i++)

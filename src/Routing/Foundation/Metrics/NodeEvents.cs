@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Foundation.Metrics;
@@ -36,6 +37,9 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     /// <summary>Sources that wait for an endpoint.</summary>
     public HeldSources HeldSources { get; } = new();
+
+    /// <summary>The budget from which sources reserve memory before they read.</summary>
+    internal SourceMemory Memory { get; set; } = new();
 
     /// <summary>All lanes of this node, its own and those of its shards: the series of a tenant go with its last
     /// one.</summary>

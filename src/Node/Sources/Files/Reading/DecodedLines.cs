@@ -9,13 +9,14 @@ internal static class DecodedLines
 {
     /// <returns>Bytes up to and including the last line feed.</returns>
     public static int Split(
-        LogBatch batch, ReadOnlySpan<byte> bytes, TextFormat format, LabelSet labels, long timestamp, long offset)
+        LogBatch batch, ReadOnlySpan<byte> bytes, TextFormat format, LabelSet labels, long timestamp, long offset,
+        int linesMax)
     {
         var from = 0;
         for (;;)
         {
             var end = format.IndexOfLineFeed(bytes[from..]);
-            if (end < 0) return from;
+            if (end < 0 || batch.Count == linesMax) return from;
             Add(batch, format, format.TrimCarriageReturn(bytes.Slice(from, end)), labels, timestamp++, offset + from);
             from += end + format.UnitBytes;
         }

@@ -7,12 +7,23 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generations files, PathFollower follower)
 {
     private readonly FileTailSetting _setting = path.Setting;
-    private readonly LineReader _lines = new(path.Setting.Format, path.Counters, path.Setting.Time);
+    private readonly LineReader _lines = new(
+        path.Setting.Format, path.Counters, path.Setting.Time,
+        path.Setting.Events.Memory.GetAccount(path.Setting.Component));
 
     /// <summary>Reads all there is, oldest first, and again from there when anything was found.</summary>
     /// <returns>True when there may be more at once. Of a file that is watched, a notice tells that.</returns>
-    public ValueTask<bool> ReadAllAsync(CancellationToken cancel) =>
-        path.IsArchive && files.Count > 0 ? ReadInTurnAsync(cancel) : ReadEachAsync(cancel);
+    public async ValueTask<bool> ReadAllAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await (path.IsArchive && files.Count > 0 ? ReadInTurnAsync(cancel) : ReadEachAsync(cancel));
+        }
+        finally
+        {
+            _lines.ReleaseMemory();
+        }
+    }
 
     /// <summary>How long the file is left alone yet, as its component asks for compressed ones.</summary>
     public TimeSpan GetDelay(Generation file) => _setting.Decompression is { } compressed
@@ -78,6 +89,11 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             var from = file.Cursor.Offset;
             switch (_lines.Read(file.Cursor, path.Labels, flush, out var batch))
             {
+                case ReadOutcome.NeedsMemory:
+                    var count = files.Count;
+                    await follower.FollowUntilAsync(_lines.ReserveAsync(cancel));
+                    if (files.Count != count) return true;
+                    break;
                 case ReadOutcome.Truncated when file.IsBegun:
                     follower.Truncate(file, file.Read);
                     return true;

@@ -2,6 +2,7 @@ using System.Buffers;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -15,6 +16,10 @@ internal enum ReadOutcome : byte
 
     /// <summary>The file no longer has what was read before: it was emptied or rewritten.</summary>
     Truncated,
+
+    /// <summary>The next line does not fit into the memory budget. Await <see cref="LineReader.ReserveAsync"/>, then
+    /// read again.</summary>
+    NeedsMemory,
 }
 
 /// <summary>Cuts lines from a file into batches and moves the file's offset past them. One a path; not for two
@@ -24,7 +29,7 @@ internal enum ReadOutcome : byte
 /// it has grown beyond the offset again. A last line without its line feed is read again with the next bytes: cheaper
 /// than a buffer that thousands of idle files would hold.
 /// </remarks>
-internal sealed class LineReader(TextFormat format, FileCounters counters, TimeProvider time)
+internal sealed class LineReader(TextFormat format, FileCounters counters, TimeProvider time, MemoryAccount account)
 {
     private const int LineBytesMax = TextFormat.LineBytesMax;
     private const int WindowBytes = LogBatch.ArenaDefault;
@@ -36,15 +41,29 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private const int EntriesMax = 2048;
     private const int LineBytesTypical = 128;
 
+    // A window holds at most one line per this many bytes, so its entries take about as much memory as its text.
+    private const int BytesPerEntry = 32;
+    private const int MemoryPerByte = 2;
+    private const int WindowGrowth = 4;
+
+    private readonly MemoryReservation _memory = new(account);
     private readonly LineCleaner _cleaner = new(counters);
     private long _lastTimestamp;
+    private int _awaitedWindow;
+
+    public Task ReserveAsync(CancellationToken cancel) => _memory.ReserveAsync(_awaitedWindow * MemoryPerByte, cancel);
+
+    /// <summary>Returns the memory of the last batch to the budget. The next read does so, too.</summary>
+    public void ReleaseMemory() => _memory.Release();
 
     /// <param name="flush">Also send a last line without a line feed: no more will come.</param>
     /// <param name="batch">Null unless lines; the caller's, without a checkpoint.</param>
     public ReadOutcome Read(FileCursor file, LabelSet labels, bool flush, out LogBatch? batch)
     {
         batch = null;
-        for (var limit = WindowBytes; ;)
+        if (_awaitedWindow == 0) _memory.Release();
+        var windowMin = Math.Max(_awaitedWindow, SourceMemory.UnreservedReadBytes);
+        for (_awaitedWindow = 0; ;)
         {
             var available = file.Available;
             if (available < 0) return ReadOutcome.Truncated;
@@ -56,8 +75,14 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
                 continue;
             }
 
-            var length = (int)Math.Min(file.Tail.Length + available, limit);
-            var step = Fill(file, labels, length, flush, out batch);
+            var unread = file.Tail.Length + available;
+            if (!TryReserveWindow(unread, windowMin, out var limit))
+            {
+                _awaitedWindow = windowMin;
+                return ReadOutcome.NeedsMemory;
+            }
+
+            var step = Fill(file, labels, (int)Math.Min(unread, limit), limit, flush, out batch);
             switch (step)
             {
                 case Step.Lines:
@@ -65,13 +90,27 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
                     return ReadOutcome.Lines;
                 case Step.Truncated: return ReadOutcome.Truncated;
                 case Step.Nothing: return ReadOutcome.Nothing;
-                case Step.Longer: limit = LongWindowBytes; break;
-                default: limit = WindowBytes; break;
+                case Step.Longer: windowMin = Math.Min(limit * WindowGrowth, LongWindowBytes); break;
+                default: break;
             }
         }
     }
 
-    private Step Fill(FileCursor file, LabelSet labels, int length, bool flush, out LogBatch? batch)
+    /// <summary>Reserves a full window if the budget has room to spare, and otherwise the smallest one that may hold
+    /// the next line.</summary>
+    private bool TryReserveWindow(long unread, int windowMin, out int limit)
+    {
+        // The limit also bounds the lines, so it stays close to the size that is reserved.
+        limit = Math.Max(windowMin, (int)Math.Min(unread, WindowBytes / 2) * 2);
+        if (TryReserve(limit, isOptional: true)) return true;
+        limit = windowMin;
+        return TryReserve(limit, isOptional: false);
+
+        bool TryReserve(int window, bool isOptional) => Math.Min(unread, window) <= SourceMemory.UnreservedReadBytes
+            || _memory.TryResize(Math.Min(unread, window) * MemoryPerByte, isOptional);
+    }
+
+    private Step Fill(FileCursor file, LabelSet labels, int length, int limit, bool flush, out LogBatch? batch)
     {
         var filled = new LogBatch(length, Math.Clamp(length / LineBytesTypical, EntriesMin, EntriesMax));
         // Decoded text takes the batch's arena, so what it is decoded from needs memory of its own.
@@ -84,7 +123,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             var got = file.Read(window, file.Offset - overlap);
             if (got < overlap || !window[..overlap].SequenceEqual(file.Tail)) return Step.Truncated;
             if (encoded is null) filled.Advance(got);
-            var step = Take(file, filled, window[..got], labels, flush, full: got == length);
+            var step = Take(file, filled, window[..got], labels, flush, limit);
             if (step == Step.Lines) batch = filled;
             return step;
         }
@@ -96,19 +135,20 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     }
 
     private Step Take(
-        FileCursor file, LogBatch batch, ReadOnlySpan<byte> window, LabelSet labels, bool flush, bool full)
+        FileCursor file, LogBatch batch, ReadOnlySpan<byte> window, LabelSet labels, bool flush, int limit)
     {
         var overlap = file.Tail.Length;
-        var timestamp = NextTimestamp();
+        var timestamp = ArrivalTime.GetNext(_lastTimestamp, UnixNanoseconds.Of(time.GetUtcNow()));
+        var linesMax = limit / BytesPerEntry;
         var plain = file.Format!.Encoding is null;
         // Only a long window can hold a line over the limit together with its line feed.
         var isLong = plain && window.Length > LineBytesMax + overlap && LineLength(window[overlap..]) > LineBytesMax;
         var consumed = isLong ? 0 : plain
-            ? Split(batch, overlap, window.Length - overlap, file.Resume, labels, timestamp)
-            : DecodedLines.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Resume);
+            ? Split(batch, overlap, window.Length - overlap, file.Resume, labels, timestamp, linesMax)
+            : DecodedLines.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Resume, linesMax);
         if (consumed == 0)
         {
-            if (full && window.Length == WindowBytes) return Step.Longer;
+            if (window.Length == limit && limit < LongWindowBytes) return Step.Longer;
             var step = Unfinished(file, batch, window[overlap..], labels, timestamp, flush, out consumed);
             if (step != Step.Lines) return step;
         }
@@ -129,14 +169,15 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
 
     /// <summary>Names the lines of the window in place.</summary>
     /// <returns>Bytes up to and including the last line feed.</returns>
-    private static int Split(LogBatch batch, int start, int length, long offset, LabelSet labels, long timestamp)
+    private static int Split(
+        LogBatch batch, int start, int length, long offset, LabelSet labels, long timestamp, int linesMax)
     {
         var bytes = batch.Bytes.Slice(start, length);
         var from = 0;
         for (;;)
         {
             var end = TextScan.FindLineFeed(bytes[from..]);
-            if (end < 0) return from;
+            if (end < 0 || batch.Count == linesMax) return from;
             var line = end > 0 && bytes[from + end - 1] == '\r' ? end - 1 : end;
             batch.Add(timestamp++, labels, start + from, line, offset + from);
             from += end + 1;
@@ -181,8 +222,6 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         else DecodedLines.Add(batch, format, line, labels, timestamp, file.Resume);
         return Step.Lines;
     }
-
-    private long NextTimestamp() => Math.Max(UnixNanoseconds.Of(time.GetUtcNow()), _lastTimestamp + 1);
 
     private enum Step : byte
     {

@@ -1,0 +1,97 @@
+namespace Weir.Routing.Foundation.Memory;
+
+/// <summary>The memory that one reader or request holds of the <see cref="SourceMemory"/>. It has one owner at a time,
+/// and can be used again after <see cref="Release"/>.</summary>
+internal sealed class MemoryReservation(MemoryAccount account)
+{
+    // Reads that could also be smaller leave most of the budget to those that cannot.
+    private const int FreePerOptional = 4;
+
+    // Each component can count on one such part of the budget, whatever the others hold.
+    private const int GuaranteedParts = 16;
+
+    private TaskCompletionSource? _granted;
+    private long _bytesWanted;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Grows or shrinks the reservation to this size.</summary>
+    /// <param name="isOptional">The caller can do with less, at some cost in speed.</param>
+    public bool TryResize(long bytes, bool isOptional = false)
+    {
+        lock (account.Budget.Gate)
+        {
+            if (bytes > Bytes && (account.Waiting.Count > 0 || !Fits(bytes, isOptional))) return false;
+            Resize(bytes);
+            GrantWaiting();
+            return true;
+        }
+    }
+
+    /// <summary>Releases the reservation, and waits in line for a new one.</summary>
+    /// <exception cref="OperationCanceledException">Nothing is reserved.</exception>
+    public async Task ReserveAsync(long bytes, CancellationToken cancel)
+    {
+        Task granted;
+        lock (account.Budget.Gate)
+        {
+            Release();
+            if (TryResize(bytes)) return;
+            (_granted, _bytesWanted) = (new(TaskCreationOptions.RunContinuationsAsynchronously), bytes);
+            granted = _granted.Task;
+            account.Waiting.AddLast(this);
+            account.Budget.Waiting.Add(account);
+        }
+
+        try
+        {
+            await granted.WaitAsync(cancel);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            Release();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the memory to the budget, or cancels the wait for it.</summary>
+    public void Release()
+    {
+        lock (account.Budget.Gate)
+        {
+            if (_granted?.TrySetCanceled() is true) account.Waiting.Remove(this);
+            else if (Bytes == 0) return;
+            Resize(0);
+            GrantWaiting();
+        }
+    }
+
+    private bool Fits(long bytes, bool isOptional)
+    {
+        var (others, free) = (account.Bytes - Bytes, account.Budget.BytesMax - (account.Budget.Bytes - Bytes + bytes));
+        var bytesMax = isOptional ? free / FreePerOptional : Math.Max(free, account.Budget.BytesMax / GuaranteedParts);
+        return others == 0 || others + bytes <= bytesMax;
+    }
+
+    private void Resize(long bytes)
+    {
+        account.Bytes += bytes - Bytes;
+        account.Budget.Bytes += bytes - Bytes;
+        Bytes = bytes;
+    }
+
+    private void GrantWaiting()
+    {
+        foreach (var one in account.Budget.Waiting)
+        {
+            while (one.Waiting.First?.Value is { } first && first.Fits(first._bytesWanted, isOptional: false))
+            {
+                one.Waiting.RemoveFirst();
+                first.Resize(first._bytesWanted);
+                first._granted!.SetResult();
+            }
+
+            if (one.Waiting.Count == 0) account.Budget.Waiting.Remove(one);
+        }
+    }
+}

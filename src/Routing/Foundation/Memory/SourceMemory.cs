@@ -1,0 +1,57 @@
+namespace Weir.Routing.Foundation.Memory;
+
+/// <summary>The memory budget for data that the sources of a node have read and not yet handed over.</summary>
+/// <remarks>A component may hold only as much as is still free, and can always make one reservation. So a component
+/// under backpressure never starves another one. Thread-safe.</remarks>
+/// <param name="heapBytes">The most that the process can allocate.</param>
+internal sealed class SourceMemory(long heapBytes)
+{
+    /// <summary>A read of this size needs no reservation, so each file and connection can always make
+    /// progress.</summary>
+    public const int UnreservedReadBytes = 4096;
+
+    private const long BudgetBytesMax = 128 * 1024 * 1024;
+
+    // The rest is for copies in the pipeline, destinations, the spool and garbage.
+    private const int HeapPerBudget = 4;
+
+    private readonly Dictionary<string, MemoryAccount> _accounts = new(StringComparer.Ordinal);
+
+    /// <summary>Follows the runtime's heap limit, which is 75 % of a container's memory limit.</summary>
+    public SourceMemory() : this(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)
+    {
+    }
+
+    public long HeapBytes => heapBytes;
+
+    public long BytesMax => Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
+
+    /// <summary>Reserved by all components. Changed under <see cref="Gate"/>.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>Guards the budget, its accounts and their reservations.</summary>
+    public Lock Gate { get; } = new();
+
+    /// <summary>Accounts with reservations that wait for memory.</summary>
+    public HashSet<MemoryAccount> Waiting { get; } = [];
+
+    public MemoryAccount GetAccount(string component)
+    {
+        lock (Gate)
+        {
+            if (!_accounts.TryGetValue(component, out var account)) _accounts[component] = account = new(this);
+            return account;
+        }
+    }
+}
+
+/// <summary>One component's part of the <see cref="SourceMemory"/>.</summary>
+internal sealed class MemoryAccount(SourceMemory budget)
+{
+    public SourceMemory Budget => budget;
+
+    public long Bytes { get; set; }
+
+    /// <summary>Reservations that wait for memory, oldest first. At most one per reader.</summary>
+    public LinkedList<MemoryReservation> Waiting { get; } = new();
+}
