@@ -14,11 +14,17 @@ internal sealed class DestinationsFeature : Feature
         ["loki.echo"] = host => new EchoComponent(host),
         ["loki.write"] = host => new WriteComponent(
             host, node.Delivery, endpoint => node.Open?.Invoke(host.Id, endpoint) ?? OpenPush(endpoint, node.Time),
-            (endpoint, address) => OpenQuery(endpoint, address, node.Time), node.Writers, node.IsUndefined),
+            (endpoint, address) => OpenQuery(endpoint, address, node.Time), node.Writers, node.IsUndefined)
+        {
+            Files = new SettingFiles(node.Watches),
+        },
         ["prometheus.echo"] = host => new PrometheusEchoComponent(host),
         ["prometheus.remote_write"] = host => new RemoteWriteComponent(
             host, node.Delivery, endpoint => node.Open?.Invoke(host.Id, endpoint) ?? OpenPush(endpoint, node.Time),
-            node.Writers, node.IsUndefined),
+            node.Writers, node.IsUndefined)
+        {
+            Files = new SettingFiles(node.Watches),
+        },
     };
 
     private static LokiPushClient OpenPush(EndpointOptions endpoint, TimeProvider time) => new(

@@ -3,6 +3,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.PipelineTests;
@@ -12,6 +13,7 @@ internal sealed class CapturingDestination(IComponentHost host) : IComponent, IL
 {
     private readonly List<ObservedEntry> _entries = [];
     private IReadOnlyList<Label> _external = [];
+    private TenantChoice _choice = TenantChoice.None;
     private string _tenant = "";
 
     public IReadOnlyList<ObservedEntry> Entries => _entries;
@@ -27,6 +29,7 @@ internal sealed class CapturingDestination(IComponentHost host) : IComponent, IL
         if (options is WriteOptions write)
         {
             _external = [.. write.ExternalLabels.Select(pair => new Label(pair.Key, pair.Value))];
+            _choice = new TenantChoice(write.TenantLabel, write.TenantId);
             _tenant = write.Endpoints.Count > 0 ? write.Endpoints[0].TenantId : "";
             host.Export(new WriteExports { Receiver = this });
         }
@@ -43,7 +46,7 @@ internal sealed class CapturingDestination(IComponentHost host) : IComponent, IL
     {
         foreach (ref var entry in batch.Entries)
         {
-            var (labels, tenant) = FinalLabels.Of(entry.Labels, _external, host.Labels);
+            var (labels, tenant) = FinalLabels.Of(entry.Labels, _external, _choice, host.Labels);
             var metadata = new List<Label>();
             var pairs = new MetadataReader(batch.Metadata(entry));
             while (pairs.Read())

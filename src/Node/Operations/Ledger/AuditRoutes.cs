@@ -76,13 +76,14 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var (findings, lines) = (new List<AuditFinding>(), 0L);
         foreach (var lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant)))
         {
-            foreach (var endpoint in EndpointsOf(lane.Key.Destination, problems))
+            foreach (var endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems))
             {
                 var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant);
                 var result = await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel);
                 findings.AddRange(result.Findings);
                 lines += result.Lines;
-                if (result.Problem.Length > 0) problems.Add($"endpoint {endpoint.Host}: {result.Problem}");
+                var tenant = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(lane.Key.Tenant)}\"";
+                if (result.Problem.Length > 0) problems.Add($"endpoint {endpoint.Host}{tenant}: {result.Problem}");
             }
         }
 
@@ -133,11 +134,14 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         ];
     }
 
-    private IEnumerable<EndpointSettings> EndpointsOf(string destination, List<string> problems)
+    private IEnumerable<EndpointSettings> EndpointsOf(string destination, string tenant, List<string> problems)
     {
         if (FragmentKinds.Of(destination) != FragmentKind.LokiPush) return [];
         var endpoints = delivery.Destinations.FirstOrDefault(one => one.Id == destination).Settings?.Endpoints ?? [];
         if (endpoints.Count == 0) problems.Add(WhereToAsk(destination));
+        else if (endpoints.All(one => one.GetRule(tenant) == TenantRule.Skip))
+            problems.Add($"every endpoint of {destination} skips the tenant \"{tenant}\": its lines are not compared");
+        endpoints = [.. endpoints.Where(one => one.GetRule(tenant) != TenantRule.Skip)];
         foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
         {
             problems.Add($"endpoint {endpoint.Host} is not asked: reconcile is off, or its url is not that of Loki's "

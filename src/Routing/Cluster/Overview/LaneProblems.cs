@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -98,6 +99,7 @@ internal sealed class LaneProblems : IProblemKind
 
     /// <summary>What is said of the broker or of writers comes from Weir itself, and has the remedy with it.</summary>
     private static bool IsSaidByWeir(LaneView lane) => lane.Endpoint == LaneKey.Broker
+        || lane.LastError.StartsWith(TenantList.NoEntry, StringComparison.Ordinal)
         || lane.LastError.StartsWith("no writer", StringComparison.Ordinal)
         || lane.LastError.StartsWith("the writer", StringComparison.Ordinal);
 

@@ -21,6 +21,8 @@ internal static partial class HostTexts
         NextAttemptInMs = (long)Math.Max(((trouble.NextAttemptAt ?? now) - now).TotalMilliseconds, 0),
         Text = Status().Match(trouble.LastError) is { Success: true } status
             ? $"{status.Value}: the endpoint answers the writer so; {ClusterView.AskAWriter}"
+            : trouble.LastError.StartsWith(TenantList.NoEntry, StringComparison.Ordinal)
+                ? $"the writer has no entry for this tenant at the endpoint; {ClusterView.AskAWriter}"
             : trouble.State == LaneState.Throttled
                 ? $"the writer holds the tenant to its limit; {ClusterView.AskAWriter}"
                 : $"the writer cannot push to the endpoint; {ClusterView.AskAWriter}",

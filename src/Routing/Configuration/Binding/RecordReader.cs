@@ -12,11 +12,10 @@ public sealed class RecordReader
 {
     private static readonly SourcePlace Nowhere = new(new SourceFile("", ""), 0, 0);
 
+    private readonly bool _isSecret;
     private string _problem = "";
 
-    private RecordReader()
-    {
-    }
+    private RecordReader(bool isSecret) => _isSecret = isSecret;
 
     /// <param name="problem">What is wrong with the text; "" otherwise. It quotes none of it.</param>
     /// <returns>Null when it is no YAML.</returns>
@@ -38,9 +37,16 @@ public sealed class RecordReader
     /// <param name="problem">The first mistake and its path; "" otherwise.</param>
     /// <returns>Null when there is a mistake.</returns>
     public static T? Read<T>(Value value, string path, out string problem)
+        where T : class => Read<T>(new RecordReader(isSecret: false), value, path, out problem);
+
+    /// <summary>Reads YAML that holds secrets and whose scalars are all text. An unknown key is not quoted in the
+    /// problem, because a misplaced comma or colon turns a password into a key.</summary>
+    internal static T? ReadSecret<T>(Value value, string path, out string problem)
+        where T : class => Read<T>(new RecordReader(isSecret: true), value, path, out problem);
+
+    private static T? Read<T>(RecordReader reader, Value value, string path, out string problem)
         where T : class
     {
-        var reader = new RecordReader();
         var record = reader.ReadRecord(typeof(T), null, value, path);
         problem = reader._problem;
         return problem.Length == 0 ? (T)record : null;
@@ -76,8 +82,10 @@ public sealed class RecordReader
         }
         else if (!schema.Blocks.TryGetValue(name, out var block))
         {
-            var hint = Suggestion.DidYouMean(name, schema.Arguments.Keys.Concat(schema.Blocks.Keys));
-            Report(path, "it is not known" + (hint is null ? "" : $"; {hint}"));
+            var known = schema.Arguments.Keys.Concat(schema.Blocks.Keys).ToList();
+            var hint = Suggestion.DidYouMean(name, known);
+            if (_isSecret) Report(path[..^(name.Length + 1)], $"unknown key, expected {string.Join(", ", known)}");
+            else Report(path, "it is not known" + (hint is null ? "" : $"; {hint}"));
         }
         else if (ValueTypes.ListElement(block.Type) is not { } element)
         {
@@ -99,6 +107,8 @@ public sealed class RecordReader
     private void ReadArgument(OptionSlot slot, object record, Value field, string path)
     {
         if (EmptyIsDefaultAttribute.AppliesTo(slot, field)) return;
+        if (_isSecret && slot.Type == typeof(bool) && field is StringValue text && bool.TryParse(text.Text, out var on))
+            field = on ? BoolValue.True : BoolValue.False;
         var found = new DiagnosticBag();
         if (!new ValueBinder(found).TryBind(field, slot.Type, new LiteralSyntax(Nowhere, field), out var value))
             Report(path, found.Items[0].Message);

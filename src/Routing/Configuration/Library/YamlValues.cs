@@ -12,7 +12,14 @@ internal static class YamlValues
     /// <exception cref="FunctionException">It is no YAML; the message tells the position, not the content.</exception>
     /// <param name="asText">Numbers and truth values stay the text that was written, and merge keys are
     /// followed.</param>
-    public static Value Parse(string text, bool asText = false)
+    public static Value Parse(string text, bool asText = false) => Parse(text, asText, isStrict: false);
+
+    /// <summary>Reads scalars as text, so that <c>007</c> keeps its zeros. Rejects duplicate keys and further
+    /// documents, which would otherwise be ignored.</summary>
+    /// <exception cref="FunctionException">The message tells the position, not the content.</exception>
+    public static Value ParseStrictly(string text) => Parse(text, asText: true, isStrict: true);
+
+    private static Value Parse(string text, bool asText, bool isStrict)
     {
         try
         {
@@ -20,7 +27,11 @@ internal static class YamlValues
             events.Consume<StreamStart>();
             if (events.Accept<StreamEnd>(out _)) return NullValue.Instance;
             events.Consume<DocumentStart>();
-            return new Reader(events, asText).Read(0);
+            var root = new Reader(events, asText, isStrict).Read(0);
+            if (!isStrict) return root;
+            events.Consume<DocumentEnd>();
+            return events.Accept<DocumentStart>(out var next)
+                ? throw new FunctionException(0, $"the YAML has a second document (line {next.Start.Line})") : root;
         }
         catch (InvalidOperationException)
         {
@@ -36,7 +47,7 @@ internal static class YamlValues
         }
     }
 
-    private sealed class Reader(IParser events, bool asText)
+    private sealed class Reader(IParser events, bool asText, bool isStrict)
     {
         private readonly Dictionary<AnchorName, Value> _anchors = [];
 
@@ -69,10 +80,13 @@ internal static class YamlValues
         private ObjectValue ReadMapping(int depth)
         {
             var fields = new List<KeyValuePair<string, Value>>();
+            var keys = isStrict ? new HashSet<string>(StringComparer.Ordinal) : null;
             while (!events.TryConsume<MappingEnd>(out _))
             {
                 var key = events.TryConsume<Scalar>(out var scalar)
                     ? scalar.Value : throw new FunctionException(0, "the YAML has a key that is no text");
+                if (keys?.Add(key) == false)
+                    throw new FunctionException(0, $"the YAML has a duplicate key (line {scalar.Start.Line})");
                 var value = Read(depth + 1);
                 if (asText && key == "<<" && Merged(value) is { } merged) fields.InsertRange(0, merged);
                 else fields.Add(KeyValuePair.Create(key, value));

@@ -72,7 +72,6 @@ internal sealed record ForeignStatement(
         new("endpoint", "external_labels", ForeignVerdict.Refused, "belongs to loki.write, not to an endpoint",
             "write it beside endpoint { … }: it is the same for all endpoints"),
         new("loki.write", "url", ForeignVerdict.Refused, InEndpoint, "endpoint { url = … }"),
-        new("loki.write", "tenant_id", ForeignVerdict.Refused, InEndpoint, "endpoint { tenant_id = … }"),
         new("loki.write", "basic_auth", ForeignVerdict.Refused, InEndpoint, "endpoint { basic_auth { … } }"),
         new("loki.write", "headers", ForeignVerdict.Refused, InEndpoint, "endpoint { headers = { … } }"),
         new("loki.source.file", "path", ForeignVerdict.Refused, "is a label of a target",

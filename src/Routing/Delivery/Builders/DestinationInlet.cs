@@ -179,11 +179,12 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private Route RouteOf(LabelSet labels)
     {
         var settings = destination.Settings;
-        var (visible, tenant) = FinalLabels.Of(labels, settings.ExternalLabels, destination.Labels);
+        var (visible, tenant) = FinalLabels.Of(
+            labels, settings.ExternalLabels, settings.TenantChoice, destination.Labels);
         if (visible.Count == 0) return new Route(visible, null, [], null, false);
-        var isRefused = !destination.Tenants.TryUse(tenant, settings.TenantsMax);
+        var isRefused = !destination.Tenants.TryUse(tenant, settings);
         byte[] refused = isRefused ? PushRequestWriter.MetadataOf(RefusedTenantName, tenant) : [];
-        if (isRefused) tenant = "";
+        if (isRefused) tenant = destination.Tenants.GetOverflowTenant(settings);
         var guarded = _guard?.Apply(visible, tenant, destination.Labels) ?? new GuardedStream(visible, []);
         var changed = ReferenceEquals(guarded.Labels, visible) ? null
             : destination.Changed(tenant, _guard!.Options.Action);

@@ -1,3 +1,5 @@
+using Weir.Routing.Delivery.Lanes;
+
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>The tenants of a destination. Each one costs memory, and lines can contain any tenant name, so their number
@@ -14,6 +16,21 @@ internal sealed class DestinationTenants
 
     /// <summary>A tenant was refused since the last check for idle ones.</summary>
     public bool IsFull => _isFull;
+
+    /// <summary>Whether an endpoint of the fleet's writers has tenant entries. A host's own settings do not
+    /// tell.</summary>
+    public Func<bool> HasRemoteEntries { get; init; } = () => false;
+
+    /// <summary>Configured tenants are always admitted, so that stray ids cannot displace them.</summary>
+    /// <returns>False when there are too many.</returns>
+    public bool TryUse(string tenant, DestinationSettings settings) => tenant == settings.TenantChoice.Id
+        || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant))
+        || TryUse(tenant, settings.TenantsMax);
+
+    /// <summary>The tenant for entries whose own was not admitted.</summary>
+    public string GetOverflowTenant(DestinationSettings settings) =>
+        settings.TenantChoice.Label.Length > 0 || settings.Tenants.Count > 0 || HasRemoteEntries()
+            ? TenantChoice.Overflow : settings.TenantChoice.Id;
 
     /// <returns>False when there are too many.</returns>
     public bool TryUse(string tenant, int tenantsMax)
@@ -41,6 +58,7 @@ internal sealed class DestinationTenants
             if (_tenants.Count < before || _isFull) Volatile.Write(ref _version, _version + 1);
             _tenants.UnionWith(used);
             _tenants.Remove("");
+            _tenants.Remove(TenantChoice.Overflow);
             _isFull = false;
         }
     }

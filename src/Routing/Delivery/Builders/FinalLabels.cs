@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Builders;
 
@@ -13,16 +14,19 @@ internal readonly record struct FinalLabels(LabelSet Visible, string Tenant)
     /// <param name="labels">Labels from the last component.</param>
     /// <param name="external">Added when an entry does not have them.</param>
     /// <param name="sets">The node's table of label sets.</param>
-    public static FinalLabels Of(LabelSet labels, IReadOnlyList<Label> external, LabelSets sets)
+    public static FinalLabels Of(LabelSet labels, IReadOnlyList<Label> external, TenantChoice choice, LabelSets sets)
     {
         var merged = Merge(labels, external, sets);
-        merged.TryGet(TenantLabel, out var tenant);
         // Hidden labels are removed first: equal streams must be one object and go to one partition.
         var visible = merged;
         foreach (var (name, _) in merged.Labels)
             if (name.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal)) visible = sets.Without(visible, name);
-        return new FinalLabels(visible, tenant);
+        return new FinalLabels(visible, GetTenant(merged, choice));
     }
+
+    /// <param name="labels">With the external labels.</param>
+    public static string GetTenant(LabelSet labels, TenantChoice choice) =>
+        labels.TryGet(TenantLabel, out var own) && own.Length > 0 ? own : choice.Choose(labels);
 
     /// <summary>Adds external labels as Promtail and Prometheus do: existing labels win.</summary>
     public static LabelSet Merge(LabelSet labels, IReadOnlyList<Label> external, LabelSets sets)

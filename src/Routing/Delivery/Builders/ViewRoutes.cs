@@ -114,9 +114,9 @@ internal sealed class ViewRoutes(
     {
         var sets = destination.Labels;
         var merged = FinalLabels.Merge(labels, settings.ExternalLabels, sets);
-        merged.TryGet(FinalLabels.TenantLabel, out var tenant);
-        var isRefused = !destination.Tenants.TryUse(tenant, settings.TenantsMax);
-        if (isRefused) tenant = "";
+        var tenant = FinalLabels.GetTenant(merged, settings.TenantChoice);
+        var isRefused = !destination.Tenants.TryUse(tenant, settings);
+        if (isRefused) tenant = destination.Tenants.GetOverflowTenant(settings);
         // Other hidden labels stay: __name__ is one of them, and Mimir uses __replica__.
         var visible = view.View.Rules.Apply(sets.Without(merged, FinalLabels.TenantLabel), sets);
         if (visible is not { Count: > 0 }) return new Route(labels, Dropped, isRefused);

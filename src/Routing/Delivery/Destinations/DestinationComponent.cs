@@ -4,7 +4,6 @@ using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -23,8 +22,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     where TOptions : class
     where TEndpoint : class, IEndpointOptions
 {
-    // Presence takes some seconds after a start: one look that finds no writer means nothing.
-    private const int UndefinedLooksMin = 2;
+    // Presence takes some seconds after a start: a short time without a writer means nothing.
+    private static readonly TimeSpan UndefinedMin = TimeSpan.FromSeconds(5);
 
     /// <summary>A lane that is throttled for longer is shown.</summary>
     private static readonly TimeSpan LagMax = TimeSpan.FromMinutes(5);
@@ -33,8 +32,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
     private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
-    private readonly List<(TEndpoint Options, EndpointSettings Settings)> _endpoints = [];
-    private int _undefinedLooks;
+    private readonly List<OpenEndpoint> _endpoints = [];
+    private long? _undefinedSince;
 
     protected NodeDelivery Delivery { get; } = delivery;
 
@@ -44,8 +43,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private protected bool RemembersNames { get; set; } = true;
 
     private protected virtual string TooManyTenants =>
-        "it has as many tenants as max_tenants allows: entries of further ones go to the endpoint's own tenant; "
-        + "see which lines choose them (stage.tenant), or raise max_tenants";
+        "it has as many tenants as max_tenants allows: entries of further ones go to the default tenant, or with "
+        + "tenant entries or tenant_label to dead letters; check stage.tenant and tenant_label, or raise max_tenants";
 
     /// <summary>What is sent here goes to writers of a cluster, which have the endpoints.</summary>
     protected bool IsInCluster => isUndefined is not null;
@@ -56,21 +55,33 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     /// <summary>The lanes of the component.</summary>
     public override object? Status => Lanes.ToList();
 
+    internal ISettingFiles Files { get; init; } = new NoSettingFiles();
+
+    private TenantDirectory Tenants =>
+        field ??= new(Files, new TenantRetries(Files, () => Lanes, Delivery.Pauses), PublishAsync, Time);
+
     private IEnumerable<LaneStatus> Lanes =>
         Delivery.Lanes.Concat(writers?.Lanes ?? []).Where(lane => lane.Lane.Destination == Id);
 
     /// <summary>Endpoints that let nobody read are asked again at once.</summary>
     public override void Reloaded()
     {
-        foreach (var (_, settings) in _endpoints) settings.Lookup?.TurnOn();
+        foreach (var (_, settings, _) in _endpoints)
+        {
+            settings.Lookup?.TurnOn();
+            foreach (var tenant in settings.Tenants?.Current.Entries.Values ?? []) tenant.Lookup?.TurnOn();
+        }
     }
 
-    public override async Task RunAsync(CancellationToken cancel)
+    public override Task RunAsync(CancellationToken cancel)
     {
-        for (var said = ""; ; await Task.Delay(CommonPeriod.Rest(HealthEvery, Time), Time, cancel))
+        var said = "";
+        return Tenants.RunAsync(HealthEvery, ReportHealth, cancel);
+
+        void ReportHealth()
         {
             var (state, message) = Look();
-            if (message == said) continue;
+            if (message == said) return;
             said = message;
             Host.Report(state, message);
         }
@@ -80,7 +91,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     {
         if (writers is not null) await writers.RemoveAsync(Id, CancellationToken.None);
         await Delivery.RemoveAsync(Id, CancellationToken.None);
-        foreach (var (_, settings) in _endpoints) Close(settings);
+        foreach (var (_, settings, _) in _endpoints) Close(settings);
         _endpoints.Clear();
         await base.DisposeAsync();
     }
@@ -92,15 +103,17 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     protected async ValueTask ApplyAsync(
         IReadOnlyList<TEndpoint> all, Func<IReadOnlyList<EndpointSettings>, DestinationSettings> settingsOf)
     {
+        if (all.Any(endpoint => SplitTenants(endpoint).Tenants.Others == OtherTenants.Skip))
+            RejectOverBroker("other_tenants = \"skip\"");
         var before = _endpoints.ToArray();
         var endpoints = all.Select(endpoint =>
         {
             var former = RemembersNames ? _history.FormerNamesOf(endpoint, all) : [];
-            var known = before.FirstOrDefault(one => one.Options.Url == endpoint.Url
-                && OptionEquality.AreEqual(one.Options, endpoint) && one.Settings.FormerNames.SequenceEqual(former));
-            var host = HttpAddress.Parse(endpoint.Url).Authority;
-            return (Options: endpoint, Settings: known.Settings
-                ?? Open(endpoint, EndpointName.Of(endpoint), host) with { FormerNames = former });
+            var (shared, tenants) = SplitTenants(endpoint);
+            return before.FirstOrDefault(one => one.Options.Url == endpoint.Url
+                    && OptionEquality.AreEqual(one.Options, shared) && one.Settings.FormerNames.SequenceEqual(former)
+                    && (one.Tenants is not null) == tenants.IsSelective)
+                ?? Open(shared, former, tenants.IsSelective);
         }).ToArray();
 
         var settings = settingsOf([.. endpoints.Select(one => one.Settings)]);
@@ -113,11 +126,14 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             };
         }
 
-        await Delivery.ApplyAsync(Id, settings);
-        if (writers is not null) await writers.ApplyAsync(Id, settings);
+        await Tenants.ApplyAsync(settings,
+        [
+            .. endpoints.Zip(all).Where(one => one.First.Tenants is not null)
+                .Select(one => (one.First.Tenants!, SplitTenants(one.Second).Tenants)),
+        ]);
         _endpoints.Clear();
         _endpoints.AddRange(endpoints);
-        foreach (var (_, former) in before)
+        foreach (var (_, former, _) in before)
             if (!endpoints.Any(one => ReferenceEquals(one.Settings, former))) Close(former);
     }
 
@@ -132,8 +148,32 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             $"{option} is not supported over RabbitMQ; remove it, or use a fleet of writers (`weir cluster create`)");
     }
 
+    /// <summary>Separates the tenant entries, which can change without restarting the endpoint's writers.</summary>
+    private protected virtual (TEndpoint Shared, EndpointTenantOptions Tenants) SplitTenants(TEndpoint endpoint) =>
+        (endpoint, EndpointTenantOptions.None);
+
+    /// <returns>The clients for a tenant's pushes and queries; null where it uses the endpoint's.</returns>
+    private protected virtual (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
+        TEndpoint endpoint, TenantOptions tenant) => default;
+
+    private OpenEndpoint Open(TEndpoint endpoint, IReadOnlyList<string> formerNames, bool isSelective)
+    {
+        var host = HttpAddress.Parse(endpoint.Url).Authority;
+        var settings = Open(endpoint, EndpointName.Of(endpoint), host) with { FormerNames = formerNames };
+        if (!isSelective) return new OpenEndpoint(endpoint, settings, null);
+        var tenants = new EndpointTenants(settings, tenant => CreateClients(endpoint, tenant));
+        return new OpenEndpoint(endpoint, tenants.Endpoint, tenants);
+    }
+
+    private async ValueTask PublishAsync(DestinationSettings settings)
+    {
+        await Delivery.ApplyAsync(Id, settings);
+        if (writers is not null) await writers.ApplyAsync(Id, settings);
+    }
+
     private static void Close(EndpointSettings settings)
     {
+        settings.Tenants?.Clear();
         settings.Client.Dispose();
         settings.Lookup?.Query.Dispose();
     }
@@ -144,6 +184,14 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         {
             return (HealthState.Degraded, "it has no endpoint, so what comes here is dropped and counted, and the "
                 + "other destinations of its sources go on; give it one, or take it out of forward_to");
+        }
+
+        // A host may share the writers' configuration without having their files.
+        if (Tenants.BrokenFile is { } file && (IsClusterWriter || !IsInCluster))
+        {
+            return file.Tenants is null
+                ? (HealthState.Unhealthy, $"tenants_file {file.Problem}; fix the file: its tenants wait in the spool")
+                : (HealthState.Degraded, $"tenants_file {file.Problem}; fix the file: its last valid version is used");
         }
 
         if (Trouble() is { } trouble) return (HealthState.Unhealthy, trouble);
@@ -176,8 +224,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
                 + "let this node join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost";
         }
 
-        _undefinedLooks = isUndefined?.Invoke(Id) ?? false ? _undefinedLooks + 1 : 0;
-        if (_undefinedLooks >= UndefinedLooksMin)
+        _undefinedSince = isUndefined?.Invoke(Id) ?? false ? _undefinedSince ?? Time.GetTimestamp() : null;
+        if (_undefinedSince is { } since && Time.GetElapsedTime(since) >= UndefinedMin)
         {
             return "no live writer of the cluster has endpoints for this destination, so its fragments wait; start a "
                 + "writer whose configuration gives it some; nothing is lost";
@@ -206,4 +254,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             $"{lane.LastRefusal}: weir deadletters lists them with the answers",
         _ => null,
     };
+
+    /// <param name="Options">Without the tenant entries.</param>
+    private sealed record OpenEndpoint(TEndpoint Options, EndpointSettings Settings, EndpointTenants? Tenants);
 }

@@ -10,14 +10,17 @@ internal static class EndpointAccount
 {
     /// <summary>Hashes tenant and account, without the address of the server.</summary>
     public static long Hash(
-        IEndpointOptions endpoint, IReadOnlyDictionary<string, string> headers, HttpClientOptions http)
+        IEndpointOptions endpoint, IReadOnlyDictionary<string, string> headers, HttpClientOptions http,
+        EndpointTenantOptions tenants)
     {
         var url = HttpAddress.Parse(endpoint.Url);
         // With AWS and Azure, the URL names the workspace, so another URL is another account.
         var workspace = http is { SigV4: null, AzureAd: null } ? "" : endpoint.Url;
         var scope = string.Join(
             '\n', endpoint.TenantId, url.UserInfo.Split(':')[0], url.Query, http.Tls?.CertificatePem, workspace);
-        return Hash(scope, headers, http);
+        var accounts = tenants.Entries.Select(tenant => Hash(
+            tenant.Id + tenant.Credentials.Tls?.CertificatePem, headers, tenant.Credentials.ApplyTo(http)));
+        return Hash(scope + tenants.File + string.Join('\n', accounts.Order()), headers, http);
     }
 
     /// <summary>A password that comes with a user is left out: it changes more often. Spools store the

@@ -18,6 +18,7 @@ public sealed record LookupAddress(
     /// <returns>Null when it is not to be asked, or nothing says where.</returns>
     public static LookupAddress? Of(EndpointOptions endpoint)
     {
+        if (endpoint.TenantLookup is { } ofTenant) return ofTenant;
         var options = endpoint.Reconcile;
         var push = HttpAddress.Parse(endpoint.Url);
         if (options.Enabled == ReconcileMode.Never || UrlOf(options, push) is not { } url) return null;

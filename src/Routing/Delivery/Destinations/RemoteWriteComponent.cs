@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -19,7 +20,15 @@ public sealed class RemoteWriteComponent(
 
     protected override async ValueTask ApplyAsync(RemoteWriteOptions options, CancellationToken cancel)
     {
-        if (IsInCluster && options.Endpoints.Select(endpoint => endpoint.View).Distinct().Count() > 1)
+        var viewsDiffer = options.Endpoints.Select(endpoint => endpoint.View).Distinct().Count() > 1;
+        if (viewsDiffer && options.Endpoints.Any(endpoint => endpoint.Tenants.Others == OtherTenants.Skip))
+        {
+            throw new ComponentException(
+                "other_tenants = \"skip\" requires that all endpoints get the same samples; give them equal "
+                + "write_relabel_config, metadata_config, send_exemplars and send_native_histograms");
+        }
+
+        if (IsInCluster && viewsDiffer)
         {
             throw new ComponentException(
                 "in a cluster all endpoints of a prometheus.remote_write get the same samples: give each a component "
@@ -41,7 +50,23 @@ public sealed class RemoteWriteComponent(
     }
 
     private protected override long? GetAccount(RemoteWriteEndpointOptions endpoint) =>
-        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Client);
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Client, endpoint.Tenants);
+
+    private protected override (RemoteWriteEndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
+        RemoteWriteEndpointOptions endpoint) =>
+        (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);
+
+    private protected override (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
+        RemoteWriteEndpointOptions endpoint, TenantOptions tenant) => (
+        tenant.Credentials.IsEmpty ? null : new LazyClient<IPushClient>(() => open(endpoint with
+        {
+            Url = TenantCredentialOptions.RemoveUser(HttpAddress.Parse(endpoint.Url)).AbsoluteUri,
+            Headers = new Dictionary<string, string>(),
+            Http = tenant.Credentials.ApplyTo(endpoint.Http),
+            SigV4 = null,
+            AzureAd = null,
+        })),
+        null);
 
     protected override EndpointSettings Open(RemoteWriteEndpointOptions endpoint, string name, string host) => new()
     {
@@ -67,6 +92,8 @@ public sealed class RemoteWriteComponent(
         var settings = new DestinationSettings
         {
             Endpoints = endpoints,
+            TenantChoice = new TenantChoice(options.TenantLabel, options.TenantId),
+            TenantsMax = options.MaxTenants,
             ExternalLabels = [.. options.ExternalLabels.Select(pair => new Label(pair.Key, pair.Value))],
         };
         return endpoints.Count == 0 ? settings : settings with

@@ -17,6 +17,22 @@ public sealed record RemoteWriteOptions : IValidated
     [Argument("external_labels")]
     public IReadOnlyDictionary<string, string> ExternalLabels { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Label whose value is the tenant of series that have none. The label is kept. In a fleet, set it on the
+    /// hosts.</summary>
+    [Argument("tenant_label")]
+    public string TenantLabel { get; init; } = "";
+
+    /// <summary>Tenant of series that have none and lack <c>tenant_label</c>. It overrides the endpoint's tenant. In a
+    /// fleet, set it on the hosts.</summary>
+    [Argument("tenant_id")]
+    public string TenantId { get; init; } = "";
+
+    /// <summary>Most tenants at the same time. Samples of further tenants go to the default tenant, or become dead
+    /// letters if tenant entries or <c>tenant_label</c> are used.</summary>
+    [Argument("max_tenants")]
+    [Range(Min = "1", Max = "100000")]
+    public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
+
     /// <summary>A server that gets the samples.</summary>
     [Block("endpoint")]
     public IReadOnlyList<RemoteWriteEndpointOptions> Endpoints { get; init; } = [];
@@ -28,6 +44,9 @@ public sealed record RemoteWriteOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        TenantOptions.CheckId("tenant_id", TenantId, problems);
+        foreach (var endpoint in Endpoints.Where(one => one.Tenants.IsSelective || TenantLabel + TenantId != ""))
+            TenantCredentialOptions.CheckTenantHeader(endpoint.Http, problems);
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var endpoint in Endpoints)
         {
@@ -100,6 +119,10 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Block("queue_config")]
     public RemoteWriteQueueOptions Queue { get; init; } = new();
 
+    /// <summary>Tenants with their own credentials.</summary>
+    [Inline]
+    public EndpointTenantOptions Tenants { get; init; } = new();
+
     /// <summary>Limits for each tenant, over all nodes of a cluster, in bytes before compression.</summary>
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
@@ -154,6 +177,8 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
         if (hasOther && (SigV4 is not null || AzureAd is not null))
             problems.Add(SigV4 is not null ? "sigv4" : "azuread", "only one way to authenticate may be given",
                 "remove the other one");
+        if (Tenants.Entries.Any(tenant => tenant.Reconcile is not null))
+            problems.Warn("tenant", "reconcile has no effect, because remote write has no lookups", "remove the block");
         if (GoogleIam is not null)
             problems.Add("google_iam", "Weir does not get tokens of Google yet", "put a proxy that does before it");
     }

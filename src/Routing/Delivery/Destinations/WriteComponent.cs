@@ -1,4 +1,6 @@
+using System.Collections.ObjectModel;
 using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
@@ -30,7 +32,31 @@ public sealed class WriteComponent(
     }
 
     private protected override long? GetAccount(EndpointOptions endpoint) =>
-        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http);
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, endpoint.Tenants);
+
+    private protected override (EndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
+        EndpointOptions endpoint) =>
+        (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);
+
+    private protected override (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
+        EndpointOptions endpoint, TenantOptions tenant)
+    {
+        var noHeaders = ReadOnlyDictionary<string, string>.Empty;
+        var address = tenant.QueryCredentials is { } credentials && LookupAddress.Of(endpoint) is { } shared
+            ? new LookupAddress(
+                TenantCredentialOptions.RemoveUser(shared.Url), credentials.ApplyTo(shared.Http), noHeaders,
+                shared.SharesServer)
+            : null;
+        return (
+            tenant.Credentials.IsEmpty ? null : new LazyClient<IPushClient>(() => open(endpoint with
+            {
+                Url = TenantCredentialOptions.RemoveUser(HttpAddress.Parse(endpoint.Url)).AbsoluteUri,
+                Headers = noHeaders,
+                Http = tenant.Credentials.ApplyTo(endpoint.Http),
+                TenantLookup = address,
+            })),
+            address is null ? null : new LazyClient<ILogQuery>(() => openQuery(endpoint, address)));
+    }
 
     protected override EndpointSettings Open(EndpointOptions endpoint, string name, string host) => new()
     {
@@ -61,6 +87,7 @@ public sealed class WriteComponent(
         {
             Endpoints = endpoints,
             ExternalLabels = labels,
+            TenantChoice = new TenantChoice(options.TenantLabel, options.TenantId),
             StreamsMax = options.MaxStreams,
             TenantsMax = options.MaxTenants,
             CardinalityGuard = options.CardinalityGuard,

@@ -16,14 +16,24 @@ public sealed record WriteOptions : IValidated
     [Argument("external_labels")]
     public IReadOnlyDictionary<string, string> ExternalLabels { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Label whose value is the tenant of entries that have none. The label is kept. In a fleet, set it on the
+    /// hosts.</summary>
+    [Argument("tenant_label")]
+    public string TenantLabel { get; init; } = "";
+
+    /// <summary>Tenant of entries that have none and lack <c>tenant_label</c>. It overrides the endpoint's tenant. In a
+    /// fleet, set it on the hosts.</summary>
+    [Argument("tenant_id")]
+    public string TenantId { get; init; } = "";
+
     /// <summary>Most streams in one fragment. Entries of further streams are dropped and
     /// counted. 0: no limit.</summary>
     [Argument("max_streams")]
     [Range(Min = "0")]
     public int MaxStreams { get; init; }
 
-    /// <summary>Most tenants at the same time. Entries of further tenants go to the endpoint's own tenant. It limits
-    /// the memory that lines with many tenant names can use.</summary>
+    /// <summary>Most tenants at the same time. Entries of further tenants go to the default tenant, or become dead
+    /// letters if tenant entries or <c>tenant_label</c> are used. It limits the memory for tenants.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
@@ -43,6 +53,9 @@ public sealed record WriteOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        TenantOptions.CheckId("tenant_id", TenantId, problems);
+        foreach (var endpoint in Endpoints.Where(one => one.Tenants.IsSelective || TenantLabel + TenantId != ""))
+            TenantCredentialOptions.CheckTenantHeader(endpoint.Http, problems);
         for (var i = 0; i < Endpoints.Count; i++)
             for (var j = 0; j < i; j++)
                 Compare(Endpoints[j], Endpoints[i], problems);
@@ -137,6 +150,10 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Block("reconcile")]
     public ReconcileOptions Reconcile { get; init; } = new();
 
+    /// <summary>Tenants with their own credentials.</summary>
+    [Inline]
+    public EndpointTenantOptions Tenants { get; init; } = new();
+
     /// <summary>Limits for each tenant, over all nodes of a cluster.</summary>
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
@@ -144,6 +161,9 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <summary>Limits the backlog of this endpoint, so that its outage does not stop the others.</summary>
     [Block("backlog")]
     public BacklogOptions? Backlog { get; init; }
+
+    /// <summary>Set in the copy that is made for one tenant: the address and credentials of its queries.</summary>
+    internal LookupAddress? TenantLookup { get; init; }
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)

@@ -60,6 +60,19 @@ public sealed record EndpointSettings
     public TenantLimits? TenantLimits { get; init; }
 
     internal BacklogLimit Backlog { get; init; }
+
+    /// <summary>Null: all tenants are sent with the endpoint's own credentials.</summary>
+    internal TenantTable? Tenants { get; init; }
+
+    /// <summary>The tenant that the data of a lane is pushed for.</summary>
+    internal string ResolveTenant(string tenant) => tenant.Length > 0 ? tenant : TenantId;
+
+    internal TenantRule GetRule(string tenant) => Tenants?.Current.GetRule(ResolveTenant(tenant)) ?? TenantRule.Send;
+
+    internal TenantLimits? GetLimits(string tenant) => Tenants?.Find(ResolveTenant(tenant))?.Limits ?? TenantLimits;
+
+    /// <summary>A tenant with an entry has its own lookup, so that a denied query affects no other tenant.</summary>
+    internal EndpointLookup? GetLookup(string tenant) => Tenants?.Find(ResolveTenant(tenant))?.Lookup ?? Lookup;
 }
 
 /// <summary>What a destination does with entries on the way to its endpoints.</summary>
@@ -77,6 +90,8 @@ public sealed record DestinationSettings
 
     /// <summary>By the name of an endpoint that was replaced: the endpoint that inherits its backlog.</summary>
     internal IReadOnlyDictionary<string, string> Successors { get; init; } = new Dictionary<string, string>();
+
+    internal TenantChoice TenantChoice { get; init; } = TenantChoice.None;
 
     internal TenantRouting GetTenants(string endpoint) => Tenants.GetValueOrDefault(endpoint, TenantRouting.SendAll);
 
@@ -96,8 +111,7 @@ public sealed record DestinationSettings
     /// <summary>How many values a label may take; null: labels are not counted.</summary>
     public CardinalityOptions? CardinalityGuard { get; init; }
 
-    /// <summary>Tenants that may have something here at a time. Entries of further ones go on as those that name none.
-    /// </summary>
+    /// <summary>Tenants that may have something here at a time.</summary>
     public int TenantsMax { get; init; } = 10_000;
 
     /// <summary>Bytes of batches that wait for the fragment builders.</summary>

@@ -30,7 +30,7 @@ public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isIn
     public bool SharesServer => sharesServer;
 
     /// <summary>Bounds the lookups of all lanes of the endpoint; those of another one do not wait for it.</summary>
-    internal ByteGate Gate { get; } = new(PushBytesMax, LookupsMax);
+    internal ByteGate Gate { get; private init; } = new(PushBytesMax, LookupsMax);
 
     public bool IsOn => OffFor == TimeSpan.Zero;
 
@@ -44,6 +44,9 @@ public sealed class EndpointLookup(ILogQuery query, bool sharesServer, bool isIn
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
+
+    /// <summary>Creates a lookup that shares this one's limits, and is turned off and on by itself.</summary>
+    internal EndpointLookup Fork(ILogQuery client) => new(client, sharesServer, isInsisted, time) { Gate = Gate };
 
     /// <summary>The endpoint let nobody read: it is left alone for <see cref="AskAgainAfter"/>.</summary>
     /// <returns>Whether it was turned off by this.</returns>

@@ -98,8 +98,8 @@ internal sealed class LaneEvents(NodeEvents node)
         if (counted.Value == 0)
         {
             node.Log.Write(LogSeverity.Warn, destination,
-                "there are more tenants than max_tenants allows: entries of further ones go to the endpoint's own "
-                + "tenant, with theirs as structured metadata tenant_id",
+                "there are more tenants than max_tenants allows: entries of further ones go to the default tenant, or "
+                + "with tenant entries or tenant_label to dead letters; structured metadata tenant_id names theirs",
                 new LogField("max_tenants", tenantsMax));
         }
 

@@ -1,6 +1,7 @@
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>One endpoint and tenant on this node: a bucket of bytes that fills at its share of the rate.</summary>
+/// <summary>One endpoint and tenant on this node: a bucket of bytes that fills at its share of the rate. It also
+/// holds the pushes of a tenant that the endpoint has no entry for.</summary>
 internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IPushGate
 {
     // Who serves a tenant changes with presence, every two seconds: asking at each push would find nothing new.
@@ -14,6 +15,9 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     // What is due changes with the number of writers: nobody waits for longer without looking again.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
+    // Only a fallback: a held lane is woken when its tenant is added.
+    private static readonly TimeSpan HoldWait = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private TenantLimits? _limits;
     private double _tokens;
@@ -25,34 +29,23 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     /// <summary>The tenant that the endpoint is told.</summary>
     public string PushedAs { get; set; } = "";
 
-    /// <summary>Those of the configuration.</summary>
-    public TenantLimits? Limits
-    {
-        get;
-        set
-        {
-            field = value;
-            Apply(Decided ?? value);
-        }
-    }
+    public string LaneId { get; set; } = "";
 
-    /// <summary>Those of an operator. They go first.</summary>
-    public TenantLimits? Decided
-    {
-        get;
-        set
-        {
-            field = value;
-            Apply(value ?? Limits);
-        }
-    }
+    /// <summary>Has the configured limits and the tenant entries.</summary>
+    public EndpointSettings? Endpoint { get; set; }
+
+    /// <summary>Limits set by an operator. They override the configuration.</summary>
+    public TenantLimits? Decided { get; set; }
 
     public bool IsOpen => true;
 
     public PushTurn Enter(int lineBytes)
     {
+        if (Endpoint?.Tenants?.Current is { } tenants && tenants.GetRule(PushedAs) != TenantRule.Send)
+            return new PushTurn(HoldWait, LaneState.Misconfigured, tenants.DescribeHold(PushedAs, LaneId));
         lock (_gate)
         {
+            Apply(Decided ?? Endpoint?.GetLimits(PushedAs));
             if (_limits is not null)
             {
                 Count();
@@ -75,13 +68,10 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
 
     private void Apply(TenantLimits? limits)
     {
-        lock (_gate)
-        {
-            if (_limits == limits) return;
-            _limits = limits;
-            _tokens = limits?.BurstBytes ?? 0;
-            _filledAt = time.GetTimestamp();
-        }
+        if (_limits == limits) return;
+        _limits = limits;
+        _tokens = limits?.BurstBytes ?? 0;
+        _filledAt = time.GetTimestamp();
     }
 
     private void Count()

@@ -43,9 +43,9 @@ public sealed class TenantGates
         var gate = GateOf((lane.Destination, lane.Endpoint, lane.Tenant));
         lock (_gate)
         {
-            gate.PushedAs = lane.Tenant.Length > 0 ? lane.Tenant : endpoint.TenantId;
+            gate.PushedAs = endpoint.ResolveTenant(lane.Tenant);
             gate.Decided = _decided.GetValueOrDefault(gate.PushedAs);
-            gate.Limits = endpoint.TenantLimits;
+            (gate.Endpoint, gate.LaneId) = (endpoint, LanePauses.IdOf(lane));
         }
 
         return gate;

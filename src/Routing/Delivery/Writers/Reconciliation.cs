@@ -76,7 +76,6 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
     // How Loki refuses a page: "limit > max_entries_limit_per_query (5000 > 1000)".
     private const string LimitRefusal = "limit > max_entries_limit";
 
-    private readonly EndpointLookup? _lookup = endpoint.Lookup;
     private readonly LookupMetrics _metrics =
         context.LookupEvents.LookupMetricsOf(lane.Destination, endpoint.Host, tenant);
 
@@ -86,17 +85,19 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
 
     private int _pageEntriesMax = PageEntriesMax;
 
-    public bool IsOn => _lookup is { IsOn: true };
+    public bool IsOn => Access is { IsOn: true } && endpoint.GetRule(tenant) == TenantRule.Send;
 
     /// <summary>How long the endpoint, which let nobody read, is not asked yet; zero while it is.</summary>
-    public TimeSpan OffFor => _lookup?.OffFor ?? TimeSpan.Zero;
+    public TimeSpan OffFor => Access?.OffFor ?? TimeSpan.Zero;
+
+    private EndpointLookup? Access => endpoint.GetLookup(tenant);
 
     /// <summary>Looks up the entries of a push. Waits while too many others are looked up.</summary>
     public async ValueTask<Lookup> FindAsync(PushBody push, CancellationToken cancel)
     {
         var charge = push.Facts.UncompressedLength;
         if (charge > PushBytesMax) return Conclude(new Lookup(LookupOutcome.SkippedOverLimit), push, 0);
-        await _lookup!.Gate.EnterAsync(charge, cancel);
+        await Access!.Gate.EnterAsync(charge, cancel);
         try
         {
             if (!DoubtfulEntries.TryRead(push, out var entries))
@@ -106,14 +107,14 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
         }
         finally
         {
-            _lookup.Gate.Exit(charge);
+            Access!.Gate.Exit(charge);
         }
     }
 
     /// <summary>Leaves an endpoint alone for a while that takes pushes and has no route for queries.</summary>
     public void TurnOff(in Lookup lookup)
     {
-        if (_lookup!.TurnOff())
+        if (Access!.TurnOff())
             context.LookupEvents.PushLookedUp(lane, lookup with { Outcome = LookupOutcome.Refused }, 0, 0, isOff: true);
     }
 
@@ -132,7 +133,7 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
                 if (queries-- == 0) return new Lookup(LookupOutcome.SkippedOverLimit);
                 _metrics.Queries.Increment();
                 var limit = Math.Min(wanted, _pageEntriesMax);
-                var answer = await _lookup!.Query.QueryAsync(
+                var answer = await Access!.Query.QueryAsync(
                     new LogPageQuery(selector, from, to, limit, bytes), tenant, cancel);
                 if (AllowedEntries(answer) is { } allowed && allowed < limit)
                 {
@@ -218,10 +219,10 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
         {
             _metrics.Entries("found").Add((long)found);
             _metrics.Entries("missing").Add((long)(push.Facts.Entries - found));
-            _lookup!.TurnOn();
+            Access!.TurnOn();
         }
 
-        var isOff = lookup.Outcome == LookupOutcome.Refused && _lookup!.TurnOff();
+        var isOff = lookup.Outcome == LookupOutcome.Refused && Access!.TurnOff();
         context.LookupEvents.PushLookedUp(lane, lookup, push.Facts.Entries, found, isOff);
         return lookup;
     }

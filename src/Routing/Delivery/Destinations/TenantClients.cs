@@ -1,0 +1,60 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>Sends each push with the client of its tenant. Tenants share no connection and no token.</summary>
+/// <param name="endpoint">Has the endpoint's own credentials.</param>
+internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint) : IPushClient
+{
+    public ValueTask<PushAnswer> PushAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, CancellationToken cancel,
+        Func<bool>? mayLeave = null) => SendAsync(tenant, client => client.PushAsync(body, tenant, cancel, mayLeave));
+
+    public ValueTask<PushAnswer> PushAgainAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> body, string tenant, int attempts, CancellationToken cancel,
+        Func<bool>? mayLeave = null) =>
+        SendAsync(tenant, client => client.PushAgainAsync(body, tenant, attempts, cancel, mayLeave));
+
+    public void Dispose() => endpoint.Dispose();
+
+    private async ValueTask<PushAnswer> SendAsync(string tenant, Func<IPushClient, ValueTask<PushAnswer>> push)
+    {
+        var list = tenants.Current;
+        // The lane's gate has checked this, but the tenant may have been removed since.
+        if (list.GetRule(tenant) != TenantRule.Send) return new(PushOutcome.NotSent, 0, default, TenantList.NoEntry);
+        try
+        {
+            var own = list.Entries.GetValueOrDefault(tenant)?.Push;
+            return await (own is null ? push(endpoint) : own.UseAsync(push));
+        }
+        catch (ComponentException unreadable)
+        {
+            return new(PushOutcome.NotSent, 0, default, unreadable.Message);
+        }
+    }
+}
+
+/// <summary>Sends each query with the client of its tenant.</summary>
+/// <param name="endpoint">Has the endpoint's own credentials.</param>
+internal sealed class TenantQueryClient(TenantTable tenants, ILogQuery endpoint) : ILogQuery
+{
+    public async ValueTask<QueryAnswer> QueryAsync(LogPageQuery query, string tenant, CancellationToken cancel)
+    {
+        var list = tenants.Current;
+        if (list.GetRule(tenant) != TenantRule.Send) return new(QueryOutcome.Failed, 0, TenantList.NoEntry, default);
+        try
+        {
+            return await (list.Entries.GetValueOrDefault(tenant)?.Query is { } own
+                ? own.UseAsync(client => client.QueryAsync(query, tenant, cancel))
+                : endpoint.QueryAsync(query, tenant, cancel));
+        }
+        catch (ComponentException unreadable)
+        {
+            return new(QueryOutcome.Failed, 0, unreadable.Message, default);
+        }
+    }
+
+    public void Dispose() => endpoint.Dispose();
+}

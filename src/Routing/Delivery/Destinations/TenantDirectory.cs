@@ -1,0 +1,91 @@
+using System.Diagnostics.CodeAnalysis;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>Keeps the tenants of a destination's endpoints current, through reloads and changes of their
+/// files.</summary>
+/// <param name="publish">Applies the destination's settings. Calls never overlap.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never created")]
+internal sealed class TenantDirectory(
+    ISettingFiles files, TenantRetries retries, Func<DestinationSettings, ValueTask> publish, TimeProvider time)
+{
+    /// <summary>Limits how often the events of a busy folder cause the files to be read.</summary>
+    private static readonly TimeSpan ReadGap = TimeSpan.FromMilliseconds(500);
+
+    private readonly SemaphoreSlim _updating = new(1);
+    private readonly Signal _changed = new();
+    private volatile Dictionary<string, TenantsFile> _files = [];
+    private IReadOnlyList<EndpointTenants> _endpoints = [];
+    private DestinationSettings _settings = new();
+
+    /// <summary>The first file whose current contents are not in force; null if there is none.</summary>
+    public TenantsFile? BrokenFile => _files.Values.FirstOrDefault(file => file.Problem.Length > 0);
+
+    /// <summary>Loads the tenants of new settings, and publishes both.</summary>
+    public async ValueTask ApplyAsync(
+        DestinationSettings settings, IReadOnlyList<(EndpointTenants Tenants, EndpointTenantOptions Options)> endpoints)
+    {
+        await _updating.WaitAsync();
+        try
+        {
+            foreach (var (tenants, options) in endpoints) tenants.Options = options;
+            (_settings, _endpoints) = (settings, [.. endpoints.Select(one => one.Tenants)]);
+            _files = endpoints.Select(one => one.Options.File).Where(path => path.Length > 0).Distinct().ToDictionary(
+                path => path, path => _files.GetValueOrDefault(path) ?? new TenantsFile(path, files, time));
+            await ReadFilesAsync(CancellationToken.None);
+            await PublishAsync();
+        }
+        finally
+        {
+            _updating.Release();
+        }
+
+        if (endpoints.Count > 0) _changed.Set();
+    }
+
+    /// <summary>Follows the files until it is cancelled.</summary>
+    /// <param name="period">Longest time between two rounds.</param>
+    /// <param name="refreshed">Called after each round.</param>
+    public async Task RunAsync(TimeSpan period, Action refreshed, CancellationToken cancel)
+    {
+        while (true)
+        {
+            // A new watch each round: a file that was replaced by a rename is another inode.
+            using var watch = _files is { Count: > 0 } watched ? files.Watch(watched.Keys, _changed.Set) : null;
+            await RefreshAsync(cancel);
+            refreshed();
+            var wait = retries.IsPolling ? TenantRetries.PollEvery : CommonPeriod.Rest(period, time);
+            if (await _changed.WaitAsync(wait, time, cancel)) await Task.Delay(ReadGap, time, cancel);
+        }
+    }
+
+    private async ValueTask RefreshAsync(CancellationToken cancel)
+    {
+        await _updating.WaitAsync(cancel);
+        try
+        {
+            if (await ReadFilesAsync(cancel)) await PublishAsync();
+            await retries.RetryChangedAsync(_endpoints, cancel);
+        }
+        finally
+        {
+            _updating.Release();
+        }
+    }
+
+    private async ValueTask<bool> ReadFilesAsync(CancellationToken cancel)
+    {
+        var hasChanged = false;
+        foreach (var file in _files.Values) hasChanged |= await file.ReadAsync(cancel);
+        return hasChanged;
+    }
+
+    private ValueTask PublishAsync() => publish(_settings with
+    {
+        Tenants = _endpoints.ToDictionary(
+            one => one.Endpoint.Name, one => one.Update(_files.GetValueOrDefault(one.Options.File))),
+    });
+}

@@ -1,0 +1,18 @@
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>How a destination chooses the tenant of an entry that has none of its own.</summary>
+/// <param name="Label">The component's <c>tenant_label</c>; "" for none.</param>
+/// <param name="Id">The component's <c>tenant_id</c>; "" leaves the choice to each endpoint.</param>
+internal sealed record TenantChoice(string Label, string Id)
+{
+    /// <summary>Stands in for tenants beyond <c>max_tenants</c>. No header can carry this id, so its entries become
+    /// dead letters, and not even an older writer sends them.</summary>
+    public const string Overflow = "«max_tenants»";
+
+    public static TenantChoice None { get; } = new("", "");
+
+    public string Choose(LabelSet labels) =>
+        Label.Length > 0 && labels.TryGet(Label, out var tenant) && tenant.Length > 0 ? tenant : Id;
+}

@@ -1,0 +1,161 @@
+using Weir.Routing.Delivery.Lanes;
+
+namespace Weir.Node.Tests.Destinations;
+
+/// <summary>Tenants that are held, added, changed and removed while the node runs.</summary>
+public sealed class TenantChangeTests
+{
+    [Fact]
+    public async Task A_tenant_waits_until_it_is_in_the_file_and_again_after_it_is_removed()
+    {
+        await using var rig = await TenantRig.StartAsync();
+        rig.Graph.Write("t.yaml", "tenants: [{id: a, bearer_token: of-a}]");
+        await rig.LoadAsync("""
+            tenant_label = "team"
+            endpoint {
+              url                 = "ADDRESS"
+              tenants_file        = "FOLDER/t.yaml"
+              min_backoff_period  = "1ms"
+              max_backoff_retries = 1
+            }
+            """);
+        rig.Write("a", "b", "none");
+        await rig.AwaitSentAsync(1);
+        await rig.AwaitErrorAsync("b", "no tenant entry for \"b\"; add it");
+        await rig.AwaitErrorAsync("", "without a tenant");
+
+        rig.Graph.Write("t.yaml", "tenants: [{id: b, bearer_token: of-b}]");
+        await rig.AwaitSentAsync(2);
+        rig.Write("a");
+        await rig.AwaitErrorAsync("a", "no tenant entry");
+
+        Assert.Equal(["POST a Bearer of-a", "POST b Bearer of-b"], rig.Requests);
+    }
+
+    [Fact]
+    public async Task All_tenants_wait_for_a_first_valid_file_which_then_outlives_a_broken_one()
+    {
+        const string Body = """
+            tenant_label = "team"
+            endpoint {
+              url           = "ADDRESS"
+              tenants_file  = "FOLDER/t.yaml"
+              other_tenants = "send"
+              batch_wait    = "1ms"
+            }
+            """;
+        await using var rig = await TenantRig.StartAsync();
+        await rig.LoadAsync(Body);
+        rig.Write("a");
+        await rig.AwaitErrorAsync("a", "no such file");
+        rig.Graph.Write("t.yaml", "tenants: [{id: a, bearer_token: of-a}]");
+        await rig.AwaitSentAsync(1);
+
+        rig.Graph.Write("t.yaml", "");
+        await rig.Graph.HealthAsync(TenantRig.Id, "lists no tenants; fix the file: its last valid version");
+        await rig.LoadAsync(Body.Replace("1ms", "2ms"));
+        rig.Write("a");
+        await rig.AwaitSentAsync(2);
+
+        Assert.Equal(["POST a Bearer of-a"], rig.Requests);
+    }
+
+    [Fact]
+    public async Task Corrected_credentials_end_the_backoff_and_interrupt_no_push()
+    {
+        var release = new TaskCompletionSource();
+        await using var rig = await TenantRig.StartAsync(context =>
+        {
+            if (context.Request.Headers.Authorization == "Bearer wrong") context.Response.StatusCode = 401;
+            return context.Request.Headers["X-Scope-OrgID"] == "c" ? release.Task : Task.CompletedTask;
+        });
+        rig.Graph.Write("token", "wrong");
+        await LoadAsync("wrong");
+        rig.Write("a", "b", "c");
+        await rig.AwaitErrorAsync("a", "401");
+        await rig.AwaitErrorAsync("b", "401");
+        await rig.Graph.UntilAsync("the push of c", () => rig.Requests.Length == 3);
+
+        await LoadAsync("right");
+        await rig.AwaitSentAsync(1);
+        rig.Graph.Write("token", "right");
+        await rig.AwaitSentAsync(2);
+        release.SetResult();
+        await rig.AwaitSentAsync(3);
+
+        Assert.Single(rig.Server.Seen, seen => seen.Headers["X-Scope-OrgID"] == "c");
+
+        Task LoadAsync(string token) => rig.LoadAsync($$"""
+            tenant_label = "team"
+            endpoint {
+              url                = "ADDRESS"
+              min_backoff_period = "1h"
+              max_backoff_period = "10h"
+              remote_timeout     = "1h"
+              tenant {
+                id           = "a"
+                bearer_token = "{{token}}"
+              }
+              tenant {
+                id                = "b"
+                bearer_token_file = "FOLDER/token"
+              }
+              tenant {
+                id           = "c"
+                bearer_token = "c-{{token}}"
+              }
+            }
+            """);
+    }
+
+    [Fact]
+    public async Task A_limit_throttles_only_its_tenant()
+    {
+        await using var rig = await TenantRig.StartAsync();
+        await rig.LoadAsync("""
+            tenant_label = "team"
+            endpoint {
+              url        = "ADDRESS"
+              batch_wait = "1ms"
+              tenant {
+                id = "a"
+                tenant_limits { rate = "1B" }
+              }
+              tenant { id = "b" }
+            }
+            """);
+        foreach (var name in "ab") await File.AppendAllLinesAsync($"{rig.Graph.Folder}/{name}.log", [new('x', 9000)]);
+        await rig.AwaitSentAsync(2);
+
+        rig.Write("a", "b");
+        await rig.AwaitSentAsync(3);
+
+        await rig.Graph.UntilAsync(
+            "a is throttled", () => rig.Lanes.Any(lane => lane is { Lane.Tenant: "a", State: LaneState.Throttled }));
+    }
+
+    [Fact]
+    public async Task A_tenant_over_the_maximum_is_not_sent_as_another_and_a_listed_one_is_always_admitted()
+    {
+        await using var rig = await TenantRig.StartAsync();
+        await rig.LoadAsync("""
+            tenant_label = "team"
+            max_tenants  = 1
+            endpoint {
+              url           = "ADDRESS"
+              tenant_id     = "default"
+              other_tenants = "send"
+              tenant { id = "c" }
+            }
+            """);
+        rig.Write("a");
+        await rig.AwaitSentAsync(1);
+
+        rig.Write("b", "c");
+        await rig.AwaitSentAsync(2);
+        await rig.Graph.UntilAsync("the overflow", () => rig.Lanes.Any(
+            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.LastError + lane.LastRefusal != ""));
+
+        Assert.Equal(["POST a url:user", "POST c url:user"], rig.Requests);
+    }
+}

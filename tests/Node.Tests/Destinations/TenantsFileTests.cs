@@ -1,0 +1,56 @@
+using Weir.Routing.Delivery.Destinations;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Destinations;
+
+public sealed class TenantsFileTests
+{
+    private const string Valid = """
+        ---
+        tenants:
+          - id: 007
+            basic_auth: {username: u, password: hunter2}
+            tls_config: {insecure_skip_verify: true}
+            tenant_limits: &small {rate: 1KiB}
+          - id: true
+            headers: {X-Key: hunter2}
+            tenant_limits: *small
+        """;
+
+    [Fact]
+    public void Ids_keep_their_spelling_and_other_values_their_type()
+    {
+        var tenants = TenantsFile.Parse(Valid, out var problem);
+
+        Assert.Equal("", problem);
+        Assert.Equal(["007 1024", "true 1024"], tenants!.Select(one => $"{one.Id} {one.Limits!.Rate.Bytes}"));
+        Assert.True(tenants![0].Credentials.Tls!.InsecureSkipVerify);
+    }
+
+    [Theory]
+    [InlineData("# nothing", "lists no tenants")]
+    [InlineData("tenants: []", "lists no tenants")]
+    [InlineData("shop: {}", "expected only the key \"tenants\"")]
+    [InlineData("- id: a\n- id: a", "two tenants have the id \"a\"")]
+    [InlineData("- id: a\n- bearer_token: hunter2", "tenants[1]: id is missing")]
+    [InlineData("- {id: a, basic_auth: {password: x,hunter2}}", "tenants[0].basic_auth: unknown key, expected")]
+    [InlineData("- id: a\n  bearer_token: hunter2\n  id: b", "duplicate key (line 3)")]
+    [InlineData("- id: a\n---\n- id: b", "second document (line 2)")]
+    public void A_mistake_is_reported_with_its_place_and_without_secrets(string text, string expected)
+    {
+        Assert.Null(TenantsFile.Parse(text, out var problem));
+        Assert.Contains(expected, problem);
+        Assert.DoesNotContain("hunter2", problem);
+    }
+
+    [Fact]
+    public void Damaged_text_gives_tenants_or_a_problem_without_secrets() => Fuzz.Run(1000, random =>
+    {
+        var text = Fuzz.Damage(random, Valid, [",", ":", "\n", "- ", "{", "}", "[", "~", "*", "\"", "<<: ", "  "]);
+
+        var tenants = TenantsFile.Parse(text, out var problem);
+
+        Assert.Equal(tenants is null, problem.Length > 0);
+        Assert.DoesNotContain("hunter2", problem);
+    });
+}
