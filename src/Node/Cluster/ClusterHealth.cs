@@ -50,7 +50,8 @@ internal sealed class ClusterHealth(
             var tenant = first.Tenant.Length > 0 ? $" of tenant {first.Tenant}" : "";
             return StateOf($"lane.{lane.Key}", time.GetUtcNow() - lane.Max(one => one.OldestAge),
                 $"{fragments} fragments{tenant} wait for the endpoint {first.Endpoint} of {first.Destination}, which "
-                + $"is not configured: give it back its name, or weir lanes discard {lane.Key}", HealthState.Degraded);
+                + $"is not configured: restore it, weir lanes move {lane.Key}, or weir lanes discard {lane.Key}",
+                HealthState.Degraded);
         });
 
     private static string Describe(BrokerStatus status, DateTimeOffset since)

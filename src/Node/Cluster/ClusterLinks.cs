@@ -2,6 +2,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -37,6 +38,9 @@ internal sealed record ClusterLinks(
 
     /// <summary>Push for all nodes; null where this one does not.</summary>
     public IClusterWriters? Writers { get; init; }
+
+    /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
+    public Directories? Directories { get; init; }
 
     /// <summary>Whether no live writer has endpoints for a destination; null: the node is alone.</summary>
     public Func<string, bool>? IsUndefined { get; init; }

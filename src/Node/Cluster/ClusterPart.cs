@@ -46,7 +46,7 @@ internal sealed class ClusterPart
         var self = new NodeSelf(ties.Id ?? identity.Id, ties.Name, ties.Roles, NodeVersion.Text, time.GetUtcNow());
         var description = new NodeDescription(
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
-            new TrafficMeter(events.Metrics, time));
+            new TrafficMeter(events.Metrics, time), new SpoolForecast(time));
         var service = new NodeService(
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
             searches);
@@ -62,7 +62,7 @@ internal sealed class ClusterPart
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);
         var letters = ties.Letters?.Invoke(() => Participation.Members.All.Where(member => member.IsLive)
             .SelectMany(member => member.State.Destinations.Select(one => one.Id)).Distinct());
-        var fleet = new FleetContext(Participation, delivery, letters, time);
+        var fleet = new FleetContext(Participation, delivery, letters, time) { Directories = ties.Directories };
         Routes = [.. features.SelectMany(feature => feature.CreateFleetRoutes(fleet)), .. ties.Routes];
 
         Protocol.Cluster.NodeState Describe()

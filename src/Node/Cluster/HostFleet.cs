@@ -42,11 +42,13 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public FragmentRoute Route => _side.Route;
 
-    public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!);
+    public IEnumerable<string> OwnEndpoints => HostSide.OwnEndpointsOf(_delivery!)
+        .Union(_side.Route.DeclaredEndpoints).Take(OfferLimits.OwnEndpointsMax);
 
     public ClusterLinks Attach(NodeDelivery delivery)
     {
         _delivery = delivery;
+        _side.Route.Declared += () => _link.Greet(this);
         var linked = _events.Metrics.Gauge("weir_fleet_linked", "1 while this host has a link to a writer.").With();
         _events.Metrics.OnCollect(() => linked.Set(_link.Trouble is null ? 1 : 0));
         return new ClusterLinks(_link)
@@ -54,7 +56,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             Id = _member.Id, Name = _settings.NodeName, Roles = [NodeSelf.Agent], IsLinked = true,
             Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles,
             IsUndefined = destination => _link.Trouble is null && _told is { } told
-                && told.Endpoints.All(one => one.Destination != destination),
+                && _side.Route.Match(destination, told.Endpoints).Count == 0,
             Amend = NameEndpoints,
             Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
         };
@@ -126,7 +128,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         foreach (var destination in state.Destinations)
         {
             destination.Endpoints.Clear();
-            destination.Endpoints.Add(_side.Route.EndpointsOf(destination.Id));
+            destination.Endpoints.Add(_side.Route.GetRoutes(destination.Id).Select(route => route.Name));
         }
     }
 

@@ -16,8 +16,10 @@ namespace Weir.Node.Cluster;
 /// <param name="address">Where its admin endpoint listens.</param>
 internal sealed class NodeDescription(
     Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery, Func<BrokerStatus>? broker,
-    IShardOwners? shards, int shardCount, Func<string> address, TrafficMeter traffic)
+    IShardOwners? shards, int shardCount, Func<string> address, TrafficMeter traffic, SpoolForecast forecast)
 {
+    private const int BlockedSourcesMax = 10;
+
     public NodeState Describe()
     {
         var components = running();
@@ -34,6 +36,7 @@ internal sealed class NodeDescription(
             Address = address(),
             ShardCount = shardCount,
             Traffic = traffic.Read(),
+            AppliesPolicies = true,
             Spool = new SpoolState
             {
                 Bytes = spool.Bytes,
@@ -81,6 +84,8 @@ internal sealed class NodeDescription(
             .OrderByDescending(lane => lane.BacklogBytes).ThenByDescending(lane => lane.RefusedLately).ToList();
         foreach (var lane in lanes.Take(MembershipLimits.LanesMax)) state.Lanes.Add(Describe(lane, tenants));
         state.LanesOmitted = lanes.Count - state.Lanes.Count;
+        var fullIn = forecast.Estimate(new SpoolRoom(delivery.SpoolUsage), lanes.Exists(BacklogLimiter.IsStalled));
+        state.Spool.FullInMs = (long)(fullIn?.TotalMilliseconds ?? 0);
     }
 
     private static Protocol.Cluster.LaneState Describe(
@@ -104,6 +109,8 @@ internal sealed class NodeDescription(
         RefusedLately = lane.RefusedLately,
         LookupsOffForMs = (long)Math.Ceiling(lane.LookupsOffFor.TotalMilliseconds),
         HoldsBack = lane.HoldsBack,
+        BlockedSources = { lane.BlockedSources.Take(BlockedSourcesMax) },
+        DroppedEntries = lane.DroppedEntries,
     };
 
     private static ShardState Describe(OwnedShard shard)

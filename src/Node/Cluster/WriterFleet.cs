@@ -23,6 +23,8 @@ namespace Weir.Node.Cluster;
 /// lines it is a host like any other.</summary>
 internal sealed class WriterFleet : IFleet
 {
+    private const int NamesMax = 5;
+
     private readonly Membership _member;
     private readonly string _name;
     private readonly NodeEvents _events;
@@ -77,16 +79,19 @@ internal sealed class WriterFleet : IFleet
         {
             IsRevoked = _decisions.IsRevoked,
         };
-        var directories = new Directories(intake, _authority.Hide);
+        var known = new KnownWriters(
+            new KnownWriter { Id = _member.Id, Name = _name, Address = _address.Advertised }, _decisions);
+        var directories = new Directories(intake, known, _authority.Hide);
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
         WriterGauges.Register(_events.Metrics, intake, router, _cluster);
         return new ClusterLinks(router, Shards: intake)
         {
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
-            Routes = [new DecisionRoutes(_decisions, _cluster.FlushAsync)], Troubles = FindTroubles,
+            Routes = [new DecisionRoutes(_decisions, known, _cluster.FlushAsync)], Troubles = FindTroubles,
+            Directories = directories,
             IsUndefined = destination => !directories.Defines(destination),
-            Amend = state => HostRights.Reveal(state, directories.Reveal),
+            Amend = state => HostRights.Reveal(state, directories),
             Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
         };
     }
@@ -109,6 +114,7 @@ internal sealed class WriterFleet : IFleet
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
         loops.Start("directory", cancel => _side.FollowAsync(delivery, _time, cancel));
+        _ = _journal.Tried.ContinueWith(_ => directories.Start(), TaskScheduler.Default);
         loops.Start("other writers", peers.RunAsync);
         _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(
             _cluster.RunAsync, RestartPolicy.Forever, _leave.Token);
@@ -139,12 +145,11 @@ internal sealed class WriterFleet : IFleet
     {
         var (delivery, intake, directories, router, _) = _attached!;
         string[] own = [.. HostSide.OwnEndpointsOf(delivery)];
-        intake.Changed += directories.Refresh;
         intake.FindOtherWriter = key => _cluster.Members.IntersectBy(directories.OthersWith(key), one => one.Id)
             .FirstOrDefault()?.Address;
         directories.Changed += () =>
         {
-            if (intake.IsStopping) return; // it gives up its endpoints, and the fleet does not
+            if (intake.IsStopping) return;
             _side.Learn(directories.For(own));
             router.TellDirectory();
         };
@@ -160,7 +165,6 @@ internal sealed class WriterFleet : IFleet
             _side.Remember(writer.Address);
         };
         _cluster.Lost += _open.End;
-        directories.Refresh();
         directories.SetWriters([_address.Advertised]);
     }
 
@@ -197,6 +201,14 @@ internal sealed class WriterFleet : IFleet
             yield return ClusterHealth.StateOf("cluster.database", failedAt, failure);
         if (_attached!.Directories.Disagreement is var (difference, noticedAt))
             yield return ClusterHealth.StateOf("cluster.endpoints", noticedAt, difference);
+        if (_attached.Directories.HasHostPolicies && _members?.All
+            .Where(member => member is { IsLive: true, State.AppliesPolicies: false }).ToList() is [_, ..] older)
+        {
+            yield return ClusterHealth.StateOf("cluster.older_hosts", older.Min(member => member.StartedAt),
+                "nodes of an older release ignore backlog limits and other_tenants = \"skip\", and block when their "
+                + $"spool is full; upgrade {string.Join(", ", older.Take(NamesMax).Select(one => one.State.Name))}"
+                + (older.Count > NamesMax ? $" and {older.Count - NamesMax} more" : ""), HealthState.Degraded);
+        }
     }
 
     /// <summary>What needs the node's delivery path.</summary>

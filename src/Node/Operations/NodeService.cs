@@ -55,7 +55,8 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.CountStreams => await CountStreamsAsync(request.CountStreams, cancel),
                 Request.WhatOneofCase.FindHandovers => Answer(handovers?.Find(
                     JsonText.Read<IReadOnlyList<HandoverKey>>(request.FindHandovers.Keys.Span)) ?? []),
-                Request.WhatOneofCase.DiscardLane => Answer(await DiscardAsync(request.DiscardLane.Lane, cancel)),
+                Request.WhatOneofCase.DiscardLane => Answer(await DiscardAsync(request.DiscardLane, cancel)),
+                Request.WhatOneofCase.MoveLane => await MoveAsync(request.MoveLane),
                 Request.WhatOneofCase.RetryLane => Answer(
                     new LaneRetryAnswer(delivery.Pauses.Retry(request.RetryLane.Lane))),
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
@@ -123,14 +124,19 @@ internal sealed class NodeService(
     }
 
     /// <summary>As much as can be done before the asker stops waiting.</summary>
-    private async ValueTask<LaneDiscardAnswer> DiscardAsync(string lane, CancellationToken cancel)
+    private async ValueTask<LaneDiscardAnswer> DiscardAsync(DiscardLane wanted, CancellationToken cancel)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         late.CancelAfter(DiscardMax);
-        var parked = shards?.DiscardAsync(lane, late.Token) ?? ValueTask.FromResult(0L);
-        var discarded = await delivery.DiscardAsync(lane, late.Token) + await parked;
+        var parked = shards?.DiscardAsync(wanted.Lane, late.Token) ?? ValueTask.FromResult(0L);
+        var discarded = await delivery.DiscardAsync(wanted.Lane, wanted.IsForced, late.Token) + await parked;
         return new LaneDiscardAnswer(discarded, HasMore: late.IsCancellationRequested);
     }
+
+    private async ValueTask<NodeAnswer> MoveAsync(MoveLane move) =>
+        await delivery.MoveAsync(move.Destination, move.From, move.HasTenant ? move.Tenant : null, move.To) is { } count
+            ? Answer(new LaneMoveAnswer(count))
+            : new NodeAnswer($"node {self.Name} does not send {move.Destination} to that endpoint", default);
 
     private NodeAnswer Restart(RestartFile wanted)
     {

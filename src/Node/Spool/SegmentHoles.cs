@@ -17,6 +17,9 @@ internal sealed class SegmentHoles(SegmentStore segments, SpoolIndex index, Spoo
     /// <summary>True when enough was freed to punch holes together with a commit that is durable anyway.</summary>
     public bool IsDue => _isSupported && segments.IsPunchDue;
 
+    /// <summary>Bytes that later holes will free. Any thread.</summary>
+    public long Reclaimable => _isSupported ? segments.FreedInAll : 0;
+
     /// <summary>True when punching holes would help a full spool.</summary>
     public bool HasFreed => _isSupported && segments.Freed > 0;
 

@@ -54,6 +54,9 @@ internal sealed class SegmentStore : IDisposable
     /// which gets no holes.</summary>
     public long Freed => _freed - (TryGet(_numberNext - 1, out var newest) ? newest.Freed : 0);
 
+    /// <summary>As <see cref="Freed"/>, with the newest file. Any thread.</summary>
+    public long FreedInAll => Volatile.Read(ref _freed);
+
     /// <summary>True when as much as a whole segment is free: punching holes is then worth its cost.</summary>
     public bool IsPunchDue => Freed >= _segmentBytesMax;
 

@@ -20,14 +20,9 @@ internal sealed class SpoolIndex
     private readonly SegmentStore _segments;
     private readonly DeadLetterTable _letters;
     private readonly LedgerTable _ledger;
+    private readonly FragmentTable _rows;
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _commit;
-    private readonly SqliteStatement _insertFragment;
-    private readonly SqliteStatement _insertOwed;
-    private readonly SqliteStatement _findFragment;
-    private readonly SqliteStatement _deleteOwed;
-    private readonly SqliteStatement _countOwed;
-    private readonly SqliteStatement _deleteFragment;
     private readonly SqliteStatement _setPosition;
     private readonly SqliteStatement _deletePosition;
     private readonly SqliteStatement _listOwed;
@@ -43,16 +38,10 @@ internal sealed class SpoolIndex
         _segments = segments;
         _routes = new RouteTable(database);
         _ledger = new LedgerTable(database);
+        _rows = new FragmentTable(database, _routes, _ledger);
         _letters = new DeadLetterTable(database, _ledger, deadLetterBytesMax);
         _begin = database.Prepare("BEGIN IMMEDIATE");
         _commit = database.Prepare("COMMIT");
-        _insertFragment = database.Prepare("INSERT INTO fragments VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)");
-        _insertOwed = database.Prepare("INSERT INTO owed VALUES (?1, ?2)");
-        _findFragment = database.Prepare(
-            "SELECT route, length, entries, owed, account, line_bytes FROM fragments WHERE id = ?1");
-        _deleteOwed = database.Prepare("DELETE FROM owed WHERE lane = ?1 AND fragment = ?2");
-        _countOwed = database.Prepare("UPDATE fragments SET owed = owed - 1 WHERE id = ?1");
-        _deleteFragment = database.Prepare("DELETE FROM fragments WHERE id = ?1");
         _setPosition = database.Prepare("INSERT OR REPLACE INTO positions VALUES (?1, ?2, ?3, ?4)");
         _deletePosition = database.Prepare("DELETE FROM positions WHERE component = ?1 AND key = ?2");
         _listOwed = database.Prepare("SELECT id, length FROM fragments WHERE id BETWEEN ?1 AND ?2 ORDER BY id");
@@ -82,11 +71,11 @@ internal sealed class SpoolIndex
         {
             _ledger.Begin(now);
             foreach (var note in transaction.Notes) _ledger.Add(note);
-            foreach (var fragment in transaction.Fragments) Add(fragment, change);
+            foreach (var fragment in transaction.Fragments) _rows.Add(fragment, change);
             foreach (var source in transaction.Forgotten)
                 _deletePosition.Bind(1, source.Component).Bind(2, source.Key).Run();
             foreach (var position in transaction.Positions) Set(position);
-            foreach (var acknowledgement in transaction.Acknowledged) Remove(acknowledgement, change);
+            foreach (var acknowledgement in transaction.Acknowledged) _rows.Acknowledge(acknowledgement, change);
             foreach (var letter in transaction.DeadLetters) _letters.Add(letter, change);
             var isResent = transaction.Fragments.Count > 0;
             foreach (var letter in lettersRemoved) _letters.Remove(letter, isResent, change);
@@ -99,37 +88,14 @@ internal sealed class SpoolIndex
     public void Restore(IReadOnlyList<Fragment> placed) =>
         Run(durable: true, change =>
         {
-            foreach (var fragment in placed) Add(fragment, change);
+            foreach (var fragment in placed) _rows.Add(fragment, change);
         });
 
-    /// <summary>Gives all that a lane needs to lanes of the same tenant and partition, in one transaction.</summary>
-    /// <param name="endpoints">At least one. None of their lanes needs a fragment of the lane.</param>
+    /// <summary>Changes which lanes need which fragments, in one transaction.</summary>
     /// <exception cref="DatabaseException">Nothing changed.</exception>
-    public void Assign(SpoolLane from, IReadOnlyList<string> endpoints) => Run(durable: true, change =>
+    public void Reroute(Action<FragmentTable, SpoolChange> write) => Run(durable: true, change =>
     {
-        var (destination, _, tenant, partition) = from.Key;
-        var route = _routes.RouteOf(new FragmentKey(destination, tenant, partition), change);
-        SpoolLane[] lanes = [.. endpoints.Select(endpoint => _routes.LaneOf(route, endpoint, change))];
-        var (owed, further) = ($"SELECT fragment FROM owed WHERE lane = {from.Id}", lanes.Length - 1L);
-        using (var rows = _database.Query(
-            $"SELECT length, account, entries, line_bytes FROM fragments WHERE id IN ({owed})"))
-        {
-            while (rows.Step())
-            {
-                change.Lanes.Add((from, -1, rows.Int(0)));
-                foreach (var lane in lanes) change.Lanes.Add((lane, 1, rows.Int(0)));
-                _ledger.Add(
-                    rows.Long(1), destination, tenant, LedgerOutcome.Copied, further * rows.Long(2),
-                    further * rows.Long(3));
-            }
-        }
-
-        foreach (var lane in lanes) _database.Execute($"INSERT INTO owed SELECT {lane.Id}, fragment FROM ({owed})");
-        _database.Execute(
-            $"""
-            UPDATE fragments SET owed = owed + {further} WHERE id IN ({owed});
-            DELETE FROM owed WHERE lane = {from.Id}
-            """);
+        write(_rows, change);
         _ledger.Write();
     });
 
@@ -142,19 +108,17 @@ internal sealed class SpoolIndex
         Run(durable: true, change =>
         {
             entries = -1;
-            if (!TryFind(lost.Id, out var row)) return;
+            if (!_rows.TryFind(lost.Id, out var row)) return;
             entries = row.Entries;
             foreach (var lane in row.Route.Lanes.Values)
             {
-                if (!DeleteOwed(lane, lost.Id)) continue;
-                change.Lanes.Add((lane, -1, row.Length));
+                if (!_rows.TryRelease(row, lane.Key.Endpoint, change)) continue;
                 _letters.Add(new DeadLetter(
                     lane.Key, new FragmentFacts(0, (int)entries, 0, 0, 0), default, lost.Reason, StatusCode: 0,
                     $"fragment {lost.Id} in {lost.File}: {lost.Fault}", at) { Account = row.Account }, change);
             }
 
-            _deleteFragment.Bind(1, lost.Id).Run();
-            change.Fragments.Add((lost.Id, -1, row.Length));
+            _rows.SetOwed(row, 0, change);
             _letters.Discard(_letterBytes, change);
             _ledger.Write();
         });
@@ -220,63 +184,9 @@ internal sealed class SpoolIndex
         return change;
     }
 
-    private void Add(Fragment fragment, SpoolChange change)
-    {
-        var length = SegmentFormat.LengthOf(fragment);
-        var route = _routes.RouteOf(fragment.Key, change);
-        _ledger.Enter(fragment);
-        _insertFragment.Bind(1, fragment.Id).Bind(2, route.Id).Bind(3, length)
-            .Bind(4, fragment.Facts.Entries).Bind(5, fragment.Endpoints.Count)
-            .Bind(6, fragment.StoredAt.ToUnixTimeMilliseconds())
-            .Bind(7, fragment.Account).Bind(8, fragment.Facts.LineBytes).Run();
-        change.Fragments.Add((fragment.Id, 1, length));
-        foreach (var endpoint in fragment.Endpoints)
-        {
-            var lane = _routes.LaneOf(route, endpoint, change);
-            _insertOwed.Bind(1, lane.Id).Bind(2, fragment.Id).Run();
-            change.Lanes.Add((lane, 1, length));
-        }
-    }
-
     private void Set(SourcePosition position) =>
         _setPosition.Bind(1, position.Source.Component).Bind(2, position.Source.Key)
             .Bind(3, position.Offset).Bind(4, position.Context).Run();
-
-    private void Remove(Acknowledgement acknowledgement, SpoolChange change)
-    {
-        var id = acknowledgement.FragmentId;
-        if (!TryFind(id, out var row)
-            || !row.Route.Lanes.TryGetValue(acknowledgement.Endpoint, out var lane)
-            || !DeleteOwed(lane, id)) return; // acknowledged before
-        change.Lanes.Add((lane, -1, row.Length));
-        _ledger.Settle(row.Account, lane.Key, acknowledgement, row.Entries, row.LineBytes);
-        if (row.Owed > 1)
-        {
-            _countOwed.Bind(1, id).Run();
-            return;
-        }
-
-        _deleteFragment.Bind(1, id).Run();
-        change.Fragments.Add((id, -1, row.Length));
-    }
-
-    private bool TryFind(
-        long id, out (Route Route, int Length, long Entries, long Owed, long Account, long LineBytes) row)
-    {
-        row = default;
-        _findFragment.Bind(1, id);
-        if (!_findFragment.Step()) return false;
-        row = (_routes[_findFragment.Long(0)], _findFragment.Int(1), _findFragment.Long(2), _findFragment.Long(3),
-            _findFragment.Long(4), _findFragment.Long(5));
-        _findFragment.Reset();
-        return true;
-    }
-
-    private bool DeleteOwed(SpoolLane lane, long fragment)
-    {
-        _deleteOwed.Bind(1, lane.Id).Bind(2, fragment).Run();
-        return _database.Changes > 0;
-    }
 
     private void Forget(SpoolChange change)
     {

@@ -172,6 +172,11 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         return letters;
     }
 
+    public IReadOnlyList<UnlistedCopies> ListUnlisted()
+    {
+        lock (_reading) return CopyTable.Summarize(database);
+    }
+
     public StoredDeadLetter? FindLetter(long id)
     {
         lock (_reading)

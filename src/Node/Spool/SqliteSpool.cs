@@ -48,6 +48,7 @@ public sealed class SqliteSpool : ISpool
             {
                 IsReduced = _parts.Budget.IsReduced,
                 Losses = _events.Losses,
+                FreedBytes = _parts.Holes.Reclaimable,
             };
         }
     }
@@ -106,7 +107,24 @@ public sealed class SqliteSpool : ISpool
     }
 
     public ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
-        new(Task.Run(() => Assign(lane, endpoints), cancel));
+        ((ISpool)this).MoveAsync(lane, [.. endpoints.Select(endpoint => new CopyTarget(endpoint))], cancel);
+
+    ValueTask ISpool.MoveAsync(LaneKey lane, IReadOnlyList<CopyTarget> targets, CancellationToken cancel) =>
+        new(Task.Run(() => Reroute(lane, [.. targets.Select(target => target.Endpoint)], (rows, change) =>
+        {
+            if (_parts.Index.Find(lane) is { } from) rows.Move(from, targets, change);
+        }), cancel));
+
+    ValueTask ISpool.ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => new(Task.Run(
+        () => Reroute(lane, [lane.Endpoint], (rows, change) => rows.ReviseUnlisted(lane, rule, change)), cancel));
+
+    ValueTask<IReadOnlyList<UnlistedCopies>> ISpool.ListUnlistedAsync(CancellationToken cancel) =>
+        new(Task.Run(_parts.Reader.ListUnlisted, cancel));
+
+    void ISpool.MeasureBudget()
+    {
+        lock (_writing) _parts.Budget.Measure(_parts.Segments.Bytes);
+    }
 
     public ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel) =>
         new(Task.Run(() => _parts.Ledger.Read(since), cancel));
@@ -296,22 +314,21 @@ public sealed class SqliteSpool : ISpool
         return backlogs;
     }
 
-    private void Assign(LaneKey key, IReadOnlyList<string> endpoints)
+    /// <summary>Fragments that may have been sent from a lane stay in doubt in the lanes that get them.</summary>
+    private void Reroute(LaneKey source, string[] endpoints, Action<FragmentTable, SpoolChange> write)
     {
         lock (_writing)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
-            if (_parts.Index.Find(key) is not { Fragments: > 0 } from) return;
-            LaneKey[] lanes = [.. endpoints.Select(endpoint => key with { Endpoint = endpoint })];
-            // The mark of a new row may be that of a lane which had the row before.
-            var marks = Array.ConvertAll(
-                lanes, lane => _parts.Index.Find(lane) is { Fragments: > 0 } known ? _parts.Marks.Of(known.Id) : 0);
-            // One below all its fragments says nothing, but would put older ones of those lanes in doubt.
-            var begun = _parts.Marks.Of(from.Id);
-            if (begun < _parts.Reader.SpanOf(from).FirstId) begun = 0;
-            _parts.Index.Assign(from, endpoints);
-            foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, Math.Max(mark, begun));
+            var lanes = Array.ConvertAll(endpoints, endpoint => source with { Endpoint = endpoint });
+            var marks = Array.ConvertAll(lanes, lane => Math.Max(GetMark(source), GetMark(lane)));
+            _parts.Index.Reroute(write);
+            foreach (var (lane, mark) in lanes.Zip(marks)) NoteSending(lane, mark);
         }
+
+        // A mark below all fragments of its lane says nothing, but would put older fragments in doubt.
+        long GetMark(LaneKey key) => _parts.Index.Find(key) is { Fragments: > 0 } lane
+            && _parts.Marks.Of(lane.Id) is var mark && mark >= _parts.Reader.SpanOf(lane).FirstId ? mark : 0;
     }
 
     private int Resend(IReadOnlyList<long> ids, CancellationToken cancel)

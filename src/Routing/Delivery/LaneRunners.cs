@@ -17,6 +17,13 @@ internal sealed class LaneRunners(
 
     public LaneRunner? Find(LaneKey lane) => _running.GetValueOrDefault(lane)?.Runner;
 
+    public LaneStatus GetStatus(Lane lane) => Find(lane.Key)?.Status
+        ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan : lane.StatusAsOrphan with
+        {
+            State = LaneState.Misconfigured,
+            LastError = "every endpoint skips this tenant; add a tenant entry for it to an endpoint",
+        });
+
     /// <summary>Whether a lane of the destination has something waiting and makes progress.</summary>
     public bool IsDraining(string destination) =>
         _running.Any(one => one.Key.Destination == destination && one.Value.Runner.IsDraining);
@@ -73,6 +80,31 @@ internal sealed class LaneRunners(
         context.Events.Metrics.RemoveSeries(
             "component_id", "host", gone.Select(backend => (destination, backend.Host)).ToHashSet());
     }
+
+    /// <summary>Drops the backlog of a lane. When it is cancelled, the rest stays.</summary>
+    /// <param name="id">As in <see cref="LanePauses.IdOf(in LaneKey)"/>. Parts that have a writer are left
+    /// alone.</param>
+    /// <returns>Number of entries.</returns>
+    public async ValueTask<long> DiscardAsync(string id, CancellationToken cancel)
+    {
+        var discarding = new Dictionary<Lane, LaneDiscarder>();
+        lock (gate)
+        {
+            foreach (var one in lanes.Values)
+            {
+                if (one.IsEmpty || Find(one.Key) is not null || LanePauses.IdOf(one.Key) != id) continue;
+                Start(one, discarding[one] = new LaneDiscarder(one, context));
+            }
+        }
+
+        foreach (var one in discarding.Keys) await Supervision.EndedAsync(one.EmptiedAsync(cancel).AsTask());
+        await StopAsync((_, runner) => runner is LaneDiscarder one && discarding.ContainsValue(one));
+        return discarding.Values.Sum(one => one.Entries);
+    }
+
+    /// <summary>Stops the runners that do not fit the route of the fleet any more.</summary>
+    public ValueTask FollowAsync(FragmentRoute route) => StopAsync((lane, runner) =>
+        runner is not (LaneDiscarder or LaneMover) && route.Forwards(lane) != (runner.Endpoint is null));
 
     private LaneRunner? Create(Lane lane, DestinationSettings settings)
     {

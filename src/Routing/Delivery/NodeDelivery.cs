@@ -31,6 +31,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     private readonly LaneRunners _runners;
     private readonly TenantGates _gates;
     private readonly SpoolLanes _lanes;
+    private readonly BacklogRouter _router;
+    private readonly BacklogLimiter _limiter;
     private readonly Dictionary<string, Destination> _destinations = new(StringComparer.Ordinal);
     private readonly HashSet<LaneKey> _orphans = [];
     private readonly CancellationTokenSource _stop = new();
@@ -48,11 +50,15 @@ public sealed class NodeDelivery : IAsyncDisposable
         _labels = labels;
         _gates = new TenantGates(time);
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
-        _lanes = new SpoolLanes(_gate, spool, _context, _gates, StartWriter);
+        _lanes = new SpoolLanes(_gate, spool, _context, _gates, GetRoutes, StartWriter);
         _runners = new LaneRunners(_gate, _lanes.All, _context, _gates, random);
+        _router = new BacklogRouter(_gate, spool, _lanes, _runners, _context, GetRoutes, StartWriter);
+        _limiter = new BacklogLimiter(_gate, spool, _lanes.All, _runners, _destinations, _router.Turn, _context);
+        _context.Backlogs.FindFull = _limiter.FindFull;
         _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, TakeStored, events, time)
         {
-            Storing = cluster is null ? null : _lanes.Assign,
+            Storing = _lanes.Assign,
+            Turned = _limiter.Wake,
         };
         _gauges =
         [
@@ -72,10 +78,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         get
         {
-            lock (_gate)
-            {
-                return [.. _lanes.All.Values.Select(lane => _runners.Find(lane.Key)?.Status ?? lane.StatusAsOrphan)];
-            }
+            lock (_gate) return [.. _limiter.DescribeLanes()];
         }
     }
 
@@ -107,7 +110,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>What is wrong with the spool, and what to do; null when nothing is. A loss is shown for an hour, its
     /// dead letters stay.</summary>
     public string? SpoolTrouble =>
-        _context.Events.SpoolTrouble ?? _spool.Usage.Losses.Describe(_context.Time.GetUtcNow());
+        _context.Events.SpoolTrouble ?? _context.Events.HeldSources.ReserveTrouble
+        ?? _spool.Usage.Losses.Describe(_context.Time.GetUtcNow());
 
     /// <summary>Lanes that operators have paused.</summary>
     public LanePauses Pauses => _context.Pauses;
@@ -136,10 +140,12 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Takes over what the spool has from earlier processes. Call it once, before the graph runs.</summary>
     public async Task StartAsync(CancellationToken cancel)
     {
-        _ = await _lanes.TakeOverAsync(cancel); // the next contact with the fleet tries again
+        await _lanes.TakeOverAsync(cancel);
         _committing = Supervisor.CreateChild("committer", "committer")
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
-        _watching = WatchOrphansAsync(_stop.Token);
+        _watching = Task.WhenAll(
+            WatchOrphansAsync(_stop.Token),
+            Supervisor.CreateChild("limiter", "loop").RunAsync(_limiter.RunAsync, RestartPolicy.Forever, _stop.Token));
     }
 
     /// <summary>The receiver for lines of a destination. It stays the same object until the
@@ -155,17 +161,16 @@ public sealed class NodeDelivery : IAsyncDisposable
     public ITelemetryReceiver TelemetryReceiverOf(string destination) => DestinationOf(destination);
 
     /// <summary>Applies settings. Writers of unchanged endpoints keep running.</summary>
-    public async ValueTask ApplyAsync(string destination, DestinationSettings settings)
+    public ValueTask ApplyAsync(string destination, DestinationSettings settings) => _router.TryFollowAsync(async () =>
     {
         var before = DestinationOf(destination).Settings;
+        _context.Cluster?.Declare(destination, settings);
         DestinationOf(destination).Apply(settings);
         await _runners.FollowAsync(destination, before, settings);
-        lock (_gate)
-        {
-            foreach (var lane in _lanes.All.Values)
-                if (lane.Key.Destination == destination) StartWriter(lane);
-        }
-    }
+        // A commit that is under way still has the old routes.
+        if (before.Endpoints.Count > 0 && settings.Successors.Count + before.Tenants.Count > 0)
+            await _context.Committer.RunBetweenCommitsAsync(() => default, _stop.Token);
+    }, _stop.Token);
 
     /// <summary>Accepts nothing more, makes everything durable, and gives writers that make
     /// progress time to finish.</summary>
@@ -191,7 +196,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
         var count = 0;
-        await _context.Committer.RunBetweenCommitsAsync(async () =>
+        await _router.FollowAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
         {
             try
             {
@@ -199,9 +204,9 @@ public sealed class NodeDelivery : IAsyncDisposable
             }
             finally
             {
-                await RerouteNowAsync(); // also the part that found room
+                await _lanes.TakeOverAsync(_stop.Token); // also the part that found room
             }
-        }, cancel);
+        }, cancel), _stop.Token);
         lock (_gate) letters.ForEach(letter => _lanes.All.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter));
         return count;
     }
@@ -210,33 +215,32 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// goes to the lanes of its endpoints.</summary>
     /// <exception cref="IOException">The disk failed or has no room: call it again.</exception>
     internal ValueTask RerouteAsync(Action change, CancellationToken cancel) =>
-        _context.Committer.RunBetweenCommitsAsync(() =>
+        _router.FollowAsync(() => _context.Committer.RunBetweenCommitsAsync(() =>
         {
             change();
-            return RerouteNowAsync();
-        }, cancel);
+            return _runners.FollowAsync(_context.Cluster!);
+        }, cancel), cancel);
+
+    /// <inheritdoc cref="BacklogRouter.MoveAsync"/>
+    internal ValueTask<long?> MoveAsync(string destination, string from, string? tenant, string to) =>
+        _router.MoveAsync(destination, from, tenant, to, _stop.Token);
 
     /// <summary>Discards what waits for an endpoint that is not configured. When it is
     /// cancelled, the rest stays.</summary>
     /// <param name="lane">As in <see cref="LanePauses.IdOf(in LaneKey)"/>.</param>
     /// <returns>Number of entries.</returns>
-    public async ValueTask<long> DiscardAsync(string lane, CancellationToken cancel)
-    {
-        var discarding = new Dictionary<Lane, LaneDiscarder>();
-        lock (_gate)
-        {
-            foreach (var one in _lanes.All.Values)
-            {
-                if (one.IsEmpty || _runners.Find(one.Key) is not null || LanePauses.IdOf(one.Key) != lane) continue;
-                _runners.Start(one, discarding[one] = new LaneDiscarder(one, _context));
-            }
-        }
+    public ValueTask<long> DiscardAsync(string lane, CancellationToken cancel) => DiscardAsync(lane, false, cancel);
 
-        foreach (var one in discarding.Keys) await Supervision.EndedAsync(one.EmptiedAsync(cancel).AsTask());
-        await _runners.StopAsync((_, runner) => runner is LaneDiscarder one && discarding.ContainsValue(one));
-        lock (_gate)
-            foreach (var one in discarding.Keys) StartWriter(one); // its endpoint may be back
-        return discarding.Values.Sum(one => one.Entries);
+    /// <param name="isForced">Also if the endpoint is configured.</param>
+    internal async ValueTask<long> DiscardAsync(string lane, bool isForced, CancellationToken cancel)
+    {
+        var entries = 0L;
+        await _router.TryFollowAsync(async () =>
+        {
+            if (isForced) await _runners.StopAsync((key, _) => LanePauses.IdOf(key) == lane);
+            entries = await _runners.DiscardAsync(lane, cancel);
+        }, _stop.Token);
+        return entries;
     }
 
     /// <summary>Commits the rest and stops all writers. What is not delivered stays in the spool.</summary>
@@ -286,23 +290,13 @@ public sealed class NodeDelivery : IAsyncDisposable
         }
     }
 
-    /// <summary>Call it between two commits.</summary>
-    private async ValueTask RerouteNowAsync()
-    {
-        if (_context.Cluster is { } route)
-        {
-            await _runners.StopAsync((lane, runner) => runner is not (LaneDiscarder or LaneMover) && (lane.IsUnassigned
-                ? route.EndpointsOf(lane.Destination).Count > 0 : route.Forwards(lane) != (runner.Endpoint is null)));
-        }
-
-        if (await _lanes.TakeOverAsync(_stop.Token) is { } failure) throw failure;
-    }
+    private IReadOnlyList<EndpointRoute> GetRoutes(string destination) => Find(destination)?.Routes ?? [];
 
     /// <summary>Call it under the lock. Does nothing when the lane has a writer or its endpoint
     /// is not configured.</summary>
     private void StartWriter(Lane lane)
     {
-        if (_destinations.TryGetValue(lane.Key.Destination, out var destination)
+        if (!_router.IsMoving && _destinations.TryGetValue(lane.Key.Destination, out var destination)
             && _runners.TryStart(lane, destination.Settings)) _orphans.Remove(lane.Key);
     }
 
@@ -343,6 +337,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             await Task.Delay(OrphansEvery, _context.Time, cancel);
             await ExpireAsync(cancel);
+            if (_router.IsBehind) await _router.TryFollowAsync(() => default, cancel);
             foreach (var status in Lanes)
             {
                 if (status.State != LaneState.Orphaned || status.BacklogFragments == 0) continue;

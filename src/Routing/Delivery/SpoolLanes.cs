@@ -6,26 +6,42 @@ namespace Weir.Routing.Delivery;
 
 /// <summary>The lanes of a node, kept in step with its spool.</summary>
 /// <param name="gate">Callers hold it for <see cref="All"/>.</param>
+/// <param name="routes">By destination.</param>
 /// <param name="start">Gives a lane a writer if it can have one. It is called under the lock.</param>
 internal sealed class SpoolLanes(
-    Lock gate, ISpool spool, DeliveryContext context, TenantGates tenants, Action<Lane> start)
+    Lock gate, ISpool spool, DeliveryContext context, TenantGates tenants,
+    Func<string, IReadOnlyList<EndpointRoute>> routes, Action<Lane> start)
 {
     private readonly Window _window = new();
     private readonly Window _noWindow = new(0); // for what waits long: its memory would be missing to other lanes
 
     public Dictionary<LaneKey, Lane> All { get; } = [];
 
-    /// <summary>Gives a fragment of a host the endpoints of its fleet, unless older ones still wait for them.</summary>
+    /// <summary>Chooses the lanes of a fragment that is about to be stored. If older fragments still wait for their
+    /// endpoints, it waits behind them.</summary>
     public void Assign(Fragment fragment)
     {
         var (destination, tenant, partition) = fragment.Key;
-        if (fragment.Endpoints is not [LaneKey.Writers]
-            || context.Cluster!.EndpointsOf(destination) is not [_, ..] endpoints) return;
-        lock (gate)
-            if (!Array.Exists(Carrier.Placeholders, HasWaiting)) fragment.Endpoints = endpoints;
+        if (routes(destination) is not [_, ..] all) return;
+        if (fragment.Endpoints is [LaneKey.Writers] && Array.Exists(Carrier.Placeholders, HasWaiting)) return;
+        var names = fragment.Endpoints is [LaneKey.Writers or LaneKey.Unrouted]
+            ? all.Select(route => route.Name) : fragment.Endpoints.Concat(fragment.UnlistedAt);
+        List<string> owed = [], unlisted = [];
+        foreach (var sealedFor in names)
+        {
+            var route = all.FirstOrDefault(one => one.Name == sealedFor || one.Inherits(sealedFor, tenant));
+            var (name, rule) = (route?.Name ?? sealedFor, route?.GetRule(tenant) ?? TenantRule.Send);
+            if (rule != TenantRule.Skip && !owed.Contains(name)) owed.Add(name);
+            if (rule != TenantRule.Send && !unlisted.Contains(name)) unlisted.Add(name);
+        }
 
-        bool HasWaiting(string endpoint) =>
-            All.GetValueOrDefault(new LaneKey(destination, endpoint, tenant, partition)) is { IsEmpty: false };
+        if (owed.Count == 0 || HasWaiting(LaneKey.Unrouted)) (owed, unlisted) = ([LaneKey.Unrouted], []);
+        (fragment.Endpoints, fragment.UnlistedAt) = (owed, unlisted);
+
+        bool HasWaiting(string endpoint)
+        {
+            lock (gate) return All.GetValueOrDefault(new(destination, endpoint, tenant, partition))?.IsEmpty == false;
+        }
     }
 
     /// <summary>A fragment has become durable.</summary>
@@ -44,12 +60,9 @@ internal sealed class SpoolLanes(
         }
     }
 
-    /// <summary>Tells the lanes what has come into the spool without a commit. What waits for a destination as a whole
-    /// goes to its endpoints first, where they are known. No commit is under way.</summary>
-    /// <returns>Why that failed for some; null when it did not.</returns>
-    public async ValueTask<IOException?> TakeOverAsync(CancellationToken cancel)
+    /// <summary>Tells the lanes what has come into the spool without a commit. No commit is under way.</summary>
+    public async ValueTask TakeOverAsync(CancellationToken cancel)
     {
-        var failure = context.Cluster is null ? null : await AssignWaitingAsync(cancel);
         var backlogs = await spool.ListBacklogsAsync(cancel);
         lock (gate)
         {
@@ -57,36 +70,21 @@ internal sealed class SpoolLanes(
                 (All.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane)).TakeOver(backlog);
             foreach (var lane in All.Values) start(lane); // now that each finds its former lanes
         }
-
-        return failure;
     }
 
-    private async ValueTask<IOException?> AssignWaitingAsync(CancellationToken cancel)
+    /// <summary>Forgets a lane that has no writer. Call it under the lock.</summary>
+    public void RemoveIfEmpty(LaneKey key)
     {
-        var backlogs = await spool.ListBacklogsAsync(cancel);
-        foreach (var lane in backlogs.OrderBy(one => one.FirstId).Select(one => one.Lane))
-        {
-            if (!lane.IsUnassigned || context.Cluster!.EndpointsOf(lane.Destination) is not [_, ..] endpoints) continue;
-            try
-            {
-                await spool.AssignAsync(lane, endpoints, cancel);
-            }
-            catch (IOException failure)
-            {
-                return failure;
-            }
-
-            lock (gate) All.GetValueOrDefault(lane)?.Clear();
-        }
-
-        return null;
+        if (All.GetValueOrDefault(key)?.IsEmpty != true || !All.Remove(key)) return;
+        context.Events.Lanes.Remove([(key.Destination, key.Tenant)]);
+        tenants.Lanes.Remove([(key.Destination, key.Tenant)]);
     }
 
     private Lane Create(LaneKey key)
     {
         context.Events.Lanes.Add(key.Destination, key.Tenant);
         tenants.Lanes.Add(key.Destination, key.Tenant);
-        var window = key.Endpoint == LaneKey.Decision ? _noWindow : _window;
+        var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted ? _noWindow : _window;
         return All[key] = new Lane(key, spool, context.Committer, window, context.Time);
     }
 }

@@ -18,6 +18,7 @@ internal static class ClusterCommand
         ClusterTokenCommands.CreatePrepare(),
         ClusterDecisionCommands.CreateHosts(),
         ClusterDecisionCommands.CreateRevoke(),
+        ClusterDecisionCommands.CreateForget(),
         ClusterDecisionCommands.CreateLimit(),
         ClusterLeaveCommand.Create(),
     };

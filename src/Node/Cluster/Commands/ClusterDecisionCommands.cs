@@ -47,6 +47,20 @@ internal static class ClusterDecisionCommands
             });
     }
 
+    public static Command CreateForget()
+    {
+        var node = new Argument<string>("NODE") { Description = "Its name or id." };
+        return Asking(new Command("forget", "Forget a writer that is gone for good, and its endpoints.") { node },
+            async (parsed, client, cancel) =>
+            {
+                var forgotten = await client.PostAsync<NodeForgotten>(
+                    $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(node)!)}/forget", null, cancel);
+                client.Output.WriteLine(Readable.Line($"{forgotten.Name} ({forgotten.Id}) is forgotten"));
+                if (!forgotten.IsStored) client.Errors.WriteLine(NotStored);
+                return ExitCodes.Done;
+            });
+    }
+
     public static Command CreateLimit()
     {
         var tenant = new Argument<string>("TENANT") { Description = "As the endpoints know it." };

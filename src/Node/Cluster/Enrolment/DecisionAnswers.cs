@@ -7,6 +7,9 @@ internal sealed record EnrolledHost(string Id, string Name, bool IsRevoked, Date
 /// <param name="IsStored">False: it is in force, and the writer's database has not taken it yet.</param>
 internal sealed record HostRevoked(string Id, string Name, bool IsStored);
 
+/// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
+internal sealed record NodeForgotten(string Id, string Name, bool IsStored);
+
 /// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 internal sealed record TenantLimited(string Tenant, long RateBytes, long BurstBytes, bool IsStored);

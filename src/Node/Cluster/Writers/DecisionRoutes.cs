@@ -9,12 +9,13 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
 /// <param name="flush">Returns whether all decisions are stored.</param>
-internal sealed class DecisionRoutes(Decisions decisions, Func<Task<bool>> flush) : IAdminRoutes
+internal sealed class DecisionRoutes(Decisions decisions, KnownWriters writers, Func<Task<bool>> flush) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/api/v1/hosts", context => AdminServer.JsonAsync(context, Hosts()));
         routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync);
+        routes.MapPost("/api/v1/hosts/{id}/forget", ForgetAsync);
         routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync);
     }
 
@@ -47,6 +48,22 @@ internal sealed class DecisionRoutes(Decisions decisions, Func<Task<bool>> flush
         if (!host.IsRevoked)
             decisions.Decide(new ClusterDecision { Revoked = new() { Id = host.Id, Name = host.Name } });
         await AdminServer.JsonAsync(context, new HostRevoked(host.Id, host.Name, await flush()));
+    }
+
+    private async Task ForgetAsync(HttpContext context)
+    {
+        var wanted = (string)context.Request.RouteValues["id"]!;
+        var named = writers.All.FindAll(one => one.Id == wanted || one.Name == wanted);
+        if (named.FindAll(one => !writers.IsRunning(one.Id)) is not [var first, ..] stopped)
+        {
+            await AdminServer.TextAsync(
+                context, named.Count == 0 ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
+                named.Count == 0 ? $"no writer {wanted} is known" : $"the writer {wanted} is running: stop it first");
+            return;
+        }
+
+        stopped.ForEach(writers.Forget);
+        await AdminServer.JsonAsync(context, new NodeForgotten(first.Id, first.Name, await flush()));
     }
 
     private async Task LimitAsync(HttpContext context)

@@ -29,7 +29,7 @@ internal sealed class LinkService(
             {
                 var hello = (await call.ReceiveAsync(ended.Token)).Hello;
                 late.CancelAfter(LinkLife);
-                if ((refusal = FindFault(hello)) is null)
+                if ((refusal = Refusals.OfHello(hello)) is null)
                 {
                     await open.RunAsync(
                         caller.Id, stop => router.ServeAsync(call, caller, hello, door.Renew(http), stop), ended.Token);
@@ -63,10 +63,4 @@ internal sealed class LinkService(
         await cluster.FlushAsync();
         return new Refusal();
     }
-
-    private static Refusal? FindFault(Hello? hello) => hello is null
-        || hello.OwnEndpoints.Count > OfferLimits.OwnEndpointsMax
-        || hello.OwnEndpoints.Any(name => name.Length > 4 * OfferLimits.NameLengthMax)
-        ? Refusals.OfMalformed("malformed", "a link that does not begin as it should")
-        : Refusals.OfProtocol(hello.Protocol);
 }

@@ -65,6 +65,8 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
     {
         if (host.Events.SpoolTrouble is { } trouble)
             return new RpcStatus(RpcCode.ResourceExhausted, $"the spool takes nothing: {trouble}", RetryAfter);
+        if (host.Events.HeldSources.Backlogged.TryGetValue(host.Id, out var full))
+            return new RpcStatus(RpcCode.ResourceExhausted, $"the backlog of {full} is full", RetryAfter);
         var digest = intake.DigestOf(RequestHeaders.IdentityOf(metadata), "otlp", signal.ToString(), body.Bytes);
         var push = intake.Join(digest);
         if (push is null)

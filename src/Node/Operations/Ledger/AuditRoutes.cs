@@ -137,7 +137,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private IEnumerable<EndpointSettings> EndpointsOf(string destination, string tenant, List<string> problems)
     {
         if (FragmentKinds.Of(destination) != FragmentKind.LokiPush) return [];
-        var endpoints = delivery.Destinations.FirstOrDefault(one => one.Id == destination).Settings?.Endpoints ?? [];
+        var own = delivery.Destinations.Where(one => one.Settings.Endpoints.Count > 0).ToList();
+        var matched = DestinationMatch.Find(destination, own.Select(one => one.Id));
+        var endpoints = own.Find(one => one.Id == matched).Settings?.Endpoints ?? [];
         if (endpoints.Count == 0) problems.Add(WhereToAsk(destination));
         else if (endpoints.All(one => one.GetRule(tenant) == TenantRule.Skip))
             problems.Add($"every endpoint of {destination} skips the tenant \"{tenant}\": its lines are not compared");

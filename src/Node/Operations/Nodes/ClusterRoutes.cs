@@ -12,12 +12,6 @@ internal sealed record WriterRebalanced(string Node, int GivenBack, string Error
 
 internal sealed record LanePaused(string Lane, bool IsPaused);
 
-/// <param name="DiscardedEntries">On all nodes together.</param>
-/// <param name="HasMore">It takes longer than a request may: ask again for the rest.</param>
-/// <param name="Errors">Of nodes that did not do it.</param>
-internal sealed record LaneDiscarded(
-    string Lane, long DiscardedEntries, bool HasMore, IReadOnlyList<string> Errors);
-
 /// <param name="Nodes">Names of those that try at once; the others had nothing to try again.</param>
 /// <param name="Errors">Of nodes that did not do it.</param>
 internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IReadOnlyList<string> Errors);
@@ -25,8 +19,6 @@ internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IRe
 /// <summary><c>/api/v1/cluster</c> and what belongs to it: any node answers for all.</summary>
 internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
 {
-    private const string OrphanedState = "orphaned";
-
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/api/v1/cluster", context => AnswerAsync(context, view =>
@@ -47,7 +39,6 @@ internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
         routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true));
         routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false));
         routes.MapPost("/api/v1/lanes/{id}/retry", RetryAsync);
-        routes.MapPost("/api/v1/lanes/{id}/discard", DiscardAsync);
     }
 
     private static string Id(HttpContext context) => (string)context.Request.RouteValues["id"]!;
@@ -70,7 +61,7 @@ internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
     private List<LaneView> LanesOf(string id) =>
         [.. new ClusterView(cluster.Members.All, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
 
-    private static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
+    public static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
         context, StatusCodes.Status404NotFound, $"no lane {lane} is known: /api/v1/cluster lists all");
 
     private async Task RetryAsync(HttpContext context)
@@ -95,36 +86,6 @@ internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
                     .Select(one => names.Of(one.Node)),
             ],
             [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]));
-    }
-
-    /// <summary>Only what no endpoint waits for, on any node: one may have its new configuration before the
-    /// others.</summary>
-    private async Task DiscardAsync(HttpContext context)
-    {
-        var id = Id(context);
-        var lanes = LanesOf(id);
-        if (lanes.Count == 0)
-        {
-            await UnknownAsync(context, id);
-            return;
-        }
-
-        if (lanes.Find(lane => lane.State != OrphanedState) is { } used)
-        {
-            await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
-                $"the endpoint {used.Endpoint} is configured on node {cluster.Members.Names.Of(used.Node)}, which "
-                + "sends what the lane holds: only orphaned lanes can be discarded");
-            return;
-        }
-
-        var answers = await Task.WhenAll(lanes.Select(lane => lane.Node).Distinct().Select(node =>
-            cluster.Requests.AskAsync(
-                node, new Request { DiscardLane = new DiscardLane { Lane = id } }, context.RequestAborted).AsTask()));
-        var done = answers.Where(answer => !answer.IsError)
-            .Select(answer => NodeAnswers.Read<LaneDiscardAnswer>(answer)).ToList();
-        await AdminServer.JsonAsync(context, new LaneDiscarded(
-            id, done.Sum(one => one.Entries), done.Exists(one => one.HasMore),
-            [.. answers.Where(answer => answer.IsError).Select(answer => answer.Error)]));
     }
 
     private async Task PauseAsync(HttpContext context, bool isPaused)

@@ -3,11 +3,12 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Nodes;
 
 /// <summary><c>weir lanes</c> lists what waits for each endpoint and tenant; <c>pause</c>, <c>resume</c> and
-/// <c>retry</c> steer one of them on all nodes, <c>discard</c> removes what no endpoint waits for.</summary>
+/// <c>retry</c> steer one of them on all nodes, <c>move</c> and <c>discard</c> empty it.</summary>
 internal static class LanesCommand
 {
     /// <param name="terminal">Where somebody can be asked; null: nobody is there.</param>
@@ -33,6 +34,7 @@ internal static class LanesCommand
         command.Add(Steering("pause", "Send nothing of a lane, on any node, until it is resumed.", options));
         command.Add(Steering("resume", "Resume a paused lane.", options));
         command.Add(Retrying(options));
+        command.Add(CreateMove(options));
         command.Add(Discarding(options, terminal));
         return command;
     }
@@ -87,10 +89,10 @@ internal static class LanesCommand
     {
         var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Discard it without asking back." };
-        var command = new Command(
-            "discard", "Remove for good what an orphaned lane holds: its endpoint is not configured any more.")
+        var force = new Option<bool>("--force") { Description = "Also if its endpoint is still configured." };
+        var command = new Command("discard", "Delete the backlog of a lane whose endpoint is no longer configured.")
         {
-            id, yes,
+            id, yes, force,
         };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
@@ -101,11 +103,11 @@ internal static class LanesCommand
                 return ExitCodes.Failed;
             }
 
-            var entries = 0L;
+            var (entries, query) = (0L, parsed.GetValue(force) ? "?force=true" : "");
             for (LaneDiscarded? done = null; done is not { HasMore: false };)
             {
                 done = await client.PostAsync<LaneDiscarded>(
-                    $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/discard", null, token);
+                    $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/discard{query}", null, token);
                 entries += done.DiscardedEntries;
                 if (done.Errors.Count > 0)
                 {
@@ -132,6 +134,34 @@ internal static class LanesCommand
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
             + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? They are lost.",
             terminal, client, cancel);
+    }
+
+    private static Command CreateMove(AdminClient.Options options)
+    {
+        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var to = new Argument<string?>("ENDPOINT")
+        {
+            Description = "The target's name, or the id of one of its lanes. Optional if there is only one.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var all = new Option<bool>("--all-tenants") { Description = "Move all lanes of the same endpoint." };
+        var command = new Command("move", "Send the backlog of a lane to another endpoint of its destination.")
+        {
+            id, to, all,
+        };
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var done = await client.PostAsync<LaneMoved>(
+                $"/api/v1/lanes/{Uri.EscapeDataString(parsed.GetValue(id)!)}/move"
+                + $"?to={Uri.EscapeDataString(parsed.GetValue(to) ?? "")}"
+                + (parsed.GetValue(all) ? "&all_tenants=true" : ""), null, token);
+            var result = Readable.Line($"moved {Amount.Of(done.Fragments, "fragment")} to {done.Endpoint}");
+            if (done.Errors.Count > 0)
+                throw new AdminRefusalException($"{result}, but {string.Join("; ", done.Errors)}");
+            client.Output.WriteLine(result);
+            return ExitCodes.Done;
+        }, cancel));
+        return command;
     }
 
     private static Command Retrying(AdminClient.Options options)

@@ -17,5 +17,8 @@ internal sealed class NodesFeature : Feature
         [new LaneRoutes(node.Delivery), new CardinalityRoutes(node.Delivery)];
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
-        [new ClusterRoutes(fleet.Cluster), new FileRoutes(fleet.Cluster)];
+        [
+            new ClusterRoutes(fleet.Cluster), new BacklogRoutes(fleet.Cluster, fleet.Directories),
+            new FileRoutes(fleet.Cluster),
+        ];
 }

@@ -14,6 +14,8 @@ internal sealed record LaneDiscardAnswer(long Entries, bool HasMore);
 /// <param name="HasWaited">Else it had nothing to try again.</param>
 internal sealed record LaneRetryAnswer(bool HasWaited);
 
+internal sealed record LaneMoveAnswer(long Fragments);
+
 internal sealed record FileRestartAnswer(string Component, string Path);
 
 internal sealed record DrainAnswer(string Node, bool IsDraining);

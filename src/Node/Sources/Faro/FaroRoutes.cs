@@ -99,7 +99,7 @@ internal sealed class FaroRoutes(
         }
 
         if (!settings.Rates.AllowsRequest()) return TooOften;
-        return host.Events.SpoolTrouble is null
+        return host.Events.SpoolTrouble is null && !host.Events.HeldSources.Backlogged.ContainsKey(host.Id)
             ? await TryTakeAsync(context, settings) : Busy("the spool takes nothing at the moment");
     }
 

@@ -25,6 +25,13 @@ internal static class Refusals
         $"the writer knows protocol {OfferLimits.Protocol}, and the caller speaks {version}; upgrade the writers "
         + "first");
 
+    /// <returns>Null when a link may begin with it.</returns>
+    public static Refusal? OfHello(Hello? hello) => hello is null
+        || hello.OwnEndpoints.Count > OfferLimits.OwnEndpointsMax
+        || hello.OwnEndpoints.Any(name => name.Length > 4 * OfferLimits.NameLengthMax)
+        ? OfMalformed("malformed", "a link that does not begin as it should")
+        : OfProtocol(hello.Protocol);
+
     public static Refusal OfTenant(string tenant) => Of("tenant",
         $"the writer refuses the tenant \"{tenant}\", for which the host is not enrolled; join it again with a token "
         + "of `weir cluster token --tenant`, or change the tenant in its pipeline");

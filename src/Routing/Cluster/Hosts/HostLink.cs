@@ -11,7 +11,7 @@ namespace Weir.Routing.Cluster.Hosts;
 /// <summary>What a host does with the words of its writer.</summary>
 internal interface IHostLinkEvents
 {
-    /// <summary>Names of this host's own endpoints for which something waits.</summary>
+    /// <summary>Names of this host's own endpoints: those that it declares, and those with a backlog.</summary>
     IEnumerable<string> OwnEndpoints { get; }
 
     /// <param name="isNewLink">It is the writer's first word.</param>
@@ -93,6 +93,13 @@ internal sealed class HostLink(
 
     public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
 
+    /// <summary>Tells the writer that the host's own endpoints have changed. It answers with the directory.</summary>
+    public void Greet(IHostLinkEvents host)
+    {
+        var hello = CreateHello(host);
+        lock (_gate) _outbox?.TryPost(hello);
+    }
+
     /// <summary>Keeps a link to some writer until it is cancelled.</summary>
     public async Task RunAsync(IHostLinkEvents host, CancellationToken cancel)
     {
@@ -120,6 +127,9 @@ internal sealed class HostLink(
         }
     }
 
+    private static LinkMessage CreateHello(IHostLinkEvents host) =>
+        new() { Hello = new Hello { Protocol = OfferLimits.Protocol, OwnEndpoints = { host.OwnEndpoints } } };
+
     private async Task AttendAsync(string address, IHostLinkEvents host, CancellationToken cancel)
     {
         using var call = calls.Attend(address);
@@ -130,9 +140,10 @@ internal sealed class HostLink(
         // A lane notices sooner than the pings of the connection that a writer stands still.
         void End(string failed) => _ = failed == address ? lost.CancelAsync() : null;
         addresses.Failed += End;
-        var hello = new Hello { Protocol = OfferLimits.Protocol, OwnEndpoints = { host.OwnEndpoints } };
-        outbox.TryPost(new LinkMessage { Hello = hello });
+        var hello = CreateHello(host);
+        outbox.TryPost(hello);
         lock (_gate) _outbox = outbox;
+        if (!hello.Equals(CreateHello(host))) Greet(host); // a reload came in between
         Report();
         try
         {

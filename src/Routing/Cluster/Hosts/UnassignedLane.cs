@@ -9,7 +9,8 @@ internal sealed class UnassignedLane(ILaneQueue lane, Func<string?> linkTrouble,
     : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
 {
     private const string Undefined =
-        "no writer has endpoints for this destination; give it some in the configuration of the writers";
+        "no writer has endpoints for this destination; add it to the configuration of the writers, with the same "
+        + "label and with any endpoint that this host declares";
 
     /// <summary>The first contact takes less.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(3);

@@ -1,3 +1,4 @@
+using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
@@ -11,7 +12,25 @@ namespace Weir.Routing.Cluster.Hosts;
 internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresses, RefusalEvents Refusals)
     : FragmentRoute
 {
+    // A destination has at most 1,024 partitions.
+    private const int PartitionBits = 10;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, string[]> _declared = []; // own endpoints, by destination
+    private readonly Dictionary<string, EndpointRoute[]> _routes = []; // computed on demand
     private volatile IReadOnlyList<DirectoryEntry> _endpoints = [];
+
+    /// <summary><see cref="DeclaredEndpoints"/> has changed.</summary>
+    public event Action? Declared;
+
+    /// <summary>Names of the endpoints in the host's own configuration.</summary>
+    public string[] DeclaredEndpoints
+    {
+        get
+        {
+            lock (_gate) return [.. _declared.Values.SelectMany(names => names)];
+        }
+    }
 
     /// <summary>Why no writer has told its endpoints, with the remedy; null when one has.</summary>
     public Func<string?> LinkTrouble { get; init; } = () => null;
@@ -22,11 +41,52 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     internal override string Placeholder => LaneKey.Writers;
 
-    /// <summary>Puts names in force. Call it through <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>
-    public void Adopt(IReadOnlyList<DirectoryEntry> endpoints) => _endpoints = endpoints;
+    internal override bool IsLinked => LinkTrouble() is null;
 
-    internal override IReadOnlyList<string> EndpointsOf(string destination) =>
-        [.. _endpoints.Where(one => one.Destination == destination).Select(one => one.Name)];
+    /// <summary>Puts names in force. Call it through <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>
+    public void Adopt(IReadOnlyList<DirectoryEntry> endpoints)
+    {
+        lock (_gate)
+        {
+            _endpoints = endpoints;
+            _routes.Clear();
+        }
+    }
+
+    internal override void Declare(string destination, DestinationSettings settings)
+    {
+        string[] names = settings.IsLocal ? [] : [.. settings.Endpoints.Select(endpoint => endpoint.Name)];
+        lock (_gate)
+        {
+            if (names.SequenceEqual(_declared.GetValueOrDefault(destination, []))) return;
+            _declared[destination] = names;
+            _routes.Remove(destination);
+        }
+
+        Declared?.Invoke();
+    }
+
+    internal override IReadOnlyList<EndpointRoute> GetRoutes(string destination)
+    {
+        lock (_gate)
+        {
+            return _routes.TryGetValue(destination, out var routes) ? routes
+                : _routes[destination] = [.. Match(destination, _endpoints).Select(EndpointPolicies.CreateRoute)];
+        }
+    }
+
+    /// <summary>Finds the writers' endpoints for a destination of this host. A module that declares an endpoint which
+    /// the writers lack means another server, even if its label is the same.</summary>
+    public List<DirectoryEntry> Match(string destination, IReadOnlyList<DirectoryEntry> directory)
+    {
+        var matched = DestinationMatch.Find(destination, directory.Select(entry => entry.Destination));
+        var entries = directory.Where(entry => entry.Destination == matched).ToList();
+        lock (_gate)
+        {
+            return matched == destination || _declared.GetValueOrDefault(destination, [])
+                .All(name => entries.Exists(entry => entry.FormerNames.Contains(name))) ? entries : [];
+        }
+    }
 
     internal override IReadOnlyList<string> FormerNamesOf(LaneKey lane) =>
         Find(lane) is { } endpoint && endpoint.Name == lane.Endpoint ? endpoint.FormerNames : [];
@@ -35,9 +95,18 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     internal override LaneRunner CreateForwarder(ILaneQueue lane, WriterContext context, Random random) =>
         Find(lane.Key) is { } endpoint
-            ? new OfferForwarder(lane, endpoint.Name, this, context, random)
+            ? new OfferForwarder(lane, GetOfferedKey(lane.Key, endpoint), this, context, random)
             : new UnassignedLane(lane, LinkTrouble, context);
 
-    private DirectoryEntry? Find(LaneKey lane) => _endpoints.FirstOrDefault(one =>
-        one.Destination == lane.Destination && (one.Name == lane.Endpoint || one.FormerNames.Contains(lane.Endpoint)));
+    /// <summary>A writer takes one offer at a time from each lane of a host. Several modules can match one
+    /// destination, so each gets a range of partitions.</summary>
+    private static LaneKey GetOfferedKey(LaneKey lane, DirectoryEntry endpoint)
+    {
+        var range = lane.Destination == endpoint.Destination ? 0 : (int)Fnv1a.Add(Fnv1a.Start, lane.Destination) | 1;
+        var partition = ((range << PartitionBits) & int.MaxValue) | lane.Partition;
+        return new LaneKey(endpoint.Destination, endpoint.Name, lane.Tenant, partition);
+    }
+
+    private DirectoryEntry? Find(LaneKey lane) => _endpoints.FirstOrDefault(one => one.Name == lane.Endpoint)
+        ?? Match(lane.Destination, _endpoints).Find(one => one.FormerNames.Contains(lane.Endpoint));
 }

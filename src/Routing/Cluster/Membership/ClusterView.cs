@@ -153,7 +153,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
 
     private LaneView Describe(Member member, Protocol.Cluster.LaneState lane)
     {
-        var id = LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant);
+        var id = LanePauses.IdOf(
+            lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant);
         return new LaneView(
             id, member.Id, lane.Destination, lane.Endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
@@ -165,15 +166,21 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             RefusedEntries = lane.RefusedEntries,
             RefusedLately = lane.RefusedLately,
             LookupsOffForSeconds = Seconds(lane.LookupsOffForMs),
+            BlockedSources = lane.BlockedSources,
+            DroppedEntries = lane.DroppedEntries,
+            SpoolFullInSeconds = member.State.Spool is { FullInMs: > 0 and var left } ? Seconds(left) : null,
+            Key = new LaneKey(
+                lane.Destination, lane.SpooledAs is "" ? lane.Endpoint : lane.SpooledAs, lane.Tenant, lane.Partition),
         };
     }
 
     private DestinationView Describe(string id, LaneView[] lanes, ShardView[] shards)
     {
-        var named = _live.Select(member => (member, destination: member.State.Destinations.FirstOrDefault(
-            one => one.Id == id))).Where(one => one.destination is not null).ToArray();
+        var named = FindNaming(id);
+        var pushedTo = named.Select(one => one.destination!.PushedTo).FirstOrDefault(other => other.Length > 0, id);
         // A host of a cluster names endpoints only to itself: those that its writers have told it.
-        var defining = named.Where(one => one.destination!.Local || (one.destination.Endpoints is [var first, ..]
+        var defining = (pushedTo == id ? named : FindNaming(pushedTo)).Where(one => one.destination!.Local
+            || (one.destination.Endpoints is [var first, ..]
             && (one.member.IsWriter || first is ['@', ..] and not LaneKey.Broker))).ToArray();
         var endpoints = defining.Any(one => one.destination!.Local)
             ? lanes.Select(lane => lane.Endpoint) : defining.SelectMany(one => one.destination!.Endpoints);
@@ -193,6 +200,12 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             RefusedLately = lanes.Sum(lane => lane.RefusedLately),
         };
     }
+
+    private (Member member, DestinationState? destination)[] FindNaming(string id) =>
+    [
+        .. _live.Select(member => (member, destination: member.State.Destinations.FirstOrDefault(one => one.Id == id)))
+            .Where(one => one.destination is not null),
+    ];
 
     private IEnumerable<string> DestinationIds() => _live
         .SelectMany(member => member.State.Destinations.Select(one => one.Id)

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Ports;
+
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>A node in an answer of the API.</summary>
@@ -54,6 +56,18 @@ public sealed record LaneView(
 
     /// <summary>Until the endpoint, which let nobody read, is asked again what it has stored; 0: it is asked.</summary>
     public double LookupsOffForSeconds { get; init; }
+
+    /// <summary>The first source components that have stopped reading because its backlog is full.</summary>
+    public IReadOnlyList<string> BlockedSources { get; init; } = [];
+
+    /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
+    public long DroppedEntries { get; init; }
+
+    /// <summary>Estimated time until the spool of its node is full; null while the spool does not grow.</summary>
+    public double? SpoolFullInSeconds { get; init; }
+
+    /// <summary>As the spool of its node has it.</summary>
+    internal LaneKey Key { get; init; }
 }
 
 public sealed record TenantView(

@@ -49,6 +49,7 @@ internal sealed class LaneProblems : IProblemKind
     private static bool IsLate(LaneView lane) => lane.BacklogFragments > 0 && lane.State switch
     {
         "misconfigured" or "retrying" or "orphaned" => true,
+        _ when lane.BlockedSources.Count > 0 || lane.DroppedEntries > 0 => true,
         "throttled" when LaneRemedy.IsLabelExplosion(lane.LastError) => true,
         "throttled" => lane.IsPaused || TimeSpan.FromSeconds(lane.LagSeconds) >= ThrottledMax,
         _ => lane.IsPaused || TimeSpan.FromSeconds(lane.LagSeconds) >= LagMax,
@@ -59,6 +60,8 @@ internal sealed class LaneProblems : IProblemKind
         var lane = parts.MaxBy(part => (part.State == "misconfigured", part.RefusedLately > 0, part.LagSeconds))!;
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var (level, cause, remedy) = Judge(lane, oldest, parts.Sum(part => part.RefusedLately));
+        if (lane is { State: "orphaned", IsPaused: false }) remedy = BacklogAdvice.GetOrphanRemedy(facts, lane);
+        (level, cause, remedy) = BacklogAdvice.AddConsequences(parts, level, cause, remedy);
         var nodes = parts.Select(part => part.Node).Distinct().Count();
         return new Problem(
             level, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}", cause, remedy,
@@ -72,6 +75,12 @@ internal sealed class LaneProblems : IProblemKind
     {
         if (lane.IsPaused)
             return (ProblemLevel.Warning, "an operator has paused it", $"`weir lanes resume {lane.Id}`");
+        if (lane.Endpoint == LaneKey.Unrouted)
+        {
+            var advice = Advice.Of(lane.LastError);
+            return (ProblemLevel.Error, advice.Cause, $"{advice.Remedy}, or `weir lanes discard {lane.Id} --force`");
+        }
+
         var isOwn = IsSaidByWeir(lane);
         var (cause, remedy) = isOwn ? Advice.Of(lane.LastError) : new Advice(lane.LastError, "");
         return lane.State switch
@@ -83,9 +92,7 @@ internal sealed class LaneProblems : IProblemKind
             "retrying" => (
                 oldest >= RetriesMax ? ProblemLevel.Error : ProblemLevel.Warning, cause,
                 remedy.Length > 0 ? remedy : LaneRemedy.Of(lane)),
-            "orphaned" => (
-                ProblemLevel.Warning, "no endpoint of this name is configured any more",
-                $"give the endpoint back its name, or remove what waits: `weir lanes discard {lane.Id}`"),
+            "orphaned" => (ProblemLevel.Warning, "no endpoint of this name is configured any more", ""),
             _ when refused > 0 => (
                 ProblemLevel.Error,
                 $"it refused {Amount.Of(refused, "entry", "entries")} in the last 5 minutes: {lane.LastError}",
@@ -118,7 +125,8 @@ internal sealed class LaneProblems : IProblemKind
     private static string NameOf(LaneView lane)
     {
         // Weir's own names, @broker and @writers, are words.
-        var endpoint = lane.Endpoint is ['@', .. var own] ? $"the {own}" : lane.Endpoint.Split('#')[0];
+        var endpoint = lane.Endpoint == LaneKey.Unrouted ? "unrouted"
+            : lane.Endpoint is ['@', .. var own] ? $"the {own}" : lane.Endpoint.Split('#')[0];
         return $"lane {lane.Destination} → {endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";
     }
 }

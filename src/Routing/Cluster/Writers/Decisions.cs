@@ -28,6 +28,9 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Tenant => $"tenant/{decision.Tenant.Name}",
         ClusterDecision.WhatOneofCase.Enrolled => $"host/{decision.Enrolled.Id}",
         ClusterDecision.WhatOneofCase.Revoked => $"host/{decision.Revoked.Id}",
+        ClusterDecision.WhatOneofCase.Writer => $"writer/{decision.Writer.Id}",
+        ClusterDecision.WhatOneofCase.Moved =>
+            $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
         _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on
     };
 

@@ -1,22 +1,29 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Makes what hosts are told: the addresses of all writers, and hidden names for their endpoints. Any
+/// <summary>Makes what hosts are told: the addresses of all writers, and opaque names for the endpoints of all known
+/// writers. So an endpoint misses nothing while the writers are reconfigured or restarted one by one. Any
 /// thread.</summary>
 /// <param name="hide">As for <see cref="Intake"/>.</param>
-internal sealed class Directories(Intake intake, Func<string, string, string> hide)
+internal sealed class Directories(Intake intake, KnownWriters known, Func<string, string, string> hide)
 {
+    // A tenants_file in a Kubernetes Secret takes this long to reach all pods.
+    private static readonly TimeSpan PolicyGrace = TimeSpan.FromMinutes(2);
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (string Name, (string Destination, string Endpoint)[] Endpoints)> _others = [];
-    private Dictionary<string, string> _shown = new(StringComparer.Ordinal);
-    private DirectoryEntry[] _entries = [];
+    private volatile Dictionary<string, (string Destination, string Name)> _shown = [];
+    private volatile DirectoryEntry[] _entries = [];
     private string[] _writers = [];
-    private (string Text, DateTimeOffset Since)? _disagreement;
+    private (string Text, DateTimeOffset Since, TimeSpan Grace)? _disagreement;
+    private int _refreshes; // requested since the running one began
 
     /// <summary>The directory is another one now. Not under a lock.</summary>
     public event Action? Changed;
+
+    public KnownWriters Known => known;
 
     /// <summary>How this writer's endpoints differ from those of another, with the remedy; null when they do
     /// not.</summary>
@@ -24,22 +31,39 @@ internal sealed class Directories(Intake intake, Func<string, string, string> hi
     {
         get
         {
-            lock (_gate) return _disagreement;
+            lock (_gate)
+            {
+                return _disagreement is var (text, since, grace) && intake.Context.Time.GetUtcNow() - since >= grace
+                    ? (text, since) : null;
+            }
         }
     }
 
+    /// <summary>Whether hosts have to skip tenants or limit backlogs.</summary>
+    public bool HasHostPolicies => Array.Exists(_entries, entry => entry.Policy
+        is { DropsOldest: true } or { BacklogBytesMax: > 0 } or { OtherTenants: (uint)TenantRule.Skip });
+
     /// <returns>Ids of the other writers that have the slot's endpoint, where this one has not.</returns>
-    public IReadOnlyList<string> OthersWith(SlotKey key)
+    public IReadOnlyList<string> OthersWith(SlotKey key) =>
+        intake.FindEndpoint(key.Destination, key.Endpoint) is not null ? []
+        : [.. Others.Where(one => one.Endpoints.Any(it => Hide(it) == key.Endpoint)).Select(one => one.Id)];
+
+    public bool Defines(string destination) =>
+        DestinationMatch.Find(destination, _entries.Select(entry => entry.Destination)) is not null;
+
+    /// <returns>The endpoint's own name, for operators; null where no writer has or had it.</returns>
+    public (string Destination, string Name)? Reveal(string hidden) =>
+        _shown.TryGetValue(hidden, out var shown) ? shown : null;
+
+    /// <returns>The endpoints that a destination of a host matches.</returns>
+    public List<(string Name, string Hidden)> ListEndpoints(string destination)
     {
-        var wanted = (key.Destination, Reveal(key.Endpoint));
-        if (OwnEndpoints().Contains(wanted)) return [];
-        lock (_gate) return [.. _others.Where(one => one.Value.Endpoints.Contains(wanted)).Select(one => one.Key)];
+        lock (_gate)
+        {
+            var matched = DestinationMatch.Find(destination, _entries.Select(entry => entry.Destination));
+            return [.. _entries.Where(one => one.Destination == matched).Select(it => (_shown[it.Name].Name, it.Name))];
+        }
     }
-
-    public bool Defines(string destination) => Array.Exists(_entries, one => one.Destination == destination);
-
-    /// <returns>The endpoint's own name, for operators; the same name where it is not known.</returns>
-    public string Reveal(string hidden) => Volatile.Read(ref _shown).GetValueOrDefault(hidden, hidden);
 
     /// <param name="ownEndpoints">Names that a host has from its own configuration. It is told whose they are.</param>
     public FleetDirectory For(IReadOnlyCollection<string> ownEndpoints)
@@ -71,63 +95,127 @@ internal sealed class Directories(Intake intake, Func<string, string, string> hi
         Changed?.Invoke();
     }
 
-    /// <param name="state">What another writer says of itself; null when it is gone.</param>
-    public void NoteWriter(string id, NodeState? state)
+    /// <summary>Begins to follow this writer's configuration and the decisions. Call it when the stored decisions are
+    /// loaded: until then the directory has no endpoints, and hosts keep those that they know.</summary>
+    public void Start()
     {
-        (string, string)[] endpoints =
-            [.. state?.Destinations.SelectMany(one => one.Endpoints.Select(name => (one.Id, name))) ?? []];
-        lock (_gate)
-        {
-            if (endpoints.SequenceEqual(_others.GetValueOrDefault(id).Endpoints ?? [])) return;
-            if (state is null) _others.Remove(id);
-            else _others[id] = (state.Name, endpoints);
-        }
-
+        intake.Changed += Refresh;
+        known.Changed += Refresh;
         Refresh();
     }
 
-    /// <summary>Hosts keep lines for each endpoint that any writer has: a new one misses nothing while the writers get
-    /// their configurations one after another.</summary>
-    public void Refresh()
+    private IEnumerable<KnownWriter> Others => known.All.Where(writer => writer.Id != known.Self.Id);
+
+    private string Hide(KnownEndpoint endpoint) => hide(endpoint.Destination, endpoint.Name);
+
+    /// <summary>Its own decisions call it again, so one caller runs all rounds.</summary>
+    private void Refresh()
     {
+        if (Interlocked.Increment(ref _refreshes) > 1) return;
+        for (var requested = 1; requested > 0; requested = Interlocked.Add(ref _refreshes, -requested))
+        {
+            var destinations = intake.Destinations;
+            if (intake.IsStopping) continue; // it gives up its endpoints, and the fleet does not
+            Decide(destinations);
+            if (Publish(destinations)) Changed?.Invoke();
+        }
+    }
+
+    private void Decide(IReadOnlyList<KeyValuePair<string, DestinationSettings>> destinations)
+    {
+        known.Announce(known.Self, destinations.SelectMany(one => one.Value.Endpoints.Select(it => new KnownEndpoint
+        {
+            Destination = one.Key, Name = it.Name,
+            Policy = EndpointPolicies.Create(hide(one.Key, it.Name), one.Value.GetTenants(it.Name), it.Backlog),
+        })));
+        // This writer has replaced it, with a new storage folder.
+        foreach (var writer in Others.Where(one => one.Address == known.Self.Address && !known.IsRunning(one.Id)))
+            known.Forget(writer);
+
+        var configured = known.All.SelectMany(writer => writer.Endpoints).Select(Hide).ToHashSet();
+        var removed = known.All.SelectMany(writer => writer.Removed).Select(Hide).Except(configured).ToHashSet();
+        foreach (var move in known.Moves.Where(move => configured.Contains(move.From)))
+            known.Move(new BacklogMoved(move) { To = "" });
+        removed.ExceptWith(known.Moves.Where(move => !move.HasTenant).Select(move => move.From));
+        foreach (var (id, settings) in destinations)
+        {
+            var renamed = settings.Endpoints.SelectMany(one => one.FormerNames.Select(name => (name, one.Name)));
+            foreach (var (from, to) in settings.Successors.Select(one => (one.Key, one.Value)).Concat(renamed))
+                if (removed.Remove(hide(id, from))) known.Move(new() { From = hide(id, from), To = hide(id, to) });
+        }
+    }
+
+    /// <returns>Whether the directory has changed.</returns>
+    private bool Publish(IReadOnlyList<KeyValuePair<string, DestinationSettings>> destinations)
+    {
+        // A writer that still has a former name of one of these endpoints means the same endpoint.
+        var renamed = new Dictionary<string, string>();
+        foreach (var (id, settings) in destinations)
+            foreach (var endpoint in settings.Endpoints)
+                foreach (var name in endpoint.FormerNames) renamed[hide(id, name)] = hide(id, endpoint.Name);
+        var writers = known.All;
+        var entries = writers.SelectMany(writer => writer.Endpoints).GroupBy(Hide)
+            .Where(same => !renamed.ContainsKey(same.Key)).ToDictionary(same => same.Key, same => new DirectoryEntry
+            {
+                Destination = same.First().Destination, Name = same.Key,
+                FormerNames = { renamed.Where(one => one.Value == same.Key).Select(one => one.Key) },
+                Policy = same.Select(EndpointPolicy? (one) => one.Policy).Aggregate(EndpointPolicies.Merge),
+            });
+        AddMoves(entries, known.Moves);
+        DirectoryEntry[] sorted = [.. entries.Values.OrderBy(entry => entry.Name, StringComparer.Ordinal)];
         lock (_gate)
         {
-            var own = intake.Endpoints.Select(one => (one.Destination, one.Endpoint.Name, one.Endpoint.FormerNames));
-            var all = own.Concat(_others.Values.SelectMany(one => one.Endpoints).Except(OwnEndpoints())
-                .Select(one => (one.Destination, Name: one.Endpoint, FormerNames: (IReadOnlyList<string>)[]))).ToList();
-            DirectoryEntry[] entries =
-            [
-                .. all.Select(one => new DirectoryEntry
-                {
-                    Destination = one.Destination, Name = hide(one.Destination, one.Name),
-                    FormerNames = { one.FormerNames.Select(name => hide(one.Destination, name)) },
-                }).OrderBy(entry => entry.Name, StringComparer.Ordinal),
-            ];
-            NoteDisagreement();
-            if (entries.SequenceEqual(_entries)) return;
-            _entries = entries;
-            Volatile.Write(ref _shown, all.ToDictionary(one => hide(one.Destination, one.Name), one => one.Name));
+            _shown = writers.SelectMany(writer => writer.Endpoints.Concat(writer.Removed)).DistinctBy(Hide)
+                .ToDictionary(Hide, KnownWriters.GetKey);
+            NoteDisagreement(writers, renamed);
+            if (sorted.SequenceEqual(_entries)) return false;
+            _entries = sorted;
+            return true;
+        }
+    }
+
+    /// <summary>A host that was offline during several moves gets the last target.</summary>
+    private static void AddMoves(Dictionary<string, DirectoryEntry> entries, List<BacklogMoved> moves)
+    {
+        foreach (var move in moves.Where(one => !entries.ContainsKey(one.From)))
+        {
+            var to = move.To;
+            for (var hops = moves.Count; hops > 0 && !entries.ContainsKey(to); hops--)
+            {
+                var next = moves.Find(one =>
+                    one.From == to && (!one.HasTenant || (move.HasTenant && one.Tenant == move.Tenant)));
+                if (next is null) break;
+                to = next.To;
+            }
+
+            if (!entries.TryGetValue(to, out var entry) || entry.FormerNames.Contains(move.From)) continue;
+            var tenant = EndpointPolicies.HashTenant(move.From, move.Tenant);
+            if (move.HasTenant) entry.Moved.Add(new MovedLane { Endpoint = move.From, Tenant = tenant });
+            else entry.FormerNames.Add(move.From);
+        }
+    }
+
+    private void NoteDisagreement(List<KnownWriter> writers, Dictionary<string, string> renamed)
+    {
+        var own = writers.Where(one => one.Id == known.Self.Id).SelectMany(one => one.Endpoints).ToList();
+        var (other, endpoint, isLacking) = writers.SelectMany(writer => writer.Endpoints
+                .Where(one => !own.Contains(one) && !renamed.ContainsKey(Hide(one)))
+                .Select(one => (writer, one, IsLacking: !own.Exists(it => Hide(it) == Hide(one)))))
+            .OrderByDescending(one => one.IsLacking).FirstOrDefault();
+        if (other is null)
+        {
+            _disagreement = null;
+            return;
         }
 
-        Changed?.Invoke();
+        var place = $"the endpoint {endpoint.Name} in {endpoint.Destination}";
+        var text = (isLacking ? $"the writer {other.Name} has {place}, and this one has not"
+                : $"the writer {other.Name} has other tenants or another backlog limit for {place}")
+            + (known.IsRunning(other.Id) ? "; give all writers the same endpoints"
+                : $"; start it with the same endpoints, or if it is gone for good: `weir cluster forget {other.Id}`");
+        if (isLacking && text != _disagreement?.Text)
+            intake.Context.Refused.Refused(Refusals.Of("different_endpoints", text), other.Name);
+        _disagreement =
+            (text, _disagreement?.Since ?? intake.Context.Time.GetUtcNow(), isLacking ? TimeSpan.Zero : PolicyGrace);
     }
-
-    private void NoteDisagreement()
-    {
-        var own = OwnEndpoints();
-        var (other, text) = _others.Values.SelectMany(one => one.Endpoints.Except(own).Select(lacking => (
-            one.Name,
-            $"the writer {one.Name} has the endpoint {lacking.Endpoint} in {lacking.Destination}, and this one has "
-            + "not; give all writers the same endpoints"))).FirstOrDefault();
-        if (text is not null && text != _disagreement?.Text)
-            intake.Context.Refused.Refused(Refusals.Of("different_endpoints", text), other);
-        _disagreement = text is null ? null : (text, _disagreement?.Since ?? intake.Context.Time.GetUtcNow());
-    }
-
-    /// <summary>With their former names: a writer that still has one of those means the same endpoint.</summary>
-    private (string Destination, string Endpoint)[] OwnEndpoints() =>
-    [
-        .. intake.Endpoints.SelectMany(one =>
-            one.Endpoint.FormerNames.Append(one.Endpoint.Name).Select(name => (one.Destination, name))),
-    ];
 }

@@ -43,18 +43,25 @@ internal static class HostRights
         state.Roles.Add(NodeSelf.Agent);
         state.Pauses.Clear();
         state.Shards.Clear();
-        foreach (var destination in state.Destinations) destination.Endpoints.Clear();
-        Reveal(state, directories.Reveal);
+        foreach (var destination in state.Destinations)
+        {
+            destination.PushedTo = directories.Reveal(destination.Endpoints.FirstOrDefault(""))?.Destination ?? "";
+            destination.Endpoints.Clear();
+        }
+
+        Reveal(state, directories);
     }
 
     /// <summary>Then a lane has the same id on the host and on the writers, which pause and retry it.</summary>
-    public static void Reveal(NodeState state, Func<string, string> reveal)
+    public static void Reveal(NodeState state, Directories directories)
     {
         foreach (var lane in state.Lanes)
         {
-            var (hidden, shown) = ($": {lane.Endpoint}", reveal(lane.Endpoint));
-            if (shown == lane.Endpoint) continue;
-            lane.Endpoint = shown;
+            (lane.SpooledAs, lane.PushedTo) = ("", "");
+            if (directories.Reveal(lane.Endpoint) is not var (destination, shown)) continue;
+            var hidden = $": {lane.Endpoint}";
+            (lane.SpooledAs, lane.Endpoint) = (lane.Endpoint, shown);
+            if (destination != lane.Destination) lane.PushedTo = destination;
             // A destination begins its health with the endpoint that is in trouble.
             foreach (var troubles in (ReadOnlySpan<IList<string>>)[state.Unhealthy, state.Degraded])
                 for (var i = 0; i < troubles.Count; i++)

@@ -49,6 +49,14 @@ internal sealed class Intake(
         }
     }
 
+    public IReadOnlyList<KeyValuePair<string, DestinationSettings>> Destinations
+    {
+        get
+        {
+            lock (_gate) return [.. _destinations.OrderBy(one => one.Key, StringComparer.Ordinal)];
+        }
+    }
+
     /// <summary>One for each endpoint and tenant, with the worst trouble of its slots.</summary>
     public IReadOnlyList<LaneStatus> Lanes =>
     [

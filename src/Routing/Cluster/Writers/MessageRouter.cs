@@ -137,6 +137,12 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
 
     private async ValueTask TakeAsync(Link link, LinkMessage wrapped, CancellationToken cancel)
     {
+        if (wrapped.Hello is { } hello && !link.Peer.IsWriter && Refusals.OfHello(hello) is null)
+        {
+            await PaceAsync(link, cancel);
+            lock (_gate) link.Outbox.TryPost(DirectoryFor(link.OwnEndpoints = hello.OwnEndpoints));
+        }
+
         if (wrapped.Envelope is not { } envelope) return; // of a later version
         if (Read(link, envelope) is not { } message) return;
         if (message.State is not null && !link.Peer.IsWriter)
@@ -202,7 +208,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
 
         if (link.Peer.IsWriter && message.From == link.Peer.Id && message is not { State: null, Goodbye: null })
-            directories.NoteWriter(message.From, message.State);
+            directories.Known.NoteWriter(message.From, message.State);
         return bytes;
     }
 

@@ -13,7 +13,7 @@ internal sealed class Link(Caller peer, long outboxBytesMax)
     public Outbox Outbox { get; } = new(outboxBytesMax);
 
     /// <summary>Of a host: see <see cref="Directories.For"/>.</summary>
-    public IReadOnlyList<string> OwnEndpoints { get; init; } = [];
+    public IReadOnlyList<string> OwnEndpoints { get; set; } = [];
 
     /// <summary>When the last state came over it; null: none has.</summary>
     public long? ReportedAt { get; set; }

@@ -35,6 +35,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     private CardinalityGuard? _guard;
     private SampleMetrics? _sampleMetrics;
     private EndpointWait? _wait;
+    private volatile EndpointRoute[] _routes = [];
     private bool _isHeld = true; // under the lock, as the next field
     private bool _isStopped;
 
@@ -65,6 +66,12 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
 
     public DestinationLimits Limits => Volatile.Read(ref _limits);
 
+    /// <summary>The endpoints that its fragments are stored for; empty while they are unknown.</summary>
+    public IReadOnlyList<EndpointRoute> Routes =>
+        context.Cluster is { } cluster && !Settings.IsLocal ? cluster.GetRoutes(id) : _routes;
+
+    public bool IsStopped => Volatile.Read(ref _isStopped);
+
     /// <summary>There is no endpoint, and no cluster that could have one. Sources wait.</summary>
     public bool IsHeld
     {
@@ -74,7 +81,10 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
     }
 
-    public DestinationTenants Tenants { get; } = new();
+    public DestinationTenants Tenants { get; } = new()
+    {
+        HasRemoteEntries = () => context.Cluster?.GetRoutes(id).Any(route => route.HasTenantEntries) ?? false,
+    };
 
     /// <summary>Metrics that only exist for samples.</summary>
     public SampleMetrics SampleMetrics => LazyInitializer.EnsureInitialized(
@@ -88,7 +98,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     public ByteGate Gate { get; } = new(new DestinationSettings().CapacityBytes, BatchesMax);
 
     private EndpointWait Wait => LazyInitializer.EnsureInitialized(ref _wait, () => new EndpointWait(
-        id, context.Events.HeldSources, () => !IsHeld || Volatile.Read(ref _isStopped)));
+        id, context.Events.HeldSources, () => !IsHeld || IsStopped));
 
     public static int ChargeOf(IBatch batch) => Math.Max(batch.BytesHeld, ChargeMin);
 
@@ -112,6 +122,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
             names.Length > 0 ? names : Limits.Endpoints, batchBytes, batchWait, settings.StreamsMax,
             settings.EntriesMax));
         Gate.Resize(settings.CapacityBytes);
+        _routes = EndpointRoute.CreateAll(settings);
         if (Guard?.Options != settings.CardinalityGuard)
         {
             Volatile.Write(ref _guard, settings.CardinalityGuard is { } options
@@ -156,6 +167,17 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
     }
 
+    /// <summary>Returns when the backlogs of a key may grow. Call it before any part of the batch is posted.</summary>
+    public async ValueTask AwaitRoomAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
+    {
+        if (Settings.BlockOnOverflow && await context.Backlogs.PassAsync(batch, key, cancel))
+            await Barrier.PassAsync(batch.Checkpoint, cancel);
+    }
+
+    /// <summary>Whether batches are dropped because a backlog is full and sources must not wait.</summary>
+    public bool IsShedding(FragmentKey key) =>
+        !Settings.BlockOnOverflow && context.Backlogs.FindFull(key) is { IsStalled: true };
+
     /// <summary>Gives a batch to its builder. Waits for room, unless the configuration drops batches instead.</summary>
     /// <returns>The builder that took the batch. It is another one when the given one was idle and has ended. Null:
     /// there is no room, and the caller still owns the batch.</returns>
@@ -164,7 +186,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     {
         var charge = ChargeOf(batch);
         if (Settings.BlockOnOverflow) await Gate.EnterAsync(charge, cancel);
-        else if (!Gate.TryEnter(charge)) return null;
+        else if (IsShedding(builder.Key.Fragments) || !Gate.TryEnter(charge)) return null;
         while (!await builder.TryPostAsync(batch, charge, Settings.BlockOnOverflow, cancel))
             builder = BuilderOf(builder.Key);
         return builder;

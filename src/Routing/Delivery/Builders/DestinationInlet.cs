@@ -52,6 +52,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             var unlabelled = Assign(batch);
+            foreach (var target in _targets) await destination.AwaitRoomAsync(batch, target.Key.Fragments, cancel);
             if (destination.Taps.Open is { } taps)
                 LineTaps.Show(
                     taps, batch, destination.Id, _targetOf, i => destination.Settings.TenantOf(_targets[i].Tenant));
@@ -227,7 +228,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var bytes = 0L;
         foreach (ref var entry in batch.Entries) bytes += entry.LineLength;
         destination.Came(batch, builder.Tenant, batch.Count, bytes);
-        if (builder.TryAppend(batch)) return;
+        if (!destination.IsShedding(builder.Key.Fragments) && builder.TryAppend(batch)) return;
         var taker = await destination.PostAsync(batch, builder, cancel);
         if (ReferenceEquals(taker, builder)) return;
         if (taker is null)

@@ -44,6 +44,9 @@ internal sealed class Committer : ISourcePositions
     /// <summary>Positions and checkpoints of all sources.</summary>
     public PositionLedger Positions { get; }
 
+    /// <summary>Bytes of the fragments that wait for a commit.</summary>
+    public long PendingBytes => _room.Bytes;
+
     /// <summary>Takes over a sealed fragment. Waits while too many bytes wait for a commit.</summary>
     public async ValueTask SubmitAsync(PendingFragment pending, CancellationToken cancel)
     {
@@ -81,9 +84,11 @@ internal sealed class Committer : ISourcePositions
 
     /// <summary>Runs something that changes the spool, between two commits.</summary>
     /// <exception cref="IOException">What the step has thrown.</exception>
-    public async ValueTask RunBetweenCommitsAsync(Func<ValueTask> run, CancellationToken cancel)
+    /// <param name="afterAcknowledgements">The spool has all earlier acknowledgements when the step runs.</param>
+    public async ValueTask RunBetweenCommitsAsync(
+        Func<ValueTask> run, CancellationToken cancel, bool afterAcknowledgements = false)
     {
-        var step = new Step(run, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var step = new Step(run, afterAcknowledgements, new(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (_gate) _steps.Add(step);
         WakeNow();
         await using var stopped = cancel.UnsafeRegister(
@@ -154,10 +159,12 @@ internal sealed class Committer : ISourcePositions
         }
     }
 
-    public Step[] TakeSteps()
+    /// <param name="acknowledged">Gets what was acknowledged before the steps.</param>
+    public Step[] TakeSteps(PendingAcknowledgements acknowledged)
     {
         lock (_gate)
         {
+            _acknowledged.MoveTo(acknowledged);
             Step[] steps = [.. _steps];
             _steps.Clear();
             return steps;
@@ -193,5 +200,5 @@ internal sealed class Committer : ISourcePositions
     }
 
     /// <summary>What runs between two commits, and the task of who waits for it.</summary>
-    public readonly record struct Step(Func<ValueTask> RunAsync, TaskCompletionSource Done);
+    public readonly record struct Step(Func<ValueTask> RunAsync, bool AfterAcknowledgements, TaskCompletionSource Done);
 }

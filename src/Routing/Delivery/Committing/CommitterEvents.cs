@@ -95,10 +95,24 @@ internal sealed class CommitterEvents(NodeEvents node)
             new("bytes", usage.Bytes), new("bytes_max", usage.BytesMax));
     }
 
+    /// <param name="trouble">Why sources are blocked to protect the spool's reserve; null when none is.</param>
+    public void SetReserveTrouble(string? trouble)
+    {
+        if (trouble is not null && node.HeldSources.ReserveTrouble is null) _budgetFull.Increment();
+        node.HeldSources.ReserveTrouble = trouble;
+        UpdateHealth();
+    }
+
     private void SetSpoolTrouble(string? trouble)
     {
         node.SpoolTrouble = trouble;
-        _spoolIsHealthy.Set(trouble is null ? 1 : 0);
+        UpdateHealth();
+    }
+
+    private void UpdateHealth()
+    {
+        lock (_spoolIsHealthy)
+            _spoolIsHealthy.Set(node is { SpoolTrouble: null, HeldSources.ReserveTrouble: null } ? 1 : 0);
     }
 
     private static string Mebibytes(long bytes) =>

@@ -66,6 +66,9 @@ internal sealed class CommitterLoop(
     /// <summary>Called for each fragment before it is stored; it may give it other endpoints.</summary>
     public Action<Fragment>? Storing { get; init; }
 
+    /// <summary>Called after each round, in which backlogs may have grown or shrunk.</summary>
+    public Action? Turned { get; init; }
+
     /// <summary>Runs until it is stopped or cancelled. After a fault it goes on with what it had.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -75,7 +78,7 @@ internal sealed class CommitterLoop(
             else if (_failures == 0 && _waiting.Count == 0 && _flushes.Count == 0) await inbox.Work.WaitAsync(cancel);
             await WaitForGroupAsync(cancel);
             stopping = Collect();
-            await RunStepsAsync();
+            await RunStepsAsync(cancel);
             await ChooseAsync(stopping, cancel);
             if (_round.Count + _waiting.Count + _ready.Count > 0) _groupedAt = time.GetTimestamp();
             if (!await TryCommitAsync(cancel))
@@ -85,6 +88,7 @@ internal sealed class CommitterLoop(
             }
 
             CompleteFlushes(stopping);
+            Turned?.Invoke();
         }
 
         foreach (var pending in _round.Concat(_waiting)) pending.Abandon(); // the spool did not store it
@@ -104,6 +108,7 @@ internal sealed class CommitterLoop(
             try
             {
                 await CommitAcknowledgedAsync(cancel);
+                Turned?.Invoke();
             }
             catch (IOException refusal)
             {
@@ -131,12 +136,13 @@ internal sealed class CommitterLoop(
         return isStopping;
     }
 
-    private async ValueTask RunStepsAsync()
+    private async ValueTask RunStepsAsync(CancellationToken cancel)
     {
-        foreach (var step in inbox.TakeSteps())
+        foreach (var step in inbox.TakeSteps(_acknowledged))
         {
             try
             {
+                if (step.AfterAcknowledgements) await CommitAcknowledgedAsync(cancel);
                 await step.RunAsync();
                 step.Done.TrySetResult();
             }

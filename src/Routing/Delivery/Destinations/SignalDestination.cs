@@ -46,6 +46,9 @@ internal sealed class SignalDestination(
     protected override ValueTask ApplyAsync(OtlpEndpointOptions options, CancellationToken cancel) =>
         SetEndpointAsync(options, passed: null);
 
+    private protected override long? GetAccount(OtlpEndpointOptions endpoint) =>
+        EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, EndpointTenantOptions.None);
+
     protected override EndpointSettings Open(OtlpEndpointOptions endpoint, string name, string host) => new()
     {
         Name = name,

@@ -70,7 +70,10 @@ public static class DropReason
     /// <summary>The fragment is larger than the broker lets a message be.</summary>
     public const string MessageTooLarge = "message_too_large";
 
+    /// <summary>The backlog was full, and <c>when_full</c> is <c>drop_oldest</c>.</summary>
+    internal const string BacklogFull = "backlog_full";
+
     /// <summary>Whether the configuration wants it so; else it is a failure.</summary>
     public static bool IsOnPurpose(string reason) =>
-        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels;
+        reason is DroppedSeries or NativeHistogram or TooOld or QueueIsFull or StreamLimited or NoLabels or BacklogFull;
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -24,13 +25,16 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private readonly Lock _gate = new();
     private readonly Queue<Fragment> _ready = new();
     private readonly AgeMarks _ages = new(time);
-    private readonly SpilledStreams _spilled = new();
     private readonly Signal _more = new();
     private readonly PauseGate _empty = new(); // closed while something waits
+    private SpilledStreams _spilled = new();
     private long _taken; // the last id that went into the window or to the writer
     private long _readTo; // the last id read from the spool; fragments with higher ids count in the window
     private long _begunTo; // ids up to here were taken before, and may have reached the endpoint
     private long _acknowledged;
+    private long _handedTo; // the highest id that a writer has ever taken
+    private (long After, long To) _dropped; // the spool may still return these ids
+    private long _droppedEntries;
     private long _spilledTo; // ids up to here that are above _taken have to be read from the spool
     private long _fragments;
     private long _bytes;
@@ -48,6 +52,20 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             lock (_gate) return _fragments == 0;
         }
     }
+
+    /// <summary>Whether fragments wait behind those that a writer has taken.</summary>
+    public bool CanDrop
+    {
+        get
+        {
+            lock (_gate) return _fragments > 0 && Math.Max(_spilledTo, _taken) > DropAfter;
+        }
+    }
+
+    /// <inheritdoc cref="LaneStatus.DroppedEntries"/>
+    public long DroppedEntries => IsEmpty ? 0 : Volatile.Read(ref _droppedEntries);
+
+    private long DropAfter => Math.Max(Math.Max(_handedTo, _begunTo), _dropped.To);
 
     /// <summary>Its status while it has no writer.</summary>
     public LaneStatus StatusAsOrphan
@@ -92,14 +110,15 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         _more.Set();
     }
 
-    /// <summary>The spool has given all its fragments to other lanes. It has no writer.</summary>
+    /// <summary>Forgets all fragments, because the spool has moved some between lanes. It has no writer.</summary>
     public void Clear()
     {
         lock (_gate)
         {
             Spill();
-            _acknowledged = _taken = Math.Max(_spilledTo, _taken);
-            _fragments = _bytes = 0;
+            _ages.Clear();
+            _acknowledged = _taken = _readTo = _spilledTo = _begunTo = _handedTo = _fragments = _bytes = 0;
+            (_dropped, _spilled) = (default, new SpilledStreams());
             _empty.Raise();
         }
     }
@@ -114,6 +133,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             {
                 _ages.Clear();
                 _empty.Lower();
+                _droppedEntries = 0;
             }
 
             _usedAt = time.GetTimestamp();
@@ -184,6 +204,32 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             if (_ready.Count == 0 && _acknowledged >= Math.Max(_taken, _spilledTo)) _fragments = _bytes = 0;
             if (_fragments == 0) _empty.Raise();
         }
+    }
+
+    /// <summary>Drops the oldest fragments that no writer has taken, because those may still be delivered.</summary>
+    /// <param name="bytesMax">Compressed; one fragment is dropped even if it is larger.</param>
+    public async ValueTask<(int Entries, long LineBytes)> DropOldestAsync(long bytesMax, CancellationToken cancel)
+    {
+        long after, until;
+        lock (_gate) (after, until) = (DropAfter, Math.Max(_spilledTo, _taken));
+        var read = await spool.ReadAsync(key, after, ReadFragmentsMax, bytesMax, cancel);
+        List<Fragment> dropped;
+        lock (_gate)
+        {
+            dropped = [.. read.Where(fragment => fragment.Id > DropAfter && fragment.Id <= until)];
+            Release();
+            _dropped = (Math.Max(_handedTo, _begunTo), read.Count == 0 ? until : Math.Min(read[^1].Id, until));
+            _droppedEntries += dropped.Sum(fragment => fragment.Facts.Entries);
+            _fragments = Math.Max(_fragments - dropped.Count, 0);
+            _bytes = Math.Max(_bytes - dropped.Sum(fragment => fragment.Body.Length), 0);
+            if (_fragments == 0) _empty.Raise();
+        }
+
+        const string Outcome = LedgerOutcome.DroppedPrefix + DropReason.BacklogFull;
+        committer.Acknowledge(
+            [.. dropped.Select(one => new Acknowledgement(one.Id, key.Endpoint) { Outcome = Outcome })], []);
+        foreach (var fragment in read) fragment.Release();
+        return (dropped.Sum(one => one.Facts.Entries), dropped.Sum(one => (long)one.Facts.LineBytes));
     }
 
     public void NoteBegun(long to)
@@ -259,6 +305,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
 
         _begunTo = Math.Max(_begunTo, taken[^1].Id);
+        _handedTo = Math.Max(_handedTo, taken[^1].Id);
         return isInDoubt;
     }
 
@@ -277,19 +324,19 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             var before = _ready.Count;
             foreach (var fragment in read)
             {
-                if (fragment.Id <= until)
+                if (fragment.Id <= until && (fragment.Id <= _dropped.After || fragment.Id > _dropped.To))
                 {
                     _spilled.Recall(fragment);
                     _ready.Enqueue(fragment);
                     _readTo = fragment.Id;
                 }
-                else fragment.Release(); // it was committed meanwhile, and Add will bring it
+                else fragment.Release(); // it was dropped, or committed meanwhile: then Add will bring it
             }
 
             // Nothing was left: these fragments were acknowledged before a restart.
-            var isNone = _ready.Count == before;
+            var isNone = read.Count == 0 || read[0].Id > until;
             _taken = isNone ? until : Math.Min(read[^1].Id, until);
-            if (isNone) EndLargeRead();
+            if (_ready.Count == before) EndLargeRead();
             if (!isNone || _spilledTo != until) return;
             _fragments = _bytes = 0;
             _empty.Raise();

@@ -59,4 +59,10 @@ public sealed record LaneStatus(
 
     /// <summary>So much is parked that agents keep new fragments in their own spools.</summary>
     public bool HoldsBack { get; init; }
+
+    /// <summary>Source components that have stopped reading because its backlog is full.</summary>
+    public IReadOnlyList<string> BlockedSources { get; init; } = [];
+
+    /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
+    public long DroppedEntries { get; init; }
 }

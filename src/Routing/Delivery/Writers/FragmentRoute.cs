@@ -10,7 +10,15 @@ public abstract record FragmentRoute
     internal abstract string Placeholder { get; }
 
     /// <summary>Whose such fragments are when they are stored; empty: they stay the placeholder's.</summary>
-    internal virtual IReadOnlyList<string> EndpointsOf(string destination) => [];
+    internal virtual IReadOnlyList<EndpointRoute> GetRoutes(string destination) => [];
+
+    /// <summary>Whether the node hears of pauses and of changes to the routes.</summary>
+    internal virtual bool IsLinked => true;
+
+    /// <summary>Notes a destination of the node's own configuration.</summary>
+    internal virtual void Declare(string destination, DestinationSettings settings)
+    {
+    }
 
     /// <summary>Names of lanes that have to be empty before a lane is forwarded.</summary>
     internal virtual IReadOnlyList<string> FormerNamesOf(LaneKey lane) => [];

@@ -4,7 +4,7 @@ using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>Drops what waits for an endpoint that is not configured, because an operator said so.</summary>
+/// <summary>Drops the backlog of a lane, because an operator said so.</summary>
 internal sealed class LaneDiscarder(ILaneQueue lane, WriterContext context)
     : LaneRunner("discarder", lane, endpoint: null, LineBytesMax, context)
 {

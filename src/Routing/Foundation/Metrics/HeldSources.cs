@@ -12,6 +12,13 @@ public sealed class HeldSources
     /// <summary>What <see cref="HasOtherWay"/> answers may be different now.</summary>
     internal event Action? Changed;
 
+    /// <summary>By source component: the destination whose full backlog blocks it. It is replaced, never
+    /// changed.</summary>
+    internal IReadOnlyDictionary<string, string> Backlogged { get; set; } = new Dictionary<string, string>();
+
+    /// <summary>Why sources are blocked to protect the spool's reserve, with the remedy; null when none is.</summary>
+    internal string? ReserveTrouble { get; set; }
+
     /// <summary>Whether a source feeds a destination that has an endpoint.</summary>
     internal bool HasOtherWay(string source)
     {

@@ -44,6 +44,10 @@ public class Fragment(
 
     public IReadOnlyList<string> Endpoints { get; internal set; } = endpoints;
 
+    /// <summary>Endpoints that have no entry for its tenant. While the fragment is stored, their copies follow a
+    /// change of <c>other_tenants</c> or of the entries.</summary>
+    internal IReadOnlyList<string> UnlistedAt { get; set; } = [];
+
     public FragmentFacts Facts => facts;
 
     /// <summary>The request before it was compressed, in memory of the shared pool; empty when it is not at

@@ -23,6 +23,9 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>The endpoint of a host's fragments until the writers of its fleet have told their endpoints.</summary>
     internal const string Writers = "@writers";
 
+    /// <summary>The endpoint of fragments whose tenant every endpoint skips.</summary>
+    internal const string Unrouted = "@unrouted";
+
     /// <summary>Its fragments are for a destination as a whole.</summary>
     internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
 }
@@ -138,6 +141,9 @@ public readonly record struct SpoolUsage(
 
     /// <summary>Fragments that the disk has lost since the start.</summary>
     public SpoolLosses Losses { get; init; }
+
+    /// <summary>The part of <see cref="Bytes"/> that is acknowledged and will be reclaimed.</summary>
+    internal long FreedBytes { get; init; }
 }
 
 /// <param name="Fragments">Whose bytes are gone, damaged or cannot be read.</param>
@@ -189,6 +195,23 @@ public interface ISpool : IAsyncDisposable
     /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
     ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
         throw new NotSupportedException("this spool cannot be that of a host in a fleet");
+
+    /// <summary>As <see cref="AssignAsync"/>, but leaves out the fragments that a target is owed already or has
+    /// acknowledged.</summary>
+    internal ValueTask MoveAsync(LaneKey lane, IReadOnlyList<CopyTarget> targets, CancellationToken cancel) =>
+        AssignAsync(lane, [.. targets.Where(one => !one.IsSkipped).Select(one => one.Endpoint)], cancel);
+
+    internal ValueTask<IReadOnlyList<UnlistedCopies>> ListUnlistedAsync(CancellationToken cancel) => new([]);
+
+    /// <summary>Applies a new rule to the <see cref="UnlistedCopies"/> of a lane. Call it between commits.</summary>
+    /// <param name="rule">How the lane's endpoint treats the tenant now.</param>
+    /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
+    internal ValueTask ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => default;
+
+    /// <summary>Measures the free disk space again, which may change the budget.</summary>
+    internal void MeasureBudget()
+    {
+    }
 
     /// <summary>All positions as they were when the spool was opened. Later ones are only known to the
     /// committer.</summary>

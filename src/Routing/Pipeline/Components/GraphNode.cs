@@ -123,7 +123,9 @@ internal sealed class GraphNode(
         if (own.State != HealthState.Healthy || !IsSource) return own;
         var reason = events.HeldSources.HolderOf(Id) is { } destination
             ? $"{destination}, which has no endpoint"
-            : events.SpoolTrouble is { } trouble ? $"the spool: {trouble}" : null;
+            : events.SpoolTrouble is { } trouble ? $"the spool: {trouble}"
+            : events.HeldSources.Backlogged.TryGetValue(Id, out var full)
+                ? $"the spool: the backlog of {full} is full; `weir status` names the lane" : null;
         return reason is null ? own : own with { State = HealthState.Blocked, Message = $"held back by {reason}" };
     }
 

@@ -213,8 +213,9 @@ public sealed class LinkTests
         _fleet.Play(() =>
         {
             var events = new NodeEvents(_log, new MetricRegistry());
-            var directories = new Directories(_fleet.Writers[0].Intake, OfferFleet.Hide);
-            directories.Refresh();
+            var known = new KnownWriters(new() { Id = "self", Address = "self:1" }, new Decisions(_fleet.Time));
+            var directories = new Directories(_fleet.Writers[0].Intake, known, OfferFleet.Hide);
+            directories.Start();
             _router = new MessageRouter("self", directories, new RefusalEvents(events, _fleet.Time), _fleet.Time);
             var self = new NodeSelf("self", "self", [NodeSelf.Writer], "", default);
             _members = new Members(self, new NodeEvents(new RecordingLog(), new()), _fleet.Time) { AreLinked = true };

@@ -197,9 +197,9 @@ public sealed class WriteComponentTests
         await component.ApplyAsync((object)Options(Endpoint("http://one/push")), default);
         await _fixture.SendAsync("line");
         await Task.Delay(TimeSpan.FromMilliseconds(200), _fixture.Time); // refused, and not tried again yet
-        await component.ApplyAsync((object)Options(Endpoint("http://two/push")), default);
+        await component.ApplyAsync((object)Options(Endpoint("http://two/push") with { TenantId = "other" }), default);
 
-        Assert.Contains("one/push: no endpoint has this name, and 1 fragments wait", await HealthAsync(component),
+        Assert.Contains("one/push: this endpoint is no longer configured, and 1 ", await HealthAsync(component),
             StringComparison.Ordinal);
     });
 

@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The endpoints of all writers, including those that are down, and the backlogs that have moved between
+/// endpoints. Both are decisions, so every writer stores them. Any thread.</summary>
+internal sealed class KnownWriters
+{
+    private const int RemovedMax = 64;
+
+    private readonly Decisions _decisions;
+    private readonly ConcurrentDictionary<string, bool> _subjects = new(); // a few among those of all hosts
+    private readonly ConcurrentDictionary<string, bool> _linked = new();
+
+    /// <param name="self">This writer, without endpoints.</param>
+    /// <param name="decisions">Still empty.</param>
+    public KnownWriters(KnownWriter self, Decisions decisions)
+    {
+        (Self, _decisions) = (self, decisions);
+        decisions.Changed += decision =>
+        {
+            if (decision is { Writer: null, Moved: null }) return;
+            _subjects[Decisions.SubjectOf(decision)] = true;
+            Changed?.Invoke();
+        };
+    }
+
+    /// <summary>Not under a lock.</summary>
+    public event Action? Changed;
+
+    public KnownWriter Self { get; }
+
+    /// <summary>Forgotten writers too. They have only removed endpoints.</summary>
+    public List<KnownWriter> All => [.. Decided.Select(one => one.Writer).OfType<KnownWriter>()];
+
+    public List<BacklogMoved> Moves => [.. Decided.Select(one => one.Moved).Where(move => move?.To.Length > 0)];
+
+    private IEnumerable<ClusterDecision> Decided =>
+        _subjects.Keys.Order(StringComparer.Ordinal).Select(subject => _decisions.Find(subject)!);
+
+    public bool IsRunning(string id) => id == Self.Id || _linked.ContainsKey(id);
+
+    /// <param name="state">What another writer says of itself; null when it is gone.</param>
+    public void NoteWriter(string id, NodeState? state)
+    {
+        if (state is null ? _linked.TryRemove(id, out _) : _linked.TryAdd(id, true)) Changed?.Invoke();
+        if (state is not { AppliesPolicies: false, Destinations.Count: > 0 }) return;
+        // A writer of release 0.2 does not announce itself.
+        Announce(new KnownWriter { Id = id, Name = state.Name }, state.Destinations.SelectMany(destination =>
+            destination.Endpoints.Select(name => new KnownEndpoint { Destination = destination.Id, Name = name })));
+    }
+
+    /// <summary>Records the endpoints of a writer, if they have changed.</summary>
+    public void Announce(KnownWriter writer, IEnumerable<KnownEndpoint> endpoints)
+    {
+        var decision = new ClusterDecision { Writer = new KnownWriter(writer) { Endpoints = { endpoints } } };
+        var before = _decisions.Find(Decisions.SubjectOf(decision))?.Writer ?? new KnownWriter();
+        decision.Writer.Removed.Add(before.Endpoints.Concat(before.Removed).Select(GetKey)
+            .Except(decision.Writer.Endpoints.Select(GetKey)).Take(RemovedMax)
+            .Select(key => new KnownEndpoint { Destination = key.Destination, Name = key.Name }));
+        if (!decision.Writer.Equals(before)) _decisions.Decide(decision);
+    }
+
+    /// <summary>Its endpoints stop counting. If it starts again, it announces them again.</summary>
+    public void Forget(KnownWriter writer) =>
+        Announce(new KnownWriter { Id = writer.Id, Name = writer.Name, IsForgotten = true }, []);
+
+    /// <summary>Records a move, if it is new.</summary>
+    public void Move(BacklogMoved move)
+    {
+        var decision = new ClusterDecision { Moved = move };
+        if (!move.Equals(_decisions.Find(Decisions.SubjectOf(decision))?.Moved)) _decisions.Decide(decision);
+    }
+
+    public static (string Destination, string Name) GetKey(KnownEndpoint one) => (one.Destination, one.Name);
+}

@@ -1,0 +1,46 @@
+using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>Reports which lanes block which sources: to health, status, metrics and the log.</summary>
+internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
+{
+    // A slow lane with a small max_bytes blocks and releases its sources all the time.
+    private static readonly TimeSpan LogGapMin = TimeSpan.FromMinutes(5);
+
+    private readonly CommitterEvents _spool = new(events);
+    private volatile Dictionary<LaneKey, string[]> _byLane = [];
+    private long? _loggedAt;
+
+    public IReadOnlyList<string> Get(LaneKey lane) => _byLane.GetValueOrDefault(lane, []);
+
+    /// <summary>One caller at a time.</summary>
+    public void Report(List<(string Source, FullLane By)> waiting, SpoolUsage usage)
+    {
+        var blocked = waiting.FindAll(one => one.By.IsStalled);
+        if (blocked.Count == 0 && _byLane.Count == 0) return;
+        _byLane = blocked.GroupBy(one => one.By.Lane, one => one.Source)
+            .ToDictionary(lane => lane.Key, lane => lane.Order(StringComparer.Ordinal).ToArray());
+        events.HeldSources.Backlogged = blocked.DistinctBy(one => one.Source)
+            .ToDictionary(one => one.Source, one => one.By.Lane.Destination);
+        var trouble = blocked.Exists(one => one.By.IsAtReserve) ? Describe(usage) : null;
+        var isNews = trouble is not null ? events.HeldSources.ReserveTrouble is null
+            : _loggedAt is not { } at || time.GetElapsedTime(at) >= LogGapMin;
+        _spool.SetReserveTrouble(trouble);
+        if (!isNews || blocked is not [var (source, first), ..]) return;
+        _loggedAt = time.GetTimestamp();
+        events.Log.Write(LogSeverity.Error, "spool",
+            trouble ?? "a backlog has reached max_bytes, so its sources are blocked; see `weir status`",
+            new("destination", first.Lane.Destination), new("endpoint", first.Lane.Endpoint),
+            new("tenant", first.Lane.Tenant), new("source", source));
+    }
+
+    private static string Describe(SpoolUsage usage) =>
+        $"its budget is used up ({Amount.Bytes(usage.BytesMax)}"
+        + (usage.IsReduced ? ", less than --spool.max-bytes because the disk has little free space" : "")
+        + "), except for the reserve for healthy lanes; fix the endpoints that accept nothing (`weir lanes`), or "
+        + (usage.IsReduced ? "free space on the disk" : "raise --spool.max-bytes");
+}

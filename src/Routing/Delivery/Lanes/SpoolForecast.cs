@@ -1,0 +1,32 @@
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>Estimates when the spool will be full, from its recent growth. Any thread.</summary>
+internal sealed class SpoolForecast(TimeProvider time)
+{
+    private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WindowMin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SampleGapMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Horizon = TimeSpan.FromDays(365);
+
+    private readonly List<(long At, long Used)> _samples = [];
+
+    /// <summary>Takes a sample.</summary>
+    /// <param name="hasBacklog">A lane is stalled. Without one, the growth says nothing.</param>
+    /// <returns>Null when the spool does not grow, or is full.</returns>
+    public TimeSpan? Estimate(SpoolRoom room, bool hasBacklog)
+    {
+        TimeSpan elapsed;
+        long growth;
+        lock (_samples)
+        {
+            _samples.RemoveAll(sample => !hasBacklog || time.GetElapsedTime(sample.At) > Window);
+            if (_samples.Count == 0 || time.GetElapsedTime(_samples[^1].At) >= SampleGapMin)
+                _samples.Add((time.GetTimestamp(), room.Used));
+            (elapsed, growth) = (time.GetElapsedTime(_samples[0].At), room.Used - _samples[0].Used);
+        }
+
+        if (elapsed < WindowMin || growth <= 0 || room.Free <= 0) return null;
+        var seconds = elapsed.TotalSeconds * room.Free / growth;
+        return seconds > Horizon.TotalSeconds ? null : TimeSpan.FromSeconds(Math.Ceiling(seconds));
+    }
+}

@@ -1,0 +1,109 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Spool;
+
+public sealed class BacklogLimitTests : BacklogRig
+{
+    private const int Noise = 100_000;
+
+    [Fact]
+    public async Task Drop_oldest_shrinks_the_largest_lane_and_spares_the_push_under_way()
+    {
+        Down = ["a"];
+        await Delivery.ApplyAsync(Id, Limited(5 * Noise, dropsOldest: true));
+        await SendManyAsync(3, "small", noise: 0);
+        await SendAsync("first");
+        await UntilAsync(() => Lane("a")?.State == LaneState.Retrying);
+
+        await SendManyAsync(20);
+        await UntilAsync(() => Lane("a")!.DroppedEntries == 16);
+        Down = [];
+
+        Assert.Equal([new("backlog_full", 16)], (await SettleAsync()).Dropped);
+        Assert.Equal(["first", "small0", "small1", "small2", "t16", "t17", "t18", "t19"], Received("a").Order());
+    }
+
+    [Theory]
+    [InlineData("block")]
+    [InlineData("paused")]
+    [InlineData("held")]
+    public async Task A_lane_that_may_not_drop_blocks_only_its_own_sources(string why)
+    {
+        Down = ["a/t"];
+        var settings = Limited(5 * Noise, dropsOldest: why != "block");
+        var held = new TenantRouting(new HashSet<string> { "other" }, why == "held" ? TenantRule.Hold : default);
+        await Delivery.ApplyAsync(
+            Id, settings with { Tenants = new Dictionary<string, TenantRouting> { ["a"] = held } });
+        Delivery.Pauses.TrySet(LanePauses.IdOf(Id, "a", "t"), why == "paused");
+
+        var sending = SendManyAsync(30);
+        await UntilAsync(() => Lane("a")?.BlockedSources is ["loki.source.file.t"]);
+        await SendManyAsync(10, "other", noise: 0);
+
+        Assert.False(sending.IsCompleted);
+        Assert.Null(Delivery.SpoolTrouble);
+        await Delivery.ApplyAsync(Id, Settings("a"));
+        await sending;
+        Down = [];
+        Delivery.Pauses.TrySet(LanePauses.IdOf(Id, "a", "t"), isPaused: false);
+        Assert.Equal(40, (await SettleAsync()).Delivered.Lines);
+    }
+
+    [Fact]
+    public async Task A_stuck_tenant_leaves_the_reserve_to_the_others()
+    {
+        Down = ["a/t"];
+        await Delivery.ApplyAsync(Id, Settings("a"));
+
+        var sending = SendManyAsync(100);
+        await UntilAsync(() => Delivery.SpoolTrouble?.Contains("reserve") == true);
+        await SendManyAsync(100, "other");
+
+        Assert.False(sending.IsCompleted);
+        Down = [];
+        await sending;
+        Assert.Equal(200, (await SettleAsync()).Delivered.Lines);
+        await UntilAsync(() => Delivery.SpoolTrouble is null);
+    }
+
+    [Fact]
+    public async Task Without_block_on_overflow_a_full_backlog_drops_new_lines()
+    {
+        Down = ["a"];
+        await Delivery.ApplyAsync(Id, Limited(1, dropsOldest: false) with { BlockOnOverflow = false });
+        await SendAsync("first");
+        await UntilAsync(() => Lane("a")?.State == LaneState.Retrying);
+
+        await SendManyAsync(3, noise: 0);
+        Down = [];
+
+        Assert.Equal(DropReason.QueueIsFull, Assert.Single((await SettleAsync()).Dropped).Reason);
+    }
+
+    [Fact]
+    public void The_forecast_follows_the_growth_since_a_lane_has_stalled()
+    {
+        var time = new ManualTime();
+        var forecast = new SpoolForecast(time);
+        TimeSpan? Estimate(long mebibytes, bool hasBacklog)
+        {
+            time.Advance(TimeSpan.FromSeconds(10));
+            return forecast.Estimate(new SpoolRoom(new SpoolUsage(mebibytes << 20, 1000L << 20, 1, 0, 0)), hasBacklog);
+        }
+
+        Assert.Null(Estimate(50, hasBacklog: false));
+        Assert.Null(Estimate(100, hasBacklog: false));
+        Assert.Equal(TimeSpan.FromSeconds(70), Estimate(200, hasBacklog: true));
+        Assert.Null(Estimate(90, hasBacklog: true));
+    }
+
+    private DestinationSettings Limited(long bytes, bool dropsOldest) =>
+        new() { Endpoints = [Endpoint("a") with { Backlog = new BacklogLimit(bytes, dropsOldest) }] };
+
+    private async Task SendManyAsync(int count, string tenant = "t", int noise = Noise)
+    {
+        for (var i = 0; i < count; i++) await SendAsync($"{tenant}{i}", tenant, noise);
+    }
+}

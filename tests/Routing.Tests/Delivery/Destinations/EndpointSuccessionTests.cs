@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Support;
+
+namespace Weir.Routing.Tests.Delivery.Destinations;
+
+public sealed class EndpointSuccessionTests
+{
+    /// <param name="configurations">One for each start: endpoints as <c>[name=][user@]host[#tenant]</c>.</param>
+    [Theory]
+    [InlineData("a | b", "a>b")]
+    [InlineData("a x | x b | b x", "a>b")]
+    [InlineData("a | b | c", "a>c b>c")]
+    [InlineData("a | b | a", "b>a")]
+    [InlineData("a | eu=b", "a>eu")]
+    [InlineData("ann:old@a | ann:new@b", "a>b")]
+    [InlineData("ann@a | bob@b", "")]
+    [InlineData("a#shop | b#payroll", "")]
+    [InlineData("a?token:1 | b?token:2", "")]
+    [InlineData("eu=a | us=b", "")]
+    [InlineData("a b | c", "")]
+    [InlineData("a | b c", "")]
+    [InlineData("a | a b | b", "")]
+    [InlineData("a | b | a b | b", "")]
+    [InlineData("ann@a | ann@b | bob@c", "")]
+    public void Only_one_replacement_of_the_same_account_inherits(string configurations, string expected)
+    {
+        var positions = new MemoryPositions();
+        Dictionary<string, string> successors = [];
+
+        foreach (var configuration in configurations.Split(" | "))
+        {
+            successors = new EndpointSuccession("loki.write.x", positions)
+                .Apply([.. configuration.Split(' ').Select(Parse)]);
+        }
+
+        var found = successors.Select(one => $"{one.Key}>{one.Value}".Replace("/", "")).Order();
+        Assert.Equal(expected, string.Join(' ', found));
+    }
+
+    private static (IEndpointOptions, long?) Parse(string text)
+    {
+        var parts = Regex.Match(text, "^(?:(.+)=)?([^#]+)#?(.*)$").Groups;
+        var endpoint = new EndpointOptions
+        {
+            Name = parts[1].Value, Url = $"http://{parts[2]}", TenantId = parts[3].Value,
+        };
+        return (endpoint, EndpointAccount.Hash(endpoint, endpoint.Headers, endpoint.Http, endpoint.Tenants));
+    }
+}
