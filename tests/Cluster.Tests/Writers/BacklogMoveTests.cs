@@ -82,7 +82,7 @@ public sealed class BacklogMoveTests(ITestOutputHelper output)
     private static async Task ArrivedAsync(TrialFleet fleet, FleetNode host)
     {
         var lines = 10 * FleetLines.Tenants.Length;
-        await fleet.Sinks[0].WaitAsync(lines, Eventually.Patience);
+        await fleet.Sinks[0].WaitAsync(all => all.Count() >= lines, Eventually.Patience, "the backlog");
         Assert.Equal((lines, lines), await host.Process.BalanceAsync());
         Assert.Equal(lines, fleet.Sinks[0].Count);
         await Eventually.SeeAsync(

@@ -9,8 +9,8 @@ namespace Weir.Cluster.Tests.Writers;
 [Needs(Need.Namespaces)]
 public sealed class DeadEndpointTests(ITestOutputHelper output)
 {
-    // Of 1,000 incompressible bytes each, for a spool of 8 MiB.
-    private const int Lines = 84_000;
+    // Of 1,000 incompressible bytes each, for a spool of 32 MiB.
+    private const int Lines = 336_000;
 
     [Theory]
     [InlineData(false)]
@@ -111,7 +111,7 @@ public sealed class DeadEndpointTests(ITestOutputHelper output)
                 """;
         }
 
-        host.Flags.Add("--spool.max-bytes=8MiB");
+        host.Flags.Add("--spool.max-bytes=32MiB");
         if (isFleet) await fleet.StartAsync(writers: 1, hosts: 0);
         await (isFleet ? host.JoinAsync(fleet.HostToken) : host.StartAsync());
         return (host, pusher, [.. sinks.Select(sink => sink.Census = new LineCensus(Lines))]);

@@ -117,11 +117,20 @@ export const moodOf = lane => (lane.is_paused ? 'paused' : lane.refused_lately >
   : moods[lane.state] === 'well' && lane.lag_seconds > 60 ? 'late' : moods[lane.state] ?? 'plain');
 
 /** The endpoint without what the tenant's name repeats. */
-export const endpointOf = lane =>
-  (lane.endpoint.startsWith('@') ? `The ${lane.endpoint.slice(1)}` : lane.endpoint.split('#')[0]);
+export const endpointOf = lane => (lane.endpoint === '@unrouted' ? 'Unrouted'
+  : lane.endpoint.startsWith('@') ? `The ${lane.endpoint.slice(1)}` : lane.endpoint.split('#')[0]);
 
 /** A lane on which an agent hands over to the cluster's writers. */
 export const isOfBroker = lane => lane.endpoint === '@broker';
+
+/**
+ * Whether the lane gets no new data, because the full backlog of another endpoint blocks their common sources.
+ * @typedef {{ id: string, node: string, destination: string, tenant: string, blocked_sources: string[] }} FedLane
+ * @param {FedLane} lane
+ * @param {FedLane[]} blocking the lanes that block sources
+ */
+export const isStarved = (lane, blocking) => blocking.some(other => other.id !== lane.id
+  && other.node === lane.node && other.destination === lane.destination && other.tenant === lane.tenant);
 
 /** Given, or a part of the endpoint's name. */
 export const tenantOf = ({ tenant, endpoint }) => tenant || endpoint.split('#')[1] || '';

@@ -1,7 +1,7 @@
 // From what the nodes say to what the river shows.
 import { get, useAnswer } from '../api.js';
 import { count, duration, many, rate } from '../format.js';
-import { endpointOf, href, isOfBroker, moodOf, tenantOf } from '../parts.js';
+import { endpointOf, href, isOfBroker, isStarved, moodOf, tenantOf } from '../parts.js';
 import { useRef } from '../preact.js';
 
 const hostsMax = 6; // asked for their components, the busiest of a fleet
@@ -137,6 +137,9 @@ function fold(column, links, id, what) {
   return [...sorted, { id, label: `${rest.size} more ${what}`, note: 'with less', href: '#/components', mood: 'well' }];
 }
 
+/** An empty lane without an endpoint is only a leftover. */
+const isShown = lane => !isOfBroker(lane) && (lane.state !== 'orphaned' || lane.backlog_bytes > 0);
+
 /** The queues through which agents hand over to writers; null where no broker is between them. */
 function placeOfShards(cluster, destination) {
   const shards = cluster.shards.filter(one => one.destination === destination);
@@ -151,9 +154,37 @@ function placeOfShards(cluster, destination) {
   };
 }
 
-function placesOfLanes(cluster, destination) {
+/**
+ * Names each endpoint as briefly as possible, so that no two lanes of one tenant look alike.
+ * @typedef {{ id: string, destination: string, endpoint: string, tenant: string }} NamedLane
+ * @param {{ lanes: NamedLane[], members: { address: string }[] }} cluster
+ * @returns {Map<string, string>} by the id of a lane
+ */
+function nameEndpoints({ lanes, members }) {
+  const own = new Set(members.map(member => member.address));
+  const hostOf = lane => endpointOf(lane).split('/')[0];
+  const forms = [
+    lane => (own.has(hostOf(lane)) ? 'Built-in store' : hostOf(lane)),
+    lane => `${lane.destination.split('.').at(-1)}: ${hostOf(lane)}`,
+    lane => `${lane.destination}: ${lane.endpoint}`,
+  ];
+  const names = new Map();
+  let open = [...new Map(lanes.map(lane => [lane.id, lane])).values()];
+  for (const form of forms) {
+    const keyOf = lane => `${tenantOf(lane)} ${form(lane)}`;
+    const uses = new Map();
+    for (const lane of open) {
+      names.set(lane.id, form(lane));
+      uses.set(keyOf(lane), (uses.get(keyOf(lane)) ?? 0) + 1);
+    }
+    open = open.filter(lane => uses.get(keyOf(lane)) > 1);
+  }
+  return names;
+}
+
+function placesOfLanes(cluster, destination, endpoints) {
   const lanes = new Map();
-  for (const lane of cluster.lanes.filter(one => one.destination === destination && !isOfBroker(one)))
+  for (const lane of cluster.lanes.filter(one => one.destination === destination && isShown(one)))
     lanes.set(lane.id, [...lanes.get(lane.id) ?? [], lane]);
   if (lanes.size === 0) {
     return [{
@@ -161,23 +192,20 @@ function placesOfLanes(cluster, destination) {
       href: href('components', destination),
     }];
   }
-  const own = new Set(cluster.members.map(member => member.address));
-  const labelOf = lane => {
-    const host = endpointOf(lane).split('/')[0];
-    return tenantOf(lane) || (own.has(host) ? 'Built-in store' : host);
-  };
+  const blocking = cluster.lanes.filter(lane => lane.blocked_sources?.length > 0);
   const all = [...lanes.values()].flat().reduce((total, lane) => total + lane.bytes_per_second, 0);
   return [...lanes].map(([id, parts]) => {
     const lag = Math.max(...parts.map(lane => lane.lag_seconds));
-    const moods = parts.map(moodOf);
+    const isBlocked = parts.some(lane => isStarved(lane, blocking));
+    const moods = [...parts.map(moodOf), isBlocked && 'late'];
     const mood = ['wrong', 'paused', 'late'].find(one => moods.includes(one)) ?? 'well';
     const refused = parts.reduce((total, lane) => total + lane.refused_lately, 0);
     const sent = parts.reduce((total, lane) => total + lane.bytes_per_second, 0);
+    const state = mood === 'paused' ? 'paused' : refused > 0 ? `${count(refused)} refused`
+      : lag > 10 || mood === 'wrong' ? `${duration(lag)} behind` : isBlocked ? 'sources blocked' : 'up to date';
     return {
-      id, mood, href: href('lanes', id), title: `${endpointOf(parts[0])} ${parts[0].tenant}`,
-      label: labelOf(parts[0]),
-      note: mood === 'paused' ? 'paused' : refused > 0 ? `${count(refused)} refused`
-        : lag > 10 ? `${duration(lag)} behind` : 'up to date',
+      id, mood, href: href('lanes', id), title: `${destination} ${endpointOf(parts[0])} ${parts[0].tenant}`,
+      label: endpoints.get(id), note: [tenantOf(parts[0]), state].filter(Boolean).join(' · '),
       share: all > 0 ? Math.max(sent / all, 0.01) : 1 / lanes.size,
     };
   });
@@ -190,7 +218,8 @@ const filesOf = ({ health }) => /^\d+ files?$/.exec(health.message)?.[0];
 export function riverOf(cluster, details, rates) {
   const names = new Map(details.flatMap(node => node.components).map(component => [component.id, component]));
   const ways = waysOf([...names.values()]);
-  const ends = new Map([...names.values()].filter(isEnd).map(({ id }) => [id, placesOfLanes(cluster, id)]));
+  const endpoints = nameEndpoints(cluster);
+  const ends = new Map([...names.values()].filter(isEnd).map(({ id }) => [id, placesOfLanes(cluster, id, endpoints)]));
   const shards = new Map([...ends.keys()].map(id => [id, placeOfShards(cluster, id)]).filter(([, place]) => place));
   const fed = new Set([...ways.values()].flat());
   const links = new Map();
@@ -245,7 +274,9 @@ export function riverOf(cluster, details, rates) {
   const stages = [];
   for (const [id, depth] of depths) (stages[depth] ??= []).push(placeOf(id, kind(id)));
   const all = [...links.values()];
-  const lanes = [...ends.values()].flat().filter(lane => all.some(link => link.to === lane.id));
+  // Several modules can send to the same lane.
+  const lanes = [...new Map([...ends.values()].flat().map(lane => [lane.id, lane])).values()]
+    .filter(lane => all.some(link => link.to === lane.id));
   return {
     links: all,
     columns: [

@@ -2,7 +2,7 @@
 import { post, useAnswer } from '../api.js';
 import { bytes, count, duration, many, rate, share } from '../format.js';
 import {
-  Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, endpointOf, href, isOfBroker, moodOf,
+  Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, endpointOf, href, isOfBroker, isStarved, moodOf,
 } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 
@@ -67,10 +67,13 @@ export const LaneActions = ({ lane, refresh }) => {
 };
 
 const Why = ({ lane }) => (isLeftOver(lane) ? html`
-  <p class="why">No configuration has this endpoint any more. Put it back to send what waits, or discard it.</p>`
+  <p class="why">No configuration has this endpoint any more. Restore it, discard the backlog, or run
+    ${' '}<code>weir lanes move ${lane.id}</code>.</p>`
   : html`
   <p class=${moodOf(lane) === 'wrong' ? 'why wrong' : 'why'}>
     ${lane.last_error}.${lane.next_attempt_at && !lane.is_paused && html`<${NextTry} at=${lane.next_attempt_at} />`}
+    ${lane.blocked_sources?.length > 0 && ` Its backlog is full and blocks ${lane.blocked_sources.join(', ')}.`}
+    ${lane.dropped_entries > 0 && ` Dropped from its backlog: ${many(lane.dropped_entries, 'entry', 'entries')}.`}
     ${lane.refused_lately > 0 && html`
       ${' '}<a href=${href('deadletters')}>${many(lane.refused_lately, 'entry', 'entries')} refused lately</a>`}
   </p>`);
@@ -93,14 +96,16 @@ export function Lanes({ path: [wanted] }) {
   const members = new Map(cluster.members.map(member => [member.id, member]));
   const textOf = lane => `${lane.endpoint} ${lane.tenant} ${lane.destination} ${lane.state}`.toLowerCase();
   const found = lanes.filter(lane => (wanted ? lane.id === wanted : textOf(lane).includes(search.toLowerCase())));
+  const blocking = lanes.filter(lane => lane.blocked_sources?.length > 0);
   const columns = [
     ['Destination', lane => html`
       <b>${endpointOf(lane)}</b>
       <small>${lane.tenant && `tenant ${lane.tenant} · `}${lane.destination}${
         isOfBroker(lane) && ', on to its writers'}</small>`, 'wide'],
     members.size > 1 && ['Node', lane => members.get(lane.node)?.name ?? lane.node],
-    ['State', lane => html`<${State} mood=${moodOf(lane)}>
-      ${lane.is_paused ? words.paused : lane.refused_lately > 0 ? 'Refuses entries' : words[lane.state]}<//>`],
+    ['State', lane => (moodOf(lane) === 'well' && isStarved(lane, blocking)
+      ? html`<${State} mood="late">Sources blocked by another lane<//>` : html`<${State} mood=${moodOf(lane)}>
+      ${lane.is_paused ? words.paused : lane.refused_lately > 0 ? 'Refuses entries' : words[lane.state]}<//>`)],
     ['Waiting', lane => {
       const budget = members.get(lane.node)?.spool?.bytes_max;
       const part = budget ? lane.backlog_bytes / budget : 0;
