@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Actors;
+
 namespace Weir.Routing.Cluster.Calls;
 
 /// <summary>The send window that all uploads of a host share, sized from the writers' receipts. Any thread.</summary>
@@ -17,6 +19,9 @@ internal sealed class Uplink(TimeProvider time)
     /// <summary>About ten seconds of the link, so that the pause for the outcome wastes little of it.</summary>
     private const int WindowsPerOffer = 20;
 
+    /// <summary>Unanswered proposals may have this many bytes, or those of the window: about 130 small ones.</summary>
+    private const int ProposalBytesMin = 32 * 1024;
+
     private static readonly TimeSpan QueueDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -25,6 +30,10 @@ internal sealed class Uplink(TimeProvider time)
     private TimeSpan _roundTrip = OfferLimits.Lease; // the shortest seen
     private int _uploads;
     private bool _hasReceipts = true;
+
+    /// <summary>Limits the proposals that no writer has answered yet. They are sent without demand, and those of 1,000
+    /// lanes would fill a slow link until all calls time out.</summary>
+    public ByteGate Proposals { get; } = new(ProposalBytesMin, int.MaxValue);
 
     /// <summary>Bytes that an upload sends for one receipt.</summary>
     public int SegmentBytes
@@ -48,6 +57,7 @@ internal sealed class Uplink(TimeProvider time)
     public void BeginUpload(bool hasReceipts)
     {
         lock (_gate) (_uploads, _hasReceipts) = (_uploads + 1, hasReceipts);
+        Proposals.Lift(!hasReceipts);
     }
 
     public void EndUpload()
@@ -73,16 +83,20 @@ internal sealed class Uplink(TimeProvider time)
             var growth = Math.Min((_roundTrip + QueueDelay) / delay, GrowthMax);
             var measured = (long)((_confirmedBytes - segment.ConfirmedBefore) * growth);
             // A timely receipt never shrinks the window: the host may just have had little to send.
-            _windowBytes = Math.Clamp(
-                growth >= 1 ? Math.Max(measured, _windowBytes) : Math.Min(measured, _windowBytes),
-                WindowBytesMin, OfferLimits.BytesMax);
+            Resize(growth >= 1 ? Math.Max(measured, _windowBytes) : Math.Min(measured, _windowBytes));
         }
     }
 
     /// <summary>Starts again from the smallest window, because the link has failed or slowed down.</summary>
     public void Reset()
     {
-        lock (_gate) _windowBytes = WindowBytesMin;
+        lock (_gate) Resize(WindowBytesMin);
+    }
+
+    private void Resize(long windowBytes)
+    {
+        _windowBytes = Math.Clamp(windowBytes, WindowBytesMin, OfferLimits.BytesMax);
+        Proposals.Resize(Math.Max(_windowBytes, ProposalBytesMin));
     }
 
     private long GetShare(int uploads) => _windowBytes / Math.Clamp(uploads, 1, OfferLimits.UploadsMax);

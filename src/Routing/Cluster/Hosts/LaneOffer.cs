@@ -26,6 +26,10 @@ internal enum OfferState
 internal sealed class LaneOffer(
     ILaneQueue lane, IReadOnlyList<Fragment> fragments, Func<TimeSpan, TimeSpan> leaseEnd, TimeProvider time)
 {
+    // Approximate sizes on the wire, with the headers of a new call.
+    private const int ProposalHeadBytes = 200;
+    private const int ProposedFragmentBytes = 50;
+
     private readonly long _startedAt = time.GetTimestamp();
     private Lease? _lease; // while a writer may push the fragments
     private TimeSpan? _pushTimeout; // the longest that a writer has named
@@ -33,6 +37,9 @@ internal sealed class LaneOffer(
     public OfferState State { get; private set; }
 
     public IReadOnlyList<Fragment> Fragments => fragments;
+
+    public int ProposalBytes =>
+        ProposalHeadBytes + ProposedFragmentBytes * Math.Min(fragments.Count, OfferLimits.FragmentsMax);
 
     public TimeSpan LeaseLeft => _lease is not { } lease ? TimeSpan.Zero
         : _pushTimeout is { } timeout ? leaseEnd(timeout) - time.GetElapsedTime(lease.AnsweredAt)

@@ -106,7 +106,7 @@ internal sealed class OfferAttempt(
 
     private async Task SendSegmentAsync(int bytes)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(OfferLimits.ChunkBytesMax);
+        var buffer = ArrayPool<byte>.Shared.Rent(Math.Min(bytes, OfferLimits.ChunkBytesMax));
         while (bytes > 0)
         {
             var chunk = buffer.AsMemory(0, Math.Min(bytes, OfferLimits.ChunkBytesMax));

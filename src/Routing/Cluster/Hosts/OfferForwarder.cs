@@ -29,6 +29,7 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly LaneOffer _offer;
     private string? _owner; // its address
     private TimeSpan _delay; // before the next attempt
+    private int _proposalBytes; // held in the uplink until the writer answers
     private int _attempts; // in a row, that finished no fragment
 
     /// <param name="endpoint">Its name in the directory; the lane may have a former one.</param>
@@ -59,6 +60,7 @@ internal sealed class OfferForwarder : LaneRunner
     /// <summary>Updates the lane's status from any message of a writer.</summary>
     public void NoteMessage(WriterMessage said, string address)
     {
+        ReleaseProposal();
         _route.Addresses.NoteWorking(address);
         if (said.Waits || said.Heartbeat) _lane.Release();
         if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
@@ -81,6 +83,7 @@ internal sealed class OfferForwarder : LaneRunner
         {
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
+            ReleaseProposal();
             _delay = Retry($"no writer answers: {attempt.Address}: {attempt.Failure!.Message}; see whether the writers "
                 + "run, and whether this host can reach their port");
         }
@@ -95,7 +98,11 @@ internal sealed class OfferForwarder : LaneRunner
         await _route.Calls.ForwardAsync(() => ReadAsync(cancel));
     }
 
-    protected override void Stop() => _call.Close();
+    protected override void Stop()
+    {
+        _call.Close();
+        ReleaseProposal();
+    }
 
     /// <summary>Waits for the next attempt: with the fragments that the last one left, or else with new ones.</summary>
     private async Task<IOfferAttempt> ReadAsync(CancellationToken cancel)
@@ -114,10 +121,20 @@ internal sealed class OfferForwarder : LaneRunner
             if (_book.TryRefuseFirst(InFlight)) continue;
             Progress.Sending(InFlight.Count);
             await ResumedAsync(cancel);
+            // The address is chosen afterwards, so that waiting lanes avoid a writer that has failed meanwhile.
+            await _route.Calls.Uplink.Proposals.EnterAsync(_offer.ProposalBytes, cancel);
+            _proposalBytes = _offer.ProposalBytes;
             _attempts++;
             if (_route.Addresses.Choose(_owner) is { } address) return CreateAttempt(address, cancel);
+            ReleaseProposal();
             _delay = Retry(_route.LinkTrouble() ?? "no writer is known; `weir cluster join` names them");
         }
+    }
+
+    private void ReleaseProposal()
+    {
+        if (_proposalBytes > 0) _route.Calls.Uplink.Proposals.Exit(_proposalBytes);
+        _proposalBytes = 0;
     }
 
     private OfferAttempt CreateAttempt(string address, CancellationToken cancel)

@@ -201,8 +201,9 @@ internal sealed class OfferCall(
         try
         {
             if (_slot?.Trouble is not null && !work.IsCompleted) await SendAsync(new WriterMessage { Waits = true });
-            while (!await IsDoneWithinAsync(work, OfferLimits.WaitsEvery))
+            for (var pause = WriterLimits.FirstWaitsAfter; !await IsDoneWithinAsync(work, pause);)
             {
+                pause = OfferLimits.WaitsEvery;
                 await SendAsync(new WriterMessage { Waits = true });
                 _slot?.LookAgain();
             }

@@ -20,6 +20,9 @@ internal static class WriterLimits
     /// <summary>A fetch that takes longer makes way for those of other hosts, and continues beside them.</summary>
     public static readonly TimeSpan SlowFetchAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>A proposal without demand is answered this soon, because hosts limit their unanswered ones.</summary>
+    public static readonly TimeSpan FirstWaitsAfter = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Offers in a push. A lookup asks for the streams of all of them.</summary>
     public const int OffersMax = 256;
 

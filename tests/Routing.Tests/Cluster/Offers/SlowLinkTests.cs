@@ -34,6 +34,48 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void The_proposals_of_many_lanes_do_not_congest_the_link_after_an_outage()
+    {
+        const int tenants = 1000, fragments = 8;
+        var fleet = CreateFleet(Slow);
+
+        fleet.Play(async () =>
+        {
+            for (var i = 0; i < fragments; i++)
+            {
+                for (var tenant = 0; tenant < tenants; tenant++) fleet.Hosts[0].Write(1, $"t{tenant}");
+                await fleet.WaitAsync(2);
+            }
+
+            var bytes = fleet.Hosts[0].Spool.Fragments.Sum(fragment => fragment.Body.Length);
+            fleet.Hosts[0].Learn(fleet.Directory);
+            await fleet.WaitAsync(bytes / (0.8 * Slow));
+            Assert.Equal(tenants * fragments, _stored.Count);
+        }, isKnown: false);
+
+        AssertEachOnceInOrder(fleet);
+    }
+
+    [Fact]
+    public void Unanswered_proposals_to_a_frozen_writer_delay_the_other_lanes_for_one_timeout_only()
+    {
+        var fleet = CreateFleet(100_000_000, writers: 2);
+
+        fleet.Play(async () =>
+        {
+            await DeliverAsync(fleet, tenants: 600, lines: 600);
+            var frozen = fleet.Writers.Single(writer => writer.Intake.Owned.Count > 0);
+            frozen.Process.Stop();
+            fleet.Agree(except: frozen);
+            for (var tenant = 0; tenant < 600; tenant++) fleet.Hosts[0].Write(1, $"t{tenant}");
+
+            Assert.InRange((await fleet.DeliveredAsync()).TotalSeconds, 8, 15);
+        });
+
+        AssertEachOnceInOrder(fleet);
+    }
+
+    [Fact]
     public void A_fast_link_soon_needs_no_receipts()
     {
         var fleet = CreateFleet(100_000_000);
