@@ -36,9 +36,11 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     public const int LineBytesMax = 256 * 1024;
 
     private const int WriteOverhead = 700;
+    private const int BatchLinesMax = 4096;
 
     private long _resume = place.Resume;
     private long _finished = place.Finished;
+    private LinePrefix _flushed = place.Flushed;
     private Stream _stdout = new(place.Stdout);
     private Stream _stderr = new(place.Stderr);
     private DockerLogReader? _reader;
@@ -62,17 +64,19 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         get
         {
             var resume = Math.Min(_resume, _reader?.UnfinishedSince ?? long.MaxValue);
-            return new ContainerPlace(resume, _stdout.Place, _stderr.Place, _finished);
+            return new ContainerPlace(resume, _stdout.Place, _stderr.Place, _finished) { Flushed = _flushed };
         }
     }
+
+    /// <summary>The log ends inside a line. Only of a kubelet: engines hold a line back until it has ended.</summary>
+    internal bool HasUnfinished => _reader is { HasUnfinished: true, Origin.Server: LogServer.Kubelet };
 
     /// <summary>A new connection: it brings lines from <see cref="ContainerPlace.Since"/> on, known ones
     /// first.</summary>
     public void Begin(bool isTerminal, LogOrigin? origin = null)
     {
         var resumed = Place;
-        if (_reader is not null && _isTerminal == isTerminal) _reader.Reset();
-        else
+        if (_reader is null || _isTerminal != isTerminal)
         {
             _reader?.Dispose();
             _reader = new DockerLogReader(isTerminal, LineBytesMax);
@@ -84,15 +88,31 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         HasNew = false;
     }
 
-    /// <summary>Before the first connection to a terminal's log: see
-    /// <see cref="ContainerPlace.WithoutFuture"/>.</summary>
-    public void DropFuture(long now)
+    /// <summary>Copies that line, unless all of it was delivered before.</summary>
+    /// <returns>Empty: there is nothing to deliver.</returns>
+    internal byte[] CopyUnfinished(out long timestamp)
     {
-        if (_reader is null) MoveTo(Place.WithoutFuture(now));
+        timestamp = 0;
+        var (line, stream) = (HasUnfinished ? _reader!.CopyUnfinished(out timestamp) : [], _stdout);
+        return stream.IsKnown(timestamp) || line.Length <= GetFlushedBytes(timestamp) ? [] : line;
+    }
+
+    /// <summary>Adds that line as it is. If more of it comes later, the rest is a line of its own.</summary>
+    internal void FlushUnfinished(LogBatch batch, TailLabels labels)
+    {
+        if (CopyUnfinished(out var timestamp) is not { Length: > 0 } line) return;
+        var stream = _stdout; // a copy: the line is not passed yet
+        for (var at = GetFlushedBytes(timestamp); at < line.Length; at += LineBytesMax)
+        {
+            var part = line.AsSpan(at, Math.Min(line.Length - at, LineBytesMax));
+            Add(batch, labels.Stdout, stream.Unique(timestamp) + at, part, timestamp);
+        }
+
+        (_resume, _flushed) = (timestamp, new LinePrefix(timestamp, line.Length));
     }
 
     /// <summary>Free memory to read into; give back what was read by <see cref="Advance"/>.</summary>
-    public Memory<byte> Reserve() => _reader!.Reserve();
+    public Memory<byte> Reserve(int bytes = DockerLogReader.ReadBytes) => _reader!.Reserve(bytes)[..bytes];
 
     /// <param name="now">The server's clock is not further than this, in Unix nanoseconds.</param>
     public void Advance(int bytes, long now = long.MaxValue)
@@ -110,7 +130,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     /// <returns>False when the batch is full: there may be more.</returns>
     public bool Fill(LogBatch batch, TailLabels labels, bool ended)
     {
-        while (batch.BytesUsed < LogBatch.ArenaDefault - LineBytesMax / 4)
+        while (batch.BytesUsed < LogBatch.ArenaDefault - LineBytesMax / 4 && batch.Count < BatchLinesMax)
         {
             if (_reader is null || !(ended ? _reader.TryFlush(out var line) : _reader.TryRead(out line))) return true;
             Take(line, batch, labels);
@@ -141,9 +161,11 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
 
     public void Dispose() => _reader?.Dispose();
 
-    private void MoveTo(ContainerPlace place)
+    /// <summary>Changes the place, between two connections.</summary>
+    internal void MoveTo(ContainerPlace place)
     {
-        (_resume, _finished) = (place.Resume, place.Finished);
+        _reader?.Reset();
+        (_resume, _finished, _flushed) = (place.Resume, place.Finished, place.Flushed);
         (_stdout, _stderr) = (new Stream(place.Stdout), new Stream(place.Stderr));
     }
 
@@ -170,14 +192,27 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         HasNew = true;
         stream.Pass(line.Timestamp);
         _resume = line.Timestamp;
-        if ((line.Flags & DockerLineFlags.Split) != 0) _counts.Split++;
+        var isSplit = (line.Flags & DockerLineFlags.Split) != 0;
+        if (isSplit) _counts.Split++;
+        var flushed = Math.Min(GetFlushedBytes(line.Timestamp), line.Line.Length);
+        _flushed = isSplit ? _flushed with { Length = _flushed.Length - flushed } : default;
+        var set = line.Stream == DockerStream.Stdout ? labels.Stdout : labels.Stderr;
         if (line.Line.Length == 0) _counts.Empty++;
-        else if ((line.Stream == DockerStream.Stdout ? labels.Stdout : labels.Stderr) is { } set)
+        else if (flushed < line.Line.Length) Add(batch, set, timestamp + flushed, line.Line[flushed..], line.Timestamp);
+    }
+
+    private int GetFlushedBytes(long timestamp) => timestamp == _flushed.Timestamp ? _flushed.Length : 0;
+
+    private void Add(LogBatch batch, LabelSet? labels, long timestamp, ReadOnlySpan<byte> line, long stored)
+    {
+        if (labels is null)
         {
-            _counts.Entries++;
-            batch.Add(timestamp, set, line.Line, line.Timestamp - 1);
+            _counts.Unwanted++;
+            return;
         }
-        else _counts.Unwanted++;
+
+        _counts.Entries++;
+        batch.Add(timestamp, labels, line, stored - 1);
     }
 
     /// <summary>One stream over one connection.</summary>

@@ -21,6 +21,10 @@ public readonly record struct StreamPlace(long Timestamp, int Lines, long Latest
         Timestamp < timestamp ? this : new StreamPlace(timestamp, 0, timestamp);
 }
 
+/// <summary>The start of a line whose newline has not come.</summary>
+/// <param name="Length">In bytes; 0: there is no such line.</param>
+internal readonly record struct LinePrefix(long Timestamp, int Length);
+
 /// <summary>Where reading stands in the log of a container. The position's context holds it; its offset is
 /// <see cref="Resume"/>.</summary>
 /// <remarks>
@@ -41,14 +45,18 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// one that line was given.</summary>
     public static readonly TimeSpan TerminalOverlap = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Clocks of two hosts differ by less, and are set back by less.</summary>
-    private static readonly TimeSpan FutureMax = TimeSpan.FromHours(1);
+    /// <summary>Timestamps that are out of order by more than this mean that a clock was set back.</summary>
+    private const long StepMin = UnixNanoseconds.PerSecond;
 
     private const string Version = "1";
     private const int Fields = 8;
+    private const int FieldsMax = 10;
 
     /// <summary>Nothing was read.</summary>
     public static ContainerPlace Start { get; } = new(0, default, default, 0);
+
+    /// <summary>What was delivered of the line after this place.</summary>
+    internal LinePrefix Flushed { get; init; }
 
     /// <summary>From when on the engine is asked for lines, in Unix nanoseconds.</summary>
     /// <param name="isTerminal">One stream only: its lines are in order, so <see cref="TerminalOverlap"/> does.</param>
@@ -58,18 +66,14 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// earlier than old ones. A clock set back and past the place again while nobody reads goes unnoticed.
     /// </param>
     public long Since(bool isTerminal, long now) =>
-        Resume > now ? 0 : Math.Max(0, Resume - UnixNanoseconds.Of(isTerminal ? TerminalOverlap : Disorder));
+        Resume > now || IsClockSetBack(now) ? 0
+        : Math.Max(0, Resume - UnixNanoseconds.Of(isTerminal ? TerminalOverlap : Disorder));
 
-    /// <summary>For a terminal's stream: this place without what lies far in the future.</summary>
-    /// <remarks>Weir 0.1.0 stored times from the text of lines. No line has such a stamp, so all would be skipped until
-    /// that time has come. Where it was the last line, the true place is unknown, and the log is read again.</remarks>
-    public ContainerPlace WithoutFuture(long now) =>
-        Stdout.Latest <= now + UnixNanoseconds.Of(FutureMax) ? this
-        : Stdout.Timestamp > now ? Start
-        : this with { Stdout = Stdout with { Latest = Stdout.Timestamp } };
+    /// <summary>Whether unread lines may have earlier timestamps than lines that were read.</summary>
+    internal bool IsClockSetBack(long now) => Math.Max(Stdout.Latest, Stderr.Latest) - StepMin > Math.Min(now, Resume);
 
     public SourcePosition ToPosition(SourceKey source) => new(source, Resume, string.Create(
-        CultureInfo.InvariantCulture, $"{Version} {Resume} {Text(Stdout)} {Text(Stderr)} {Finished}"));
+        CultureInfo.InvariantCulture, $"{Version} {Resume} {Text(Stdout)} {Text(Stderr)} {Finished}{Text(Flushed)}"));
 
     /// <summary>The place that a position stands for.</summary>
     /// <remarks>
@@ -103,24 +107,31 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     private static string Text(StreamPlace stream) =>
         string.Create(CultureInfo.InvariantCulture, $"{stream.Timestamp} {stream.Lines} {stream.Latest}");
 
+    private static string Text(LinePrefix prefix) =>
+        prefix.Length == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" {prefix.Timestamp} {prefix.Length}");
+
     private static bool TryParse(string context, out ContainerPlace place)
     {
         place = Start;
         var parts = context.Split(' ');
-        if (parts.Length != Fields + 1 || parts[0] != Version) return false;
-        Span<long> numbers = stackalloc long[Fields];
-        for (var i = 0; i < Fields; i++)
+        if (parts.Length - 1 is not (Fields or FieldsMax) || parts[0] != Version) return false;
+        Span<long> numbers = stackalloc long[FieldsMax];
+        numbers.Clear();
+        for (var i = 0; i < parts.Length - 1; i++)
         {
             if (!long.TryParse(parts[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out numbers[i]))
                 return false;
         }
 
-        if (numbers[2] > int.MaxValue || numbers[5] > int.MaxValue) return false;
+        if (numbers[2] > int.MaxValue || numbers[5] > int.MaxValue || numbers[9] > int.MaxValue) return false;
         place = new ContainerPlace(
             numbers[0],
             new StreamPlace(numbers[1], (int)numbers[2], numbers[3]),
             new StreamPlace(numbers[4], (int)numbers[5], numbers[6]),
-            numbers[7]);
+            numbers[7])
+        {
+            Flushed = new LinePrefix(numbers[8], (int)numbers[9]),
+        };
         return true;
     }
 }

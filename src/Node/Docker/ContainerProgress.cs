@@ -1,11 +1,18 @@
 using Weir.Protocol.Time;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
 
 /// <summary>How far the log of one container is read, and with which labels.</summary>
 /// <remarks>Written by the loop of its tail, the labels by the component; read from any thread.</remarks>
-internal sealed class ContainerProgress(string id, string name, TailLabels labels)
+/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+internal sealed class ContainerProgress(string id, string name, TailLabels labels, TimeProvider time, Action changed)
 {
+    /// <summary>Failures for less time are routine: a container starts or is removed, or a server restarts.</summary>
+    private static readonly TimeSpan FailingTimeMax = TimeSpan.FromSeconds(30);
+
+    private volatile LogProblem? _problem;
+    private long? _failingSince;
     private volatile TailLabels _labels = labels;
     private volatile string _state = "waiting";
     private volatile string _lastError = "";
@@ -46,10 +53,48 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         }
     }
 
+    /// <summary>Null while the log is read.</summary>
+    public LogProblem? Problem => _problem;
+
+    /// <summary>The log could not be opened.</summary>
+    /// <param name="isPermanent">A retry will not help, so it is a problem at once.</param>
+    public void NoteFailure(string text, bool isPermanent, HealthState state = HealthState.Unhealthy)
+    {
+        if (time.GetElapsedTime(_failingSince ??= time.GetTimestamp()) >= FailingTimeMax || isPermanent)
+            SetProblem(new LogProblem(state, $"{name}: {text}"));
+    }
+
+    public void ClearProblem()
+    {
+        _failingSince = null;
+        SetProblem(null);
+    }
+
     /// <summary>Lines were handed on up to there.</summary>
     public void MoveTo(long position)
     {
         Volatile.Write(ref _position, position);
         _lastError = "";
+    }
+
+    private void SetProblem(LogProblem? problem)
+    {
+        if (problem == _problem) return;
+        _problem = problem;
+        changed();
+    }
+}
+
+/// <summary>Why logs of containers cannot be read, with the remedy.</summary>
+internal sealed record LogProblem(HealthState State, string Text)
+{
+    /// <param name="problems">One for each container of a component.</param>
+    /// <returns>Null: all logs are read.</returns>
+    public static LogProblem? Summarize(IReadOnlyList<LogProblem?> problems)
+    {
+        var all = problems.OfType<LogProblem>().ToList();
+        var worst = all.Find(one => one.State == HealthState.Unhealthy) ?? all.FirstOrDefault();
+        return worst is null ? null
+            : worst with { Text = $"cannot read the logs of {all.Count} of {problems.Count} containers; {worst.Text}" };
     }
 }

@@ -17,11 +17,13 @@ public abstract record LogContext(IComponentHost Host, ISourcePositions Position
 {
     internal ReadRounds Rounds { get; } = new(Host.Time);
 
-    /// <summary>Opens the log of a container, which is followed.</summary>
+    /// <summary>Opens the log of a container.</summary>
     /// <param name="since">Unix nanoseconds; lines before may come, too.</param>
+    /// <param name="follow">False: the response ends with the last line that is there now.</param>
     /// <returns>Null: the container is gone.</returns>
     /// <exception cref="IOException">It cannot be had now.</exception>
-    public abstract Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel);
+    public abstract Task<HttpResponseMessage?> OpenLogAsync(
+        string id, long since, bool follow, CancellationToken cancel);
 
     /// <summary>Who serves the log that was just opened. Unless it is an engine, it is a kubelet.</summary>
     /// <exception cref="IOException">It cannot be known now.</exception>
@@ -42,9 +44,25 @@ public sealed record TailContext(
     Func<IReadOnlyList<ILogsReceiver>> Receivers, DateTimeOffset WatchedSince, string OwnId,
     LegacyPositions? Legacy = null) : LogContext(Host, Positions, OwnId)
 {
+    /// <summary>After the clock was set back, containers that ended this long before the start are still
+    /// read.</summary>
+    private static readonly TimeSpan LookBack = TimeSpan.FromHours(1);
+
+    private readonly long _startedAt = Host.Time.GetTimestamp();
+
+    /// <summary>Whether a container that ended then did so after the component first ran.</summary>
+    internal bool IsWatched(DateTimeOffset finished)
+    {
+        var now = Host.Time.GetUtcNow();
+        var started = now - Host.Time.GetElapsedTime(_startedAt);
+        var isClockSetBack = WatchedSince > started.AddSeconds(1);
+        return finished >= WatchedSince || (isClockSetBack && finished >= started - LookBack && finished <= now);
+    }
+
     /// <inheritdoc/>
-    public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
-        Engine.OpenLogAsync(id, since, cancel);
+    public override Task<HttpResponseMessage?> OpenLogAsync(
+        string id, long since, bool follow, CancellationToken cancel) =>
+        Engine.OpenLogAsync(id, since, follow, cancel);
 
     internal override async ValueTask<LogOrigin> ReadOriginAsync(
         string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel)
@@ -73,7 +91,8 @@ public sealed record TailStatus(
 /// The log is followed while the container runs. When the stream ends, the log is asked for again until nothing new
 /// comes: Engine 20.10 may end a stream before the last lines. The socket is not read while the pipeline is full.
 /// </remarks>
-public sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels)
+/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+public sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels, Action changed)
 {
     /// <summary>A container that does not run is looked at this often, should its start event have been
     /// missed.</summary>
@@ -84,9 +103,10 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
 
     private readonly SourceKey _source = new(context.Host.Id, id);
     private readonly Signal _wake = new();
-    private readonly ContainerProgress _progress = new(id, name, labels);
+    private readonly ContainerProgress _progress = new(id, name, labels, context.Host.Time, changed);
     private volatile bool _finishing;
     private int _started;
+    private bool _keepsNoLog;
 
     public string Id => id;
 
@@ -94,6 +114,8 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     public bool IsGone { get; private set; }
 
     public TailStatus Status => _progress.Status;
+
+    internal LogProblem? Problem => _progress.Problem;
 
     /// <summary>Lines that are read from now on get these labels.</summary>
     public void Label(TailLabels labels) => _progress.Labels = labels;
@@ -155,8 +177,10 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
             try
             {
                 var details = await context.Engine.InspectAsync(id, cancel);
+                _keepsNoLog = details?.HostConfig?.LogConfig?.Type == "none";
                 if (details is not null && IsWorthReading(details, lines.Place))
                     details = await ReadAsync(pump, details, cancel);
+                _progress.ClearProblem();
                 // A start is answered at once: the log of a container that removes itself goes with it.
                 while (details is not (null or { State.Running: true }) && !_finishing
                     && await IsStartedAsync(cancel))
@@ -200,7 +224,7 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     private bool IsWorthReading(ContainerDetails details, ContainerPlace place) =>
         details is { State.Running: true }
         || (details.State?.Status != "created" && place.Finished != FinishOf(details)
-            && (place != ContainerPlace.Start || details.GetFinishedAt() >= context.WatchedSince));
+            && (place != ContainerPlace.Start || context.IsWatched(details.GetFinishedAt())));
 
     /// <returns>Unix nanoseconds; 0 when it never ended.</returns>
     private static long FinishOf(ContainerDetails? details) =>
@@ -210,6 +234,16 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     {
         // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
         var isUnreadable = fault is DockerException { Status: HttpStatusCode.NotImplemented };
+        var isDenied = fault is DockerException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden };
+        var remedy = isUnreadable ? "; use a logging driver that `docker logs` can read, or drop this target"
+            : isDenied ? "; allow this request in the socket proxy or authorization plugin, and check the credentials"
+            : "; check `docker logs` for this container";
+        if (!_keepsNoLog)
+        {
+            _progress.NoteFailure(fault.Message + remedy, isUnreadable || isDenied,
+                isUnreadable ? HealthState.Degraded : HealthState.Unhealthy);
+        }
+
         context.Metrics.Reconnections.Increment();
         if (_progress.LastError != fault.Message)
         {

@@ -93,9 +93,9 @@ public sealed class ContainerTargets
         // A container that does not run yet, or no more, names its network without the id.
         var details = network.NetworkID is { Length: > 0 } id
             ? _networksById.GetValueOrDefault(id) : _networksByName.GetValueOrDefault(name);
+        labels[Meta + "network_id"] = details?.ID ?? network.NetworkID ?? "";
+        labels[Meta + "network_name"] = details?.Name ?? name;
         if (details is null) return;
-        labels[Meta + "network_id"] = details.ID;
-        labels[Meta + "network_name"] = details.Name;
         labels[Meta + "network_scope"] = details.Scope;
         labels[Meta + "network_internal"] = details.Internal ? "true" : "false";
         labels[Meta + "network_ingress"] = details.Ingress ? "true" : "false";

@@ -1,4 +1,6 @@
+using System.Net;
 using System.Threading.Channels;
+using Docker.DotNet.Models;
 using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -21,6 +23,9 @@ internal sealed class DiscoveryRun
     /// <summary>More changed containers than this are asked for by listing all.</summary>
     private const int AskedMax = 64;
 
+    private const string NetworksDenied = "access to /networks is denied, so targets have only the name, id and IP "
+        + "address of their network; for the other network labels, set NETWORKS=1 in docker-socket-proxy";
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
@@ -35,6 +40,7 @@ internal sealed class DiscoveryRun
     private volatile IOException? _eventsFault;
     private IOException? _listFault;
     private volatile bool _eventsFollowed;
+    private volatile bool _areNetworksDenied;
 
     public DiscoveryRun(IComponentHost host, DockerDiscoveryOptions options, DockerEngine engine, DiscoveryRun? before)
     {
@@ -113,13 +119,31 @@ internal sealed class DiscoveryRun
         HashSet<string>? asked, Dictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel)
     {
         var listed = await _engine.ListContainersAsync(all: true, filters, cancel);
-        var networks = await _engine.ListNetworksAsync(cancel);
+        var networks = await ListNetworksAsync(cancel);
         // Shared networks are looked up among all containers: a partial list may lack the owner.
         var known = filters.Count > 0 && listed.Any(ContainerTargets.SharesNetwork)
             ? await _engine.ListContainersAsync(all: true, Unfiltered, cancel)
             : listed;
         var targets = new ContainerTargets(_options.Addressing, known, networks);
         _containers.Refresh(asked, listed, targets.Of, _host.Time.GetUtcNow());
+    }
+
+    /// <summary>Networks only add labels, so a proxy that blocks them costs no target.</summary>
+    private async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
+    {
+        try
+        {
+            var networks = await _engine.ListNetworksAsync(cancel);
+            _areNetworksDenied = false;
+            return networks;
+        }
+        catch (DockerException denied) when (denied.Status is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized
+            or HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotImplemented)
+        {
+            if (!_areNetworksDenied) _host.Events.Log.Write(LogSeverity.Warn, _host.Id, NetworksDenied);
+            _areNetworksDenied = true;
+            return [];
+        }
     }
 
     private void Export()
@@ -172,6 +196,8 @@ internal sealed class DiscoveryRun
                 $"new containers are found every {GoDuration.Format(_options.RefreshInterval)} only, "
                 + $"because the engine's events cannot be read: {events.Message}");
         }
+        else if (_areNetworksDenied)
+            _host.Report(HealthState.Healthy, $"{_containers.Count} containers are targets; {NetworksDenied}");
         else _host.Report(HealthState.Healthy, $"{_containers.Count} containers are targets");
     }
 }

@@ -28,6 +28,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     };
 
     private readonly EngineTransport _transport = new(http);
+    private readonly EngineTransport _inspection = new(http) { Rewrite = InspectedFields.Select };
 
     /// <summary>Opens an engine.</summary>
     /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
@@ -76,8 +77,9 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     public Task<ContainerInspectResponse?> InspectAsync(string id, CancellationToken cancel)
     {
         var name = Uri.EscapeDataString(id);
+        var path = $"containers/{name}/json";
         return FindContainerAsync(AskAsync(
-            $"containers/{name}/json", (docker, stop) => docker.Containers.InspectContainerAsync(name, stop), cancel));
+            path, (docker, stop) => docker.Containers.InspectContainerAsync(name, stop), cancel, _inspection));
     }
 
     /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
@@ -104,15 +106,16 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
     }
 
-    /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and while it runs what
-    /// comes. Its bytes do not pass the library.</summary>
+    /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and with
+    /// <paramref name="follow"/> what comes while it runs. Its bytes do not pass the library.</summary>
     /// <param name="since">Unix nanoseconds, included; 0 for all.</param>
     /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
-    public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel)
+    public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, bool follow, CancellationToken cancel)
     {
         // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
         var from = string.Create(CultureInfo.InvariantCulture, $"{since / 1_000_000_000}.{since % 1_000_000_000:d9}");
-        var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow=1&stdout=1&stderr=1&timestamps=1&since={from}";
+        var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow={(follow ? 1 : 0)}"
+            + $"&stdout=1&stderr=1&timestamps=1&since={from}";
         return FindContainerAsync(
             _transport.GetAsync(new Uri(http.BaseAddress!, path), HttpCompletionOption.ResponseHeadersRead, cancel));
     }
@@ -120,6 +123,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     public void Dispose()
     {
         _transport.Dispose();
+        _inspection.Dispose();
         http.Dispose();
     }
 
@@ -133,11 +137,12 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     /// <param name="path">For messages.</param>
     private async Task<T> AskAsync<T>(
-        string path, Func<DockerClient, CancellationToken, Task<T>> ask, CancellationToken cancel)
+        string path, Func<DockerClient, CancellationToken, Task<T>> ask, CancellationToken cancel,
+        EngineTransport? transport = null)
     {
         using var timeout = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
-        using var docker = _transport.CreateClient(); // it holds no connection
+        using var docker = (transport ?? _transport).CreateClient(); // it holds no connection
         try
         {
             return await ask(docker, either.Token);

@@ -15,6 +15,9 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
 {
     private const int RefusalBytesMax = 64 * 1024;
 
+    /// <summary>Changes a whole response before the library parses it.</summary>
+    public Func<byte[], byte[]>? Rewrite { get; init; }
+
     /// <summary>Without a timeout and an API version: the engine answers in its own.</summary>
     public DockerClient CreateClient() => new DockerClientBuilder()
         .WithEndpoint(http.BaseAddress!).WithTimeout(Timeout.InfiniteTimeSpan)
@@ -53,7 +56,13 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
     {
         if (request.Method != HttpMethod.Get) throw new NotSupportedException("Weir changes nothing in an engine");
         if (follow is null)
-            return await GetAsync(request.RequestUri!, HttpCompletionOption.ResponseContentRead, cancel);
+        {
+            var whole = await GetAsync(request.RequestUri!, HttpCompletionOption.ResponseContentRead, cancel);
+            if (Rewrite is null) return whole;
+            using var content = whole.Content;
+            whole.Content = new ByteArrayContent(Rewrite(await content.ReadAsByteArrayAsync(cancel)));
+            return whole;
+        }
 
         var answer = await GetAsync(request.RequestUri!, HttpCompletionOption.ResponseHeadersRead, cancel);
         answer.Content = new StreamContent(follow(await answer.Content.ReadAsStreamAsync(CancellationToken.None)));

@@ -1,7 +1,10 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.Docker;
 
@@ -18,6 +21,12 @@ internal sealed class LogPump(
     private const int ShortReadBytes = 2048;
     private const int ShortReadLines = 32;
 
+    /// <summary>A full batch with its entries, and the buffer that is read into.</summary>
+    private const int ReadMemoryBytes = 2 * LogBatch.ArenaDefault;
+
+    private readonly MemoryReservation _memory = new(context.Host.Events.Memory.GetAccount(source.Component));
+    private readonly LogProbe _probe = new(context, progress.Id);
+    private (LinePrefix Line, long Since) _unfinished;
     private IOException? _fault;
     private long _serverAhead;
 
@@ -34,20 +43,54 @@ internal sealed class LogPump(
         Gone,
     }
 
+    private long Now => UnixNanoseconds.Of(context.Host.Time.GetUtcNow());
+
     /// <summary>Reads one connection to its end.</summary>
     /// <exception cref="IOException">It broke; what had come is handed on.</exception>
     public async Task<Ending> ReadAsync(bool isTerminal, CancellationToken cancel)
     {
-        var now = UnixNanoseconds.Of(context.Host.Time.GetUtcNow());
-        if (isTerminal) lines.DropFuture(now);
-        using var answer = await context.OpenLogAsync(progress.Id, lines.Place.Since(isTerminal, now), cancel);
+        if (lines.Place.IsClockSetBack(Now)) lines.MoveTo(await _probe.VerifyAsync(lines.Place, isTerminal, cancel));
+        var now = Now;
+        var since = lines.Place.Since(isTerminal, now);
+        await using var clock = new ClockGuard(since, context.Host.Time, cancel);
+        try
+        {
+            return await FollowAsync(isTerminal, since, now, clock, cancel);
+        }
+        catch (OperationCanceledException) when (clock.IsSetBack && !cancel.IsCancellationRequested)
+        {
+            lines.MoveTo(lines.Place with { Resume = 0 });
+            return Ending.More;
+        }
+    }
+
+    /// <summary>Between two connections: delivers a last line without a newline, unless the log has more of
+    /// it.</summary>
+    /// <param name="isStoppedAsync">Whether the container does not run now.</param>
+    /// <returns>Whether a line was delivered.</returns>
+    public async Task<bool> TryFlushAsync(Func<CancellationToken, Task<bool>> isStoppedAsync, CancellationToken cancel)
+    {
+        if (lines.CopyUnfinished(out var timestamp) is not { Length: > 0 } line) return false;
+        var isFinal = NoteUnfinished(timestamp, line) >= CriStage.IdleTimeMax || await isStoppedAsync(cancel);
+        var state = await _probe.FindUnfinishedAsync(timestamp, line, cancel);
+        if (state == UnfinishedState.Continued || (state == UnfinishedState.Unchanged && !isFinal)) return false;
+        await FlushAsync(cancel);
+        await inlet.ReleaseAsync(ending: true, cancel);
+        return true;
+    }
+
+    private async Task<Ending> FollowAsync(
+        bool isTerminal, long since, long now, ClockGuard clock, CancellationToken cancel)
+    {
+        using var answer = await context.OpenLogAsync(progress.Id, since, follow: true, clock.Token);
+        progress.ClearProblem();
         if (answer is null) return Ending.Gone;
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         // The header has whole seconds.
         _serverAhead = answer.Headers.Date is { } date
             ? Math.Max(0, UnixNanoseconds.Of(date) + UnixNanoseconds.PerSecond - now) : 0;
         lines.Begin(isTerminal, await context.ReadOriginAsync(progress.Id, answer, isTerminal, cancel));
-        await DrainAsync(stream, cancel);
+        await DrainAsync(stream, clock, cancel);
         return lines.HasNew ? Ending.More : Ending.Nothing;
     }
 
@@ -57,7 +100,7 @@ internal sealed class LogPump(
     public async Task FinishAsync(long finished, CancellationToken cancel)
     {
         await inlet.ReleaseAsync(ending: true, cancel);
-        LogBatch? batch = new();
+        LogBatch? batch = CreateSmallBatch();
         try
         {
             while (!lines.Fill(batch, progress.Labels, ended: true))
@@ -80,7 +123,9 @@ internal sealed class LogPump(
         }
     }
 
-    private async Task DrainAsync(Stream stream, CancellationToken cancel)
+    private static LogBatch CreateSmallBatch() => new(2 * ShortReadBytes, ShortReadLines);
+
+    private async Task DrainAsync(Stream stream, ClockGuard clock, CancellationToken cancel)
     {
         LogBatch? batch = null;
         try
@@ -89,38 +134,39 @@ internal sealed class LogPump(
             var (counted, countedAt) = (lines.SocketBytes, context.Host.Time.GetTimestamp());
             for (var read = 1; read > 0;)
             {
-                lines.Trim();
                 // A read of no bytes waits for data without holding memory: most containers are quiet most of the time.
-                ready ??= stream.ReadAsync(Memory<byte>.Empty, cancel).AsTask();
+                ready ??= stream.ReadAsync(Memory<byte>.Empty, clock.Token).AsTask();
                 await ReleaseUntilAsync(ready, cancel);
+                await ((Task)ready).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var isReserved = _memory.TryResize(ReadMemoryBytes, isOptional: true);
                 do
                 {
-                    read = await ReadAsync(stream, ready, cancel);
+                    read = await ReadAsync(stream, ready, isReserved, clock);
                     ready = null;
                     if (read <= 0) break;
-                    lines.Advance(read, UnixNanoseconds.Of(context.Host.Time.GetUtcNow()) + _serverAhead);
-                    batch ??= read < ShortReadBytes ? new LogBatch(2 * ShortReadBytes, ShortReadLines) : new LogBatch();
+                    lines.Advance(read, Now + _serverAhead);
+                    batch ??= read < ShortReadBytes || !isReserved ? CreateSmallBatch() : new LogBatch();
                     while (!lines.Fill(batch, progress.Labels, ended: false))
                     {
-                        var full = batch;
-                        batch = null;
+                        (var full, batch) = (batch, null);
                         await SendAsync(full, cancel);
                         await Task.Yield(); // it has much to say: others of its round go first
                         batch = new LogBatch();
                     }
 
-                    if (lines.Fault.Length > 0)
-                        _fault = new IOException($"the log of {progress.Id}: {lines.Fault}");
+                    if (lines.Fault.Length > 0) _fault = new IOException($"the log of {progress.Id}: {lines.Fault}");
                     // After a short read there is hardly more, and to ask would wake this loop for the next line.
-                    else if (read >= ShortReadBytes) ready = stream.ReadAsync(Memory<byte>.Empty, cancel).AsTask();
+                    else if (read >= ShortReadBytes) ready = stream.ReadAsync(Memory<byte>.Empty, clock.Token).AsTask();
                 }
-                while (ready is { IsCompleted: true });
+                while (isReserved && ready is { IsCompleted: true });
 
-                var filled = batch;
-                batch = null;
+                (var filled, batch) = (batch, null);
+                lines.Trim();
                 if (filled is not null) await SendAsync(filled, cancel);
+                _memory.Release();
                 ThrowIfBroken();
-                if (read <= 0) continue;
+                if (clock.IsSetBack) throw new OperationCanceledException(clock.Token);
+                if (read <= 0 || !isReserved) continue;
                 var now = context.Host.Time.GetTimestamp();
                 var round = context.Rounds.EndAsync(
                     lines.SocketBytes - counted, context.Host.Time.GetElapsedTime(countedAt, now));
@@ -131,17 +177,25 @@ internal sealed class LogPump(
         finally
         {
             batch?.Dispose();
+            _memory.Release();
         }
     }
 
     /// <returns>Bytes read; 0: the connection has ended; -1: it broke, reported after what came before is sent.
     /// </returns>
-    private async ValueTask<int> ReadAsync(Stream stream, Task<int> ready, CancellationToken cancel)
+    private async ValueTask<int> ReadAsync(Stream stream, Task<int> ready, bool isReserved, ClockGuard clock)
     {
         try
         {
             await ready;
-            return await stream.ReadAsync(lines.Reserve(), cancel);
+            var room = lines.Reserve(isReserved ? DockerLogReader.ReadBytes : SourceMemory.UnreservedReadBytes);
+            var read = await stream.ReadAsync(room, clock.Token);
+            clock.Check();
+            return clock.IsSetBack ? -1 : read; // the server may have left out lines before these
+        }
+        catch (OperationCanceledException) when (clock.IsSetBack)
+        {
+            return -1;
         }
         catch (IOException fault)
         {
@@ -157,16 +211,35 @@ internal sealed class LogPump(
         throw fault;
     }
 
-    /// <summary>Waits for data while stages hold lines back whose time will come.</summary>
+    /// <summary>Waits for data while stages hold lines back, or the last line lacks its newline.</summary>
     private async Task ReleaseUntilAsync(Task<int> data, CancellationToken cancel)
     {
-        while (!data.IsCompleted && inlet.HoldsLines)
+        for (var isUnfinished = lines.HasUnfinished; !data.IsCompleted && (inlet.HoldsLines || isUnfinished);)
         {
             using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             await Task.WhenAny(data, Task.Delay(ReleaseInterval, context.Host.Time, timer.Token));
             await timer.CancelAsync();
-            if (!data.IsCompleted) await inlet.ReleaseAsync(ending: false, cancel);
+            if (data.IsCompleted) return;
+            var line = lines.CopyUnfinished(out var timestamp);
+            isUnfinished = line.Length > 0;
+            if (isUnfinished && NoteUnfinished(timestamp, line) >= CriStage.IdleTimeMax) await FlushAsync(cancel);
+            await inlet.ReleaseAsync(ending: false, cancel);
         }
+    }
+
+    /// <returns>How long the log has ended with this unfinished line.</returns>
+    private TimeSpan NoteUnfinished(long timestamp, byte[] line)
+    {
+        var prefix = new LinePrefix(timestamp, line.Length);
+        if (prefix != _unfinished.Line) _unfinished = (prefix, context.Host.Time.GetTimestamp());
+        return context.Host.Time.GetElapsedTime(_unfinished.Since);
+    }
+
+    private Task FlushAsync(CancellationToken cancel)
+    {
+        var batch = CreateSmallBatch();
+        lines.FlushUnfinished(batch, progress.Labels);
+        return SendAsync(batch, cancel);
     }
 
     private async Task SendAsync(LogBatch batch, CancellationToken cancel, bool evenIfEmpty = false)

@@ -22,7 +22,9 @@ internal sealed class SourceRun(
     private readonly HashSet<string> _gone = new(StringComparer.Ordinal);
     private readonly PositionKeeper _keeper = new(context);
     private volatile IReadOnlyList<ContainerTail> _shown = [];
+    private readonly Lock _reporting = new();
     private string? _fault;
+    private LogProblem? _problem;
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
 
@@ -79,11 +81,14 @@ internal sealed class SourceRun(
             if (!wanted.ContainsKey(id) && !tail.Cancel.IsCancellationRequested) await LeaveAsync(tail, cancel);
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
+        var problem = LogProblem.Summarize(
+            [.. _shown.Where(tail => wanted.ContainsKey(tail.Id)).Select(tail => tail.Problem)]);
+        if (Interlocked.Exchange(ref _problem, problem) != problem) ReportHealth();
     }
 
     private Tail Start(TailTarget target, CancellationToken cancel)
     {
-        var actor = new ContainerTail(context, target.Id, target.Name, target.Labels);
+        var actor = new ContainerTail(context, target.Id, target.Name, target.Labels, Look);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var running = actor.RunAsync(stop.Token);
         // Once the task is complete, not before: the loop would miss its end until the next refresh.
@@ -140,17 +145,28 @@ internal sealed class SourceRun(
 
     private void Report(IOException? fault)
     {
-        if (fault is null) context.Host.Report(HealthState.Healthy, "the engine's events are followed");
-        else
+        if (fault is not null && fault.Message != _fault)
         {
-            context.Host.Report(HealthState.Unhealthy,
-                $"the engine at {options().Host} cannot be followed; it is tried again: {fault.Message}");
-            if (fault.Message != _fault)
-                context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "the engine cannot be followed",
-                    new LogField("error", fault.Message));
+            context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "the engine cannot be followed",
+                new LogField("error", fault.Message));
         }
 
         _fault = fault?.Message;
+        ReportHealth();
+    }
+
+    private void ReportHealth()
+    {
+        lock (_reporting)
+        {
+            if (_fault is { } fault)
+            {
+                context.Host.Report(HealthState.Unhealthy,
+                    $"the engine at {options().Host} cannot be followed; it is tried again: {fault}");
+            }
+            else if (_problem is { } problem) context.Host.Report(problem.State, problem.Text);
+            else context.Host.Report(HealthState.Healthy, "the engine's events are followed");
+        }
     }
 
     private sealed record Tail(ContainerTail Actor, CancellationTokenSource Cancel, Task Running);

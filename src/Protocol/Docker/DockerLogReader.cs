@@ -47,6 +47,19 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         }
     }
 
+    /// <summary>Bytes have come that are not a whole line yet.</summary>
+    internal bool HasUnfinished => _start < _end || _raw.IsInside;
+
+    /// <summary>Copies the line without a newline at the end of a kubelet's log. Consumes nothing.</summary>
+    /// <returns>Empty: there is none.</returns>
+    internal byte[] CopyUnfinished(out long timestamp)
+    {
+        var rest = _buffer.AsSpan(_start, _end - _start);
+        timestamp = _raw.Timestamp;
+        if (_raw.IsInside) return _raw.IsTimed ? [.. _partials[(int)DockerStream.Stdout].Bytes, .. rest] : [];
+        return DockerPiece.ReadTimestamp(rest, out timestamp) is > 0 and var prefix ? [.. rest[prefix..]] : [];
+    }
+
     /// <summary>Free memory to read into.</summary>
     /// <remarks>Voids the last line.</remarks>
     /// <param name="bytes">The least that is needed.</param>
@@ -108,16 +121,17 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return false;
     }
 
-    /// <summary>Gives the buffer back where nothing is left in it: thousands of quiet containers then need
-    /// none.</summary>
+    /// <summary>Shrinks the buffer to what is left in it: thousands of quiet containers then need none.</summary>
     /// <remarks>Voids the last line.</remarks>
     public void Trim()
     {
-        if (_start != _end || _buffer.Length == 0) return;
+        var kept = _end - _start;
+        if (kept >= _buffer.Length / 4) return;
 
+        var smaller = ArrayPool<byte>.Shared.Rent(kept);
+        _buffer.AsSpan(_start, kept).CopyTo(smaller);
         ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = [];
-        _start = _end = 0;
+        (_buffer, _start, _end) = (smaller, 0, kept);
     }
 
     /// <summary>Forgets all that was read, for a new connection.</summary>

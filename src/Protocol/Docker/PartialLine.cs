@@ -12,6 +12,8 @@ internal sealed class PartialLine : IDisposable
 
     public int Length { get; private set; }
 
+    public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, Length);
+
     /// <summary>The timestamp of its first piece; 0 when that had none.</summary>
     public long Timestamp => _timestamp;
 

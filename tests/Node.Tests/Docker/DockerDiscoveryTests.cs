@@ -116,6 +116,22 @@ public sealed class DockerDiscoveryTests
             exports.Targets.Any(target => target["__address__"] == "172.17.0.2:9100"));
     }
 
+    [Fact]
+    public async Task A_proxy_that_denies_networks_costs_no_target()
+    {
+        await using var run = await Run.StartAsync(engine =>
+        {
+            engine.Put("web");
+            engine.StatusOf = path => path == "/networks" ? 403 : 0;
+        });
+
+        var exports = await run.Host.ExportedAsync<DockerDiscoveryExports>("a target", one => one.Targets.Count > 0);
+
+        Assert.Equal("172.17.0.2:80", exports.Targets[0]["__address__"]);
+        Assert.Equal("bridge", exports.Targets[0]["__meta_docker_network_name"]);
+        await run.Host.ReportedAsync(HealthState.Healthy, "NETWORKS=1");
+    }
+
     private sealed class Run(FakeEngine engine, RecordingHost host, DockerDiscovery discovery) : IAsyncDisposable
     {
         private readonly CancellationTokenSource _stop = new();

@@ -34,10 +34,10 @@ public sealed class DockerEngineTests
         using var proxy = Open(_ => Answer(HttpStatusCode.NotFound, "<h1>Not Found</h1>", "text/html"));
 
         Assert.Null(await engine.InspectAsync("web", default));
-        Assert.Null(await engine.OpenLogAsync("web", 0, default));
+        Assert.Null(await engine.OpenLogAsync("web", 0, follow: true, default));
         var refusal = await Assert.ThrowsAsync<DockerException>(() => proxy.InspectAsync("web", default));
         Assert.StartsWith("GET /containers/web/json: 404 Not Found; check that host", refusal.Message);
-        await Assert.ThrowsAsync<DockerException>(() => proxy.OpenLogAsync("web", 0, default));
+        await Assert.ThrowsAsync<DockerException>(() => proxy.OpenLogAsync("web", 0, follow: true, default));
         Assert.Empty(await proxy.ListNetworksAsync(default));
     }
 

@@ -50,6 +50,9 @@ internal sealed class FakeEngine : IAsyncDisposable
     /// <summary>Answers everything so, if not 0.</summary>
     public int FailWith { get; set; }
 
+    /// <summary>The status with which a path is rejected; 0 if it is not.</summary>
+    public Func<string, int> StatusOf { get; set; } = _ => 0;
+
     /// <summary>Names itself as Podman does.</summary>
     public bool IsPodman { get; set; }
 
@@ -165,6 +168,7 @@ internal sealed class FakeEngine : IAsyncDisposable
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (IsPodman) context.Response.Headers["Libpod-API-Version"] = "5.4.2";
         if (FailWith != 0) await RefuseAsync(context.Response, FailWith, "scripted failure");
+        else if (StatusOf(path) is > 0 and var status) await RefuseAsync(context.Response, status, "rejected");
         else if (path == "/events") await ListenAsync(context.Response, closed);
         else if (path == "/info")
         {

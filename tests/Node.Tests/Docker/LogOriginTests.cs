@@ -48,7 +48,7 @@ public sealed class LogOriginTests
         var stored = new ContainerPlace(last, new StreamPlace(last, 2, Future), default, 0);
         trial.Positions.Put(stored.ToPosition(new SourceKey(trial.Host.Id, "web")));
         trial.Engine.Put("web", tty: true);
-        trial.Engine.AnswerLog("web", SendsRaw(Out(1, "old"), Out(2, "new")));
+        for (var i = 0; i < 2; i++) trial.Engine.AnswerLog("web", SendsRaw(Out(1, "old"), Out(2, "new")));
 
         await trial.StartAsync(Target("web"));
 

@@ -111,10 +111,13 @@ internal sealed class FakeCluster : IAsyncDisposable
     public Task AskedAsync(string part, int times = 1) => _changed.UntilAsync($"{times} requests with {part}",
         () => _asked.Count(one => one.Contains(part, StringComparison.Ordinal)) >= times);
 
-    public void Write(string container, DateTimeOffset time, string line)
+    public void Write(string container, DateTimeOffset time, string line) => WritePart(container, time, line + "\n");
+
+    /// <summary>A CRI record. Only the first part of a line is sent with its timestamp.</summary>
+    public void WritePart(string container, DateTimeOffset time, string text, bool isFirst = true)
     {
         var log = _logs.GetOrAdd(container, _ => []);
-        lock (_gate) log.Add((time, line));
+        lock (_gate) log.Add((time, isFirst ? $"{Stamp(time)} {text}" : text));
         _changed.Raise();
     }
 
@@ -233,10 +236,10 @@ internal sealed class FakeCluster : IAsyncDisposable
             List<(DateTimeOffset Time, string Line)> come;
             lock (_gate) come = [.. log.Skip(next)];
             next += come.Count;
-            foreach (var (time, line) in come.Where(one => one.Time >= since))
-                await context.Response.WriteAsync($"{Stamp(time)} {line}\n", cancel);
+            foreach (var (_, line) in come.Where(one => one.Time >= since))
+                await context.Response.WriteAsync(line, cancel);
             await context.Response.Body.FlushAsync(cancel);
-            if (EndsLogs) return;
+            if (EndsLogs || context.Request.Query["follow"] != "true") return;
             await _changed.UntilAsync(() => log.Count > next && file == _rotations ? "" : null, cancel);
         }
     }

@@ -13,10 +13,13 @@ public sealed class PodLogSourceTests : IAsyncLifetime
 
     private readonly CollectingReceiver _receiver = new();
     private readonly MemoryPositions _positions = new();
-    private readonly RecordingHost _host = new("loki.source.kubernetes.t");
+    private readonly SteppedClock _clock = new();
+    private readonly RecordingHost _host;
     private readonly List<(CancellationTokenSource Stop, Task Running)> _runs = [];
     private readonly ManualTime _deadlines = new();
     private FakeCluster _cluster = null!;
+
+    public PodLogSourceTests() => _host = new("loki.source.kubernetes.t", _clock);
 
     public async Task InitializeAsync() => _cluster = await FakeCluster.StartAsync();
 
@@ -143,6 +146,133 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         Assert.Contains(_host.Log.Lines, line => line.Contains("name no container", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Each_last_line_without_a_newline_comes_once_in_a_crash_loop_and_over_a_restart()
+    {
+        PutPod("""{"waiting": {"reason": "CrashLoopBackOff"}}""");
+        _cluster.EndsLogs = true;
+        _cluster.WritePart("web", Start, "panic 1");
+        await StartAsync(Target("web"));
+        await _receiver.LinesAsync(1);
+        await StopAsync();
+        var asked = _cluster.Asked.Count(one => one.Contains("follow=true", StringComparison.Ordinal));
+        await StartAsync(Target("web"));
+        await _cluster.AskedAsync("follow=true", asked + 2);
+
+        _cluster.Restart("web");
+        _cluster.Write("web", Start.AddSeconds(1), "up");
+        _cluster.WritePart("web", Start.AddSeconds(1), "panic 2");
+
+        Assert.Equal(["panic 1", "up", "panic 2"], await _receiver.LinesAsync(3));
+    }
+
+    [Theory]
+    [InlineData(true, "pan", "next")]
+    [InlineData(false, "panic", "next")]
+    public async Task The_unfinished_line_of_a_running_container_is_flushed_only_if_its_log_is_gone(
+        bool restarts, params string[] expected)
+    {
+        PutPod("""{"running": {}}""");
+        _cluster.EndsLogs = true;
+        _cluster.WritePart("web", Start, "pan");
+        var requests = 0;
+        _cluster.OnAsked = path =>
+        {
+            // Requests for the log alternate between following and probing.
+            if (!path.EndsWith("/log", StringComparison.Ordinal) || ++requests != 4) return;
+            if (restarts) _cluster.Restart("web");
+            else _cluster.WritePart("web", Start, "ic\n", isFirst: false);
+            _cluster.Write("web", Start.AddSeconds(1), "next");
+        };
+
+        await StartAsync(Target("web"));
+
+        Assert.Equal(expected, await _receiver.LinesAsync(2));
+    }
+
+    [Theory]
+    [InlineData("\n", "next")]
+    [InlineData("done\n", "done", "next")]
+    public async Task A_quiet_unfinished_line_is_flushed_and_only_its_rest_follows(string rest, params string[] later)
+    {
+        PutPod("""{"running": {}}""");
+        _cluster.WritePart("web", Start, "working...");
+        await StartAsync(Target("web"));
+        await using (_clock.CreateTimer(_ => _clock.Skip(TimeSpan.FromSeconds(5)), null, default, new(0, 0, 0, 0, 100)))
+            await _receiver.LinesAsync(1);
+
+        await StopAsync();
+        _cluster.WritePart("web", Start, rest, isFirst: false);
+        _cluster.Write("web", Start.AddSeconds(1), "next");
+        await StartAsync(Target("web"));
+
+        Assert.Equal(["working...", .. later], await _receiver.LinesAsync(1 + later.Length));
+    }
+
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(20, false)]
+    [InlineData(120, true)]
+    [InlineData(120, false)]
+    public async Task A_position_in_the_future_neither_hides_nor_repeats_lines(int minutesAhead, bool isLogReplaced)
+    {
+        PutPod("""{"running": {}}""");
+        _cluster.Write("web", _clock.GetUtcNow().AddMinutes(minutesAhead), "ahead");
+        await StartAsync(Target("web"));
+        await _receiver.LinesAsync(1);
+
+        for (var round = 0; round < 2; round++)
+        {
+            await StopAsync();
+            if (isLogReplaced) _cluster.Restart("web");
+            Write(2 * round, 1);
+            await StartAsync(Target("web"));
+            await _receiver.LinesAsync(2 + round);
+        }
+
+        Assert.Equal(["ahead", "line 0", "line 2"], _receiver.Lines);
+    }
+
+    [Fact]
+    public async Task Lines_that_the_server_filters_out_after_a_clock_step_are_fetched_again()
+    {
+        PutPod("""{"running": {}}""");
+        var now = _clock.GetUtcNow();
+        _cluster.Write("web", now, "a");
+        await StartAsync(Target("web"));
+        await _receiver.LinesAsync(1);
+        _cluster.Break();
+        await _cluster.AskedAsync("sinceTime");
+
+        _clock.Offset = TimeSpan.FromHours(-2);
+        _cluster.Write("web", now.AddHours(-2), "b");
+        _cluster.Write("web", now.AddSeconds(1), "c");
+
+        Assert.Equal(["a", "b", "c"], await _receiver.LinesAsync(3));
+    }
+
+    [Fact]
+    public async Task A_forbidden_log_is_unhealthy_and_names_the_shipped_role()
+    {
+        PutPod("""{"running": {}}""");
+        _cluster.StatusOf = path => path.EndsWith("/log", StringComparison.Ordinal) ? 403 : 0;
+        await StartAsync(Target("web"));
+
+        await _host.ReportedAsync(HealthState.Unhealthy, "weir-pod-logs in deploy/kubernetes/pod-logs");
+        _cluster.StatusOf = _ => 0;
+
+        await _host.ReportedLastAsync("1 containers are targets");
+        Assert.Contains("name: weir-pod-logs",
+            await File.ReadAllTextAsync($"{Repository.Root}/deploy/kubernetes/pod-logs/roles.yaml"));
+    }
+
+    private void PutPod(string state) => _cluster.Put(KubernetesTargetsTests.Pods, $$"""
+        {
+          "metadata": {"name": "p", "namespace": "shop", "uid": "uid-p"},
+          "status": {"phase": "Running", "containerStatuses": [{"name": "web", "state": {{state}} }]}
+        }
+        """);
+
     private static Dictionary<string, string> Target(string container) => new()
     {
         ["__meta_kubernetes_namespace"] = "shop", ["__meta_kubernetes_pod_name"] = "p",
@@ -178,5 +308,19 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         }
 
         _runs.Clear();
+    }
+
+    /// <summary>Real timers, with a wall clock that can be set and elapsed time that can be skipped.</summary>
+    private sealed class SteppedClock : TimeProvider
+    {
+        private long _skipped;
+
+        public TimeSpan Offset { get; set; }
+
+        public void Skip(TimeSpan time) => Interlocked.Add(ref _skipped, (long)time.TotalSeconds * TimestampFrequency);
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Offset;
+
+        public override long GetTimestamp() => base.GetTimestamp() + Volatile.Read(ref _skipped);
     }
 }

@@ -118,23 +118,25 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     /// <summary>For one container, over all connections to its log.</summary>
     public LogSilence CreateLogSilence() => new(time);
 
-    /// <summary>Opens the log of a container, which is followed.</summary>
+    /// <summary>Opens the log of a container.</summary>
     /// <param name="path">Of the pod.</param>
     /// <param name="since">Unix nanoseconds; 0: all there is.</param>
     /// <param name="silence">Ends the log when it falls silent, if the kubelet may be one that loses rotated
-    /// logs.</param>
+    /// logs. Null: the log is not followed.</param>
     /// <returns>Null: there is no such container.</returns>
     /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
     public async Task<HttpResponseMessage?> OpenLogAsync(
-        string path, string container, long since, LogSilence silence, CancellationToken cancel)
+        string path, string container, long since, LogSilence? silence, CancellationToken cancel)
     {
         var from = since <= 0 ? "" : "&sinceTime=" + Uri.EscapeDataString(
             UnixNanoseconds.ToTime(since).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", null));
         var isOld = await GetVersionAsync().WaitAsync(cancel) is not { } version || version < FollowsRotation;
         try
         {
-            var log = await OpenAsync($"{path}/log?follow=true&timestamps=true&container={container}{from}", cancel);
-            if (isOld) log.Content = new StreamContent(silence.Guard(await log.Content.ReadAsStreamAsync(cancel)));
+            var follow = silence is null ? "" : "follow=true&";
+            var log = await OpenAsync($"{path}/log?{follow}timestamps=true&container={container}{from}", cancel);
+            if (isOld && silence is not null)
+                log.Content = new StreamContent(silence.Guard(await log.Content.ReadAsStreamAsync(cancel)));
             return log;
         }
         catch (KubernetesException absent) when (absent.Status == HttpStatusCode.NotFound)

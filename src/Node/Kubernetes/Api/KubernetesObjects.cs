@@ -107,7 +107,9 @@ internal sealed record PodCondition(string Type, string Status);
 internal sealed record ContainerStatus(
     string Name, string? ContainerId, ContainerState? State, string? ImageId, int RestartCount);
 
-internal sealed record ContainerState(ContainerEnd? Terminated);
+internal sealed record ContainerState(ContainerEnd? Terminated, ContainerWait? Waiting);
+
+internal sealed record ContainerWait(string? Reason);
 
 internal sealed record ContainerEnd(int ExitCode, DateTimeOffset? FinishedAt);
 

@@ -15,6 +15,7 @@ internal sealed class PodLogSource(
 {
     private readonly PodMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
+    private readonly Lock _reporting = new();
     private volatile PodTails? _tails;
 
     /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
@@ -33,9 +34,9 @@ internal sealed class PodLogSource(
             Find = key => _arguments.Current!.Targets.GetValueOrDefault(key),
         };
         var tails = new PodTails(context, target => !_arguments.Current!.Options.IsClustered
-            || sharing()?.IsOurs(Id, target.Hash) != false);
+            || sharing()?.IsOurs(Id, target.Hash) != false, Report);
         _tails = tails;
-        Report(_arguments.Current!);
+        Report();
         return tails.RunAsync(() => _arguments.Current!.Targets, cancel);
     }
 
@@ -62,12 +63,18 @@ internal sealed class PodLogSource(
         var goesOn = OptionEquality.AreEqual(_arguments.Current?.Options.Client, options.Client);
         await _arguments.ReplaceAsync(arguments, goesOn);
         if (!goesOn) return;
-        Report(arguments);
+        Report();
         _tails?.Look();
     }
 
-    private void Report(Arguments arguments) =>
-        Host.Report(HealthState.Healthy, $"{arguments.Targets.Count} containers are targets");
+    private void Report()
+    {
+        lock (_reporting)
+        {
+            if (_tails?.Problem is { } problem) Host.Report(problem.State, problem.Text);
+            else Host.Report(HealthState.Healthy, $"{_arguments.Current!.Targets.Count} containers are targets");
+        }
+    }
 
     private sealed record Arguments(PodLogOptions Options, IReadOnlyDictionary<string, PodTarget> Targets);
 }

@@ -47,7 +47,7 @@ internal sealed class PodLogsSource(
             Find = key => _targets.GetValueOrDefault(key),
         };
         var tails = _tails = new PodTails(
-            context, target => !options.IsClustered || sharing()?.IsOurs(Id, target.Hash) != false);
+            context, target => !options.IsClustered || sharing()?.IsOurs(Id, target.Hash) != false, changed.Set);
         return KubernetesLoop.FollowAsync(
             changed, Find, Time, cancel, wanted.RunAsync, all => tails.RunAsync(() => _targets, all));
 
@@ -67,6 +67,7 @@ internal sealed class PodLogsSource(
             Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; {count}: {problem}");
         else if (unusable.Count > 0)
             Host.Report(HealthState.Unhealthy, $"{count}; a PodLogs object cannot be used: {unusable[0]}");
+        else if (_tails?.Problem is { } unread) Host.Report(unread.State, unread.Text);
         else Host.Report(HealthState.Healthy, count);
     }
 }

@@ -21,9 +21,19 @@ internal sealed record PodContext(
     public LogSilence Silence { get; init; } = Api.CreateLogSilence();
 
     /// <inheritdoc/>
-    public override Task<HttpResponseMessage?> OpenLogAsync(string id, long since, CancellationToken cancel) =>
-        Find(id) is { } target ? Api.OpenLogAsync(PathOf(target), target.Container, since, Silence, cancel)
-            : Task.FromResult<HttpResponseMessage?>(null);
+    public override async Task<HttpResponseMessage?> OpenLogAsync(
+        string id, long since, bool follow, CancellationToken cancel)
+    {
+        if (Find(id) is not { } target) return null;
+        try
+        {
+            return await Api.OpenLogAsync(PathOf(target), target.Container, since, follow ? Silence : null, cancel);
+        }
+        catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
+        {
+            return null; // the container has not started
+        }
+    }
 
     /// <inheritdoc/>
     internal override void Count(in LineCounts counts)
@@ -36,8 +46,12 @@ internal sealed record PodContext(
 }
 
 /// <summary>The actor that reads the log of one container, from its last committed position on.</summary>
-internal sealed class PodTail(PodContext context, PodTarget target)
+/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+internal sealed class PodTail(PodContext context, PodTarget target, Action changed)
 {
+    private const string RoleRemedy = "; allow the service account to get pods and pods/log. The ClusterRole "
+        + "weir-pod-logs in deploy/kubernetes/pod-logs does that: kustomize edit add component ../pod-logs";
+
     /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
     private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
 
@@ -45,7 +59,8 @@ internal sealed class PodTail(PodContext context, PodTarget target)
 
     private readonly LogSilence _silence = context.Api.CreateLogSilence();
     private readonly SourceKey _source = new(context.Host.Id, target.Key);
-    private readonly ContainerProgress _progress = new(target.Key, target.Name, new TailLabels(target.Labels, null));
+    private readonly ContainerProgress _progress =
+        new(target.Key, target.Name, new TailLabels(target.Labels, null), context.Host.Time, changed);
 
     private enum Fate : byte
     {
@@ -63,6 +78,8 @@ internal sealed class PodTail(PodContext context, PodTarget target)
     public bool HasEnded { get; private set; }
 
     public TailStatus Status => _progress.Status;
+
+    public LogProblem? Problem => _progress.Problem;
 
     /// <summary>Lines that are read from now on get these labels.</summary>
     public void Label(LabelSet labels) => _progress.Labels = new TailLabels(labels, null);
@@ -147,12 +164,31 @@ internal sealed class PodTail(PodContext context, PodTarget target)
         try
         {
             _progress.State = "following";
-            return await pump.ReadAsync(isTerminal: true, cancel);
+            var isFlushed = await pump.TryFlushAsync(IsStoppedAsync, cancel);
+            var ending = await pump.ReadAsync(isTerminal: true, cancel);
+            return isFlushed ? LogPump.Ending.More : ending;
         }
-        catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
+        catch (KubernetesException fault)
         {
-            _progress.State = "waiting"; // the container has not started
-            return LogPump.Ending.Nothing;
+            var isDenied = fault.Status == HttpStatusCode.Forbidden;
+            _progress.NoteFailure(
+                fault.Message + (isDenied ? RoleRemedy : "; check `kubectl logs` for this container"), isDenied);
+            throw;
+        }
+    }
+
+    /// <summary>Whether the container's last run has ended, as in a crash loop.</summary>
+    private async Task<bool> IsStoppedAsync(CancellationToken cancel)
+    {
+        try
+        {
+            var status = (await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel))?.Status;
+            return (status?.ContainerStatuses ?? []).Concat(status?.InitContainerStatuses ?? []).Any(one =>
+                one.Name == target.Container && one.State is { Terminated: not null } or { Waiting: not null });
+        }
+        catch (KubernetesException)
+        {
+            return false; // the log may be readable all the same
         }
     }
 

@@ -7,7 +7,8 @@ namespace Weir.Node.Kubernetes.Logs;
 
 /// <summary>Keeps one tail a container that is wanted.</summary>
 /// <param name="isOurs">Whether no other node of a cluster reads the log of a container.</param>
-internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs)
+/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs, Action changed)
 {
     /// <summary>A container that is no target any more has this long to say its last.</summary>
     private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(10);
@@ -20,6 +21,10 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs)
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
     private readonly Signal _look = new();
     private volatile IReadOnlyList<PodTail> _shown = [];
+    private LogProblem? _problem;
+
+    /// <summary>Null while all logs are read.</summary>
+    public LogProblem? Problem => Volatile.Read(ref _problem);
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
 
@@ -75,11 +80,14 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs)
             if (!_tails.ContainsKey(key) && isOurs(target)) _tails[key] = Start(target, cancel);
         _shown = [.. _tails.OrderBy(pair => pair.Value.Name, StringComparer.Ordinal).Select(pair => pair.Value.Actor)];
         context.Metrics.Containers.Set(_tails.Values.Count(tail => !tail.Actor.HasEnded));
+        var problem = LogProblem.Summarize(
+            [.. _tails.Values.Where(tail => !tail.IsLeft).Select(tail => tail.Actor.Problem)]);
+        if (Interlocked.Exchange(ref _problem, problem) != problem) changed();
     }
 
     private Tail Start(PodTarget target, CancellationToken cancel)
     {
-        var actor = new PodTail(context, target);
+        var actor = new PodTail(context, target, Look);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         return new Tail(actor, target.Name, stop, RunAsync(actor, stop.Token));
     }

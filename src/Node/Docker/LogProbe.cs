@@ -1,0 +1,109 @@
+using Weir.Protocol.Docker;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
+
+namespace Weir.Node.Docker;
+
+/// <summary>What has become of a line that lacked its newline when a connection ended.</summary>
+internal enum UnfinishedState : byte
+{
+    /// <summary>The log has more of it: only the connection was cut.</summary>
+    Continued,
+
+    /// <summary>The log still ends with it.</summary>
+    Unchanged,
+
+    /// <summary>The log does not have it any more: the container was restarted or removed.</summary>
+    Gone,
+}
+
+/// <summary>Looks for a line in a container's log. It does not follow the log, because only the end of a response
+/// proves that a line is missing.</summary>
+internal sealed class LogProbe(LogContext context, string id)
+{
+    /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
+
+    /// <summary>Checks a place after the clock was set back, when timestamps cannot tell new lines from old ones. If
+    /// the last line that was read of a stream is gone, all remaining lines of that stream are new.</summary>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<ContainerPlace> VerifyAsync(ContainerPlace place, bool isTerminal, CancellationToken cancel)
+    {
+        var (stdout, stderr) = (new Search(place.Stdout), new Search(place.Stderr));
+        using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
+        if (!await TryScanAsync(reader, isTerminal, since: 0, Visit, cancel)) return place;
+        while (reader.TryFlush(out var last)) Visit(last);
+        return place with { Resume = 0, Stdout = stdout.Found, Stderr = stderr.Found };
+
+        bool Visit(DockerLine line)
+        {
+            (line.Stream == DockerStream.Stdout ? stdout : stderr).Visit(line.Timestamp);
+            return stdout.IsDone && stderr.IsDone;
+        }
+    }
+
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<UnfinishedState> FindUnfinishedAsync(long timestamp, byte[] text, CancellationToken cancel)
+    {
+        var isContinued = false;
+        using var reader = new DockerLogReader(isTerminal: true, ContainerLines.LineBytesMax);
+        await TryScanAsync(reader, isTerminal: true, timestamp, Visit, cancel);
+        if (reader.CopyUnfinished(out var found) is var last && found == timestamp && last.Length > 0)
+            return last.Length == text.Length ? UnfinishedState.Unchanged : UnfinishedState.Continued;
+        return isContinued ? UnfinishedState.Continued : UnfinishedState.Gone;
+
+        bool Visit(DockerLine line)
+        {
+            isContinued |= line.Timestamp == timestamp && line.Line.StartsWith(text.AsSpan().TrimEnd((byte)'\r'));
+            return line.Timestamp > timestamp + (isContinued ? 0 : UnixNanoseconds.PerSecond);
+        }
+    }
+
+    /// <param name="visit">Returns true to end the scan.</param>
+    /// <returns>False: there is no log.</returns>
+    private async Task<bool> TryScanAsync(
+        DockerLogReader reader, bool isTerminal, long since, Func<DockerLine, bool> visit, CancellationToken cancel)
+    {
+        using var answer = await context.OpenLogAsync(id, since, follow: false, cancel);
+        if (answer is null) return false;
+        await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
+        reader.Origin = await context.ReadOriginAsync(id, answer, isTerminal, cancel);
+        using var silent = new CancellationTokenSource(SilenceMax, context.Host.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
+        try
+        {
+            for (var isDone = false; !isDone; silent.CancelAfter(SilenceMax))
+            {
+                var read = await stream.ReadAsync(reader.Reserve(SourceMemory.UnreservedReadBytes), either.Token);
+                reader.Advance(read);
+                isDone = read == 0;
+                while (reader.TryRead(out var line)) isDone |= visit(line);
+                if (reader.Fault.Length > 0) throw new IOException($"the log of {id}: {reader.Fault}");
+            }
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            // See SilenceMax.
+        }
+
+        return true;
+    }
+
+    /// <summary>The search for the place of one stream.</summary>
+    private sealed class Search(StreamPlace wanted)
+    {
+        private StreamPlace _passed;
+
+        /// <summary>The start of the log, until the line is found.</summary>
+        public StreamPlace Found { get; private set; }
+
+        public bool IsDone => Found.Timestamp == wanted.Timestamp && Found.Lines == wanted.Lines;
+
+        public void Visit(long timestamp)
+        {
+            if (IsDone) return;
+            _passed = _passed.After(timestamp);
+            if (timestamp == wanted.Timestamp) Found = _passed with { Lines = Math.Min(_passed.Lines, wanted.Lines) };
+        }
+    }
+}

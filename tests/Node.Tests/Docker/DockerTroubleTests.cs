@@ -1,0 +1,149 @@
+using System.Text.Json.Nodes;
+using Weir.Node.Docker;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
+using Weir.Routing.Pipeline.Components;
+using Weir.Support;
+using static Weir.Node.Tests.Docker.LogText;
+using static Weir.Node.Tests.Docker.SourceTrial;
+
+namespace Weir.Node.Tests.Docker;
+
+/// <summary>Rejected requests, unusual containers, little memory and wrong clocks.</summary>
+public sealed class DockerTroubleTests
+{
+    [Theory]
+    [InlineData(403, HealthState.Unhealthy, "socket proxy")]
+    [InlineData(501, HealthState.Degraded, "logging driver")]
+    public async Task A_rejected_log_shows_in_the_health_until_it_is_read(int status, HealthState state, string remedy)
+    {
+        await using var trial = await CreateAsync();
+        trial.Engine.Put("web");
+        trial.Engine.StatusOf = path => path.EndsWith("/logs", StringComparison.Ordinal) ? status : 0;
+        trial.Engine.AnswerLog("web", Sends(staysOpen: true));
+        await trial.StartAsync(Target("web"));
+        Assert.Contains("1 of 1 containers", await trial.Host.ReportedAsync(state, remedy));
+
+        trial.Engine.StatusOf = _ => 0;
+        await trial.Engine.ListenedAsync();
+        await trial.Engine.EventAsync("start", "web");
+
+        await trial.Host.ReportedLastAsync("the engine's events are followed");
+    }
+
+    [Fact]
+    public void Other_failures_are_a_problem_only_when_they_last()
+    {
+        var (time, changes) = (new ManualTime(), 0);
+        var progress = new ContainerProgress("id", "web", new TailLabels(null, null), time, () => changes++);
+        Fail();
+        progress.ClearProblem();
+        Fail();
+        Fail();
+        Assert.Null(progress.Problem);
+
+        Fail();
+        Fail();
+
+        Assert.Equal(("web: 500", 1), (progress.Problem?.Text, changes));
+
+        void Fail()
+        {
+            time.Advance(TimeSpan.FromSeconds(20));
+            progress.NoteFailure("500", isPermanent: false);
+        }
+    }
+
+    [Theory]
+    [InlineData("""{"StopTimeout": 9223372036854775807}""")]
+    [InlineData("""{"Healthcheck": {"Interval": "often"}, "Entrypoint": "sh", "StopSignal": 15}""")]
+    public async Task Fields_that_Weir_does_not_use_cannot_make_a_container_unreadable(string config)
+    {
+        await using var trial = await CreateAsync();
+        trial.Engine.Put("web")["Inspected"] =
+            JsonNode.Parse($$"""{"State": {"Running": true}, "Config": {{config}} }""");
+        trial.Engine.AnswerLog("web", Sends(staysOpen: true, Out(1, "a")));
+
+        await trial.StartAsync(Target("web"));
+
+        Assert.Equal(["a"], await trial.Receiver.LinesAsync(1));
+    }
+
+    [Fact]
+    public async Task Containers_share_the_memory_budget_and_all_are_read()
+    {
+        await using var trial = await CreateAsync();
+        var budget = trial.Host.Events.Memory = new SourceMemory(heapBytes: 4 << 20);
+        string[] ids = [.. Enumerable.Range(0, 10).Select(number => $"web{number}")];
+        LogMessage[] log = [.. Enumerable.Range(1, 300).Select(line => Out(line, new string('x', line * 20)))];
+        foreach (var id in ids)
+        {
+            trial.Engine.Put(id);
+            trial.Engine.AnswerLog(id, Sends(staysOpen: true, log));
+        }
+
+        trial.Receiver.Close();
+        await trial.StartAsync([.. ids.Select(Target)]);
+        await trial.Engine.RequestedAsync("/logs", ids.Length);
+        await trial.Receiver.HeldAsync();
+        Assert.InRange(budget.Bytes, 1, budget.BytesMax);
+        trial.Receiver.Open();
+        await trial.Receiver.LinesAsync(ids.Length * log.Length);
+        await trial.StopAsync();
+
+        Assert.All(trial.Receiver.Entries.GroupBy(entry => entry.Stream), stream =>
+            Assert.Equal(log.Select(message => message.Text), stream.Select(entry => entry.Line + "\n")));
+        Assert.Equal(0, budget.Bytes);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task After_a_clock_correction_each_line_comes_once_whatever_was_rotated_away(int rotatedAway)
+    {
+        await using var trial = await CreateAsync();
+        var ahead = UnixNanoseconds.Of(trial.Host.Time.GetUtcNow().AddHours(2)) - Start;
+        LogMessage[] log = [Err(ahead, "a"), Out(ahead + 1, "b"), Err(1, "c"), Out(2, "d")];
+        trial.Engine.Put("web");
+        trial.Engine.AnswerLog("web", Sends(staysOpen: false, log[..2]));
+        trial.Engine.AnswerLog("web", Sends(staysOpen: false, log[rotatedAway..]));
+        trial.Engine.AnswerLog("web", Sends(staysOpen: true, log[rotatedAway..]));
+
+        await trial.StartAsync(Target("web"));
+
+        Assert.Equal(["a", "b", "c", "d"], await trial.Receiver.LinesAsync(4));
+    }
+
+    [Fact]
+    public async Task A_short_lived_container_is_read_although_the_first_start_lies_in_the_future()
+    {
+        await using var trial = await CreateAsync();
+        var now = trial.Host.Time.GetUtcNow();
+        trial.Positions.Put(new SourcePosition(
+            new SourceKey(trial.Host.Id, DockerSource.WatchedSinceKey), UnixNanoseconds.Of(now.AddHours(2)), ""));
+        trial.Engine.Put("job", state: "exited")["FinishedAt"] = $"{now.UtcDateTime:O}";
+        trial.Engine.AnswerLog("job", Sends(staysOpen: false, Out(1, "done")));
+
+        await trial.StartAsync(Target("job"));
+
+        Assert.Equal(["done"], await trial.Receiver.LinesAsync(1));
+    }
+
+    [Theory]
+    [InlineData(7200, false)]
+    [InlineData(-2, false)]
+    [InlineData(-5, true)] // and it has passed the filter again by the check
+    [InlineData(-7200, true)]
+    public async Task A_connection_ends_only_if_the_clock_was_before_its_filter(int step, bool ends)
+    {
+        var time = new ManualTime();
+        await using var guard = new ClockGuard(UnixNanoseconds.Of(time.GetUtcNow().AddSeconds(-3)), time, default);
+
+        time.SetClock(TimeSpan.FromSeconds(step));
+        time.Advance(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(ends, guard.Token.IsCancellationRequested);
+    }
+}
