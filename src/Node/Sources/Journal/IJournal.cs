@@ -21,6 +21,13 @@ internal interface IJournal : IDisposable
     /// <returns>False: that is no cursor.</returns>
     bool TrySeek(string cursor);
 
+    /// <summary>Lists the boots that the journal has entries of. Seek afterwards.</summary>
+    /// <returns>Empty if it has entries of several machines, or the configured matches name a boot.</returns>
+    IReadOnlyList<JournalBoot> ListBoots();
+
+    /// <summary>Limits reading to these boots; none lifts the limit. Seek afterwards.</summary>
+    void SelectBoots(IEnumerable<string> ids);
+
     /// <summary>Whether the current entry is the one of this cursor.</summary>
     bool IsAt(string cursor);
 

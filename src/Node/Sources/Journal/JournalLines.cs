@@ -32,6 +32,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
     private EntryCounts _counts;
     private JournalGap? _gap;
     private JournalPlace? _awaited;
+    private (string[] Boots, long From)? _lastBoot; // follows when the selected boots are read
     private int _back;
     private bool _isCurrent = true;
     private JournalPlace? _place;
@@ -64,6 +65,20 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         (_awaited, _place) = (place, place);
         (_index, _lastGiven) = (place.Index, place.Given);
         return true;
+    }
+
+    /// <summary>Seeks to where reading starts, in the right order of boots.</summary>
+    /// <param name="from">Applies unless a position was resumed; in microseconds since the Unix epoch.</param>
+    public void Start(long from)
+    {
+        _lastBoot = null;
+        if (BootOrder.Find(journal.ListBoots(), _place) is { } order)
+        {
+            journal.SelectBoots(order.IsLastBegun ? order.Last : order.First);
+            if (!order.IsLastBegun) _lastBoot = (order.Last, _place is null ? from : 0);
+        }
+
+        if (_place is null || !journal.TrySeek(_place.Cursor)) journal.SeekTime(from);
     }
 
     /// <summary>Adds lines to the batch.</summary>
@@ -108,7 +123,15 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
 
     public void Dispose() => _json.Dispose();
 
-    private bool TryNext() => journal.TryNext() && (_awaited is null || Arrive());
+    private bool TryNext()
+    {
+        if (journal.TryNext() && (_awaited is null || Arrive())) return true;
+        if (_lastBoot is not var (boots, from)) return false;
+        (_place, _lastBoot) = (Place, null); // the cursor cannot be had after a seek
+        journal.SelectBoots(boots);
+        journal.SeekTime(from);
+        return TryNext();
+    }
 
     /// <summary>The first entry after a seek.</summary>
     private bool Arrive()

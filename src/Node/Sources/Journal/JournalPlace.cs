@@ -17,6 +17,13 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
 {
     private const string Version = "1";
 
+    /// <summary>The boot of the last entry.</summary>
+    public string Boot => Part(Cursor, "b=").ToString();
+
+    /// <summary>When the last entry was stored, in microseconds since the Unix epoch; 0: unknown.</summary>
+    public long StoredAt => long.TryParse(
+        Part(Cursor, "t="), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var time) ? time : 0;
+
     public SourcePosition ToPosition(SourceKey source) => new(source, Index, string.Create(
         CultureInfo.InvariantCulture, $"{Version} {Index} {Given} {Cursor} {Matches}"));
 

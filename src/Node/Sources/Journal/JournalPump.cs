@@ -28,8 +28,10 @@ internal sealed class JournalPump(
 
     /// <summary>Runs until cancelled.</summary>
     /// <param name="check">Asked whether the journal is still there, each time nothing came for a while.</param>
+    /// <param name="atEnd">Called each time all entries are read. Returns true if it has moved back in the
+    /// journal.</param>
     /// <exception cref="JournalException">It cannot be read on.</exception>
-    public async Task RunAsync(Action check, CancellationToken cancel)
+    public async Task RunAsync(Action check, Func<bool> atEnd, CancellationToken cancel)
     {
         while (true)
         {
@@ -40,6 +42,7 @@ internal sealed class JournalPump(
                 continue;
             }
 
+            if (atEnd()) continue;
             var before = host.Time.GetTimestamp();
             await journal.WaitAsync(inlet.HoldsLines ? ReleaseInterval : LookInterval, cancel);
             if (inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);

@@ -22,6 +22,9 @@ internal sealed class JournalSource(
     /// <summary>Key of the position of this host's journal; a directory's is its path.</summary>
     private const string HostJournal = "journal";
 
+    /// <summary>Clocks of hosts that share a journal may differ by this much without a warning.</summary>
+    private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(1);
+
     private static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly JournalMetrics _metrics = new(host.Events, host.Id);
@@ -67,23 +70,37 @@ internal sealed class JournalSource(
         using var journal = open(options);
         opened();
         using var lines = new JournalLines(journal, options.Matches);
-        Begin(options, journal, lines, await positions.ResumeAsync(source, cancel));
-        ReportAccess(journal);
+        Resume(options, lines, await positions.ResumeAsync(source, cancel));
+        var (from, isAhead) = (GetMicroseconds(-options.MaxAge), false);
+        lines.Start(from);
+        ReportHealth(journal, isAhead);
         using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo);
         _pump = new JournalPump(
             Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form);
         try
         {
-            await _pump.RunAsync(() => ReportAccess(journal), cancel);
+            await _pump.RunAsync(() => ReportHealth(journal, isAhead), CheckClock, cancel);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
             await inlet.EndAsync(Time);
             throw;
         }
+
+        bool CheckClock()
+        {
+            var place = lines.Place;
+            if (isAhead != (place?.StoredAt > GetMicroseconds(AheadMax))) ReportHealth(journal, isAhead = !isAhead);
+            if (place is not null || GetMicroseconds(-options.MaxAge + AheadMax) >= from) return false;
+            lines.Start(from = GetMicroseconds(-options.MaxAge)); // the clock was set back before the first entry
+            return true;
+        }
     }
 
-    private void Begin(JournalSourceOptions options, IJournal journal, JournalLines lines, SourcePosition? position)
+    private long GetMicroseconds(TimeSpan fromNow) =>
+        (Time.GetUtcNow() + fromNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    private void Resume(JournalSourceOptions options, JournalLines lines, SourcePosition? position)
     {
         if (position is not null && JournalPlace.TryParse(position.Context, out var place)
             && lines.TryResume(place, position.Offset)) return;
@@ -93,27 +110,30 @@ internal sealed class JournalSource(
             Log.Write(LogSeverity.Warn, Id, "the stored position is not valid: entries up to max_age are read again",
                 new LogField("position", position.Context));
         }
-        else if (TryResumeLegacy(options, lines)) return;
-        journal.SeekTime((Time.GetUtcNow() - options.MaxAge - DateTimeOffset.UnixEpoch).Ticks / 10);
+        else ResumeLegacy(options, lines);
     }
 
-    private bool TryResumeLegacy(JournalSourceOptions options, JournalLines lines)
+    private void ResumeLegacy(JournalSourceOptions options, JournalLines lines)
     {
         var (file, name) = Alloy.TryFind(Id, out var left) ? (left, Id)
             : (options.LegacyPosition?.File ?? "", options.LegacyPosition?.Name);
         var known = LegacyPositions.Read(file, Host);
         var cursor = known.FindCursor($"cursor-{name}") ?? known.FindCursor($"journal-{name}");
-        if (cursor is null || !lines.TryResume(new JournalPlace(0, 0, cursor, options.Matches), 0)) return false;
+        if (cursor is null || !lines.TryResume(new JournalPlace(0, 0, cursor, options.Matches), 0)) return;
         _metrics.LegacyPositions.Increment();
         Log.Write(LogSeverity.Info, Id, "goes on where the program before it left off",
             new("file", file), new("job", name));
-        return true;
     }
 
     /// <exception cref="JournalException">It cannot be read any more.</exception>
-    private void ReportAccess(IJournal journal)
+    private void ReportHealth(IJournal journal, bool isAhead)
     {
         if (journal.CheckAccess() is { Length: > 0 } problem) Host.Report(HealthState.Unhealthy, problem);
+        else if (isAhead)
+        {
+            Host.Report(HealthState.Degraded, "the last entry read has a timestamp in the future, so entries of other "
+                + "hosts or boots may be skipped; check the clocks of the hosts that write this journal");
+        }
         else Host.Report(HealthState.Healthy, "the journal is followed");
     }
 

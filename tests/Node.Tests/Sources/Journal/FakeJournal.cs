@@ -77,6 +77,10 @@ internal sealed class FakeJournal(FakeFiles files) : IJournal
 
     public bool IsDamaged => _current is { IsDamaged: true };
 
+    public IReadOnlyList<JournalBoot> ListBoots() => [];
+
+    public void SelectBoots(IEnumerable<string> ids) => throw new NotSupportedException("it lists no boots");
+
     public bool TryNext()
     {
         if (files.Entries.FirstOrDefault(entry => entry.Number > _at) is not { } next) return false;

@@ -228,6 +228,10 @@ public sealed class JournalLinesTests
 
         public void Rewind() => _at = -1;
 
+        public IReadOnlyList<JournalBoot> ListBoots() => [];
+
+        public void SelectBoots(IEnumerable<string> ids) => throw new NotSupportedException("it lists no boots");
+
         public bool TryNext()
         {
             _field = 0;

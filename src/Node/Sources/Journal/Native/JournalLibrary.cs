@@ -24,6 +24,10 @@ internal sealed unsafe class JournalLibrary
     public readonly delegate* unmanaged<nint, byte**, nuint*, int> EnumerateData;
     public readonly delegate* unmanaged<nint, int> GetDescriptor;
     public readonly delegate* unmanaged<nint, int> Process;
+    public readonly delegate* unmanaged<nint, void> FlushMatches;
+    public readonly delegate* unmanaged<nint, int> SeekTail;
+    public readonly delegate* unmanaged<nint, byte*, int> QueryUnique;
+    public readonly delegate* unmanaged<nint, byte**, nuint*, int> EnumerateUnique;
 
     private static JournalLibrary? _loaded;
 
@@ -46,6 +50,10 @@ internal sealed unsafe class JournalLibrary
         RestartData = (delegate* unmanaged<nint, void>)Function("restart_data");
         GetDescriptor = (delegate* unmanaged<nint, int>)Function("get_fd");
         Process = (delegate* unmanaged<nint, int>)Function("process");
+        FlushMatches = (delegate* unmanaged<nint, void>)Function("flush_matches");
+        SeekTail = (delegate* unmanaged<nint, int>)Function("seek_tail");
+        QueryUnique = (delegate* unmanaged<nint, byte*, int>)Function("query_unique");
+        EnumerateUnique = (delegate* unmanaged<nint, byte**, nuint*, int>)Function("enumerate_unique");
         // Since version 246: passes over fields in a compression that the library was built without.
         EnumerateData = (delegate* unmanaged<nint, byte**, nuint*, int>)(
             NativeLibrary.TryGetExport(library, "sd_journal_enumerate_available_data", out var available)

@@ -9,6 +9,8 @@ internal sealed class SystemdJournal : IJournal
 {
     private const int LocalOnly = 1;
     private const int ErrorInvalid = -22;
+    private const string BootField = "_BOOT_ID";
+    private const string RunningBootFile = "/proc/sys/kernel/random/boot_id";
 
     private readonly JournalLibrary _library;
     private readonly WakeSignal _wake;
@@ -26,6 +28,8 @@ internal sealed class SystemdJournal : IJournal
     }
 
     public bool IsDamaged { get; private set; }
+
+    private string[] Matches { get; init; } = [];
 
     /// <exception cref="JournalException">It cannot be read, by this user or at all.</exception>
     public static unsafe SystemdJournal Open(JournalSourceOptions options, TimeProvider time)
@@ -45,7 +49,10 @@ internal sealed class SystemdJournal : IJournal
         try
         {
             Prepare(library, journal, options, name);
-            return new SystemdJournal(library, journal, options.Path, name, time);
+            return new SystemdJournal(library, journal, options.Path, name, time)
+            {
+                Matches = JournalMatches.Split(options.Matches),
+            };
         }
         catch (JournalException)
         {
@@ -77,6 +84,29 @@ internal sealed class SystemdJournal : IJournal
             return result != ErrorInvalid && Check(result, "a cursor cannot be found in it") >= 0;
         }
     }
+
+    public unsafe IReadOnlyList<JournalBoot> ListBoots()
+    {
+        if (Matches.Any(match => match.StartsWith($"{BootField}=", StringComparison.Ordinal))
+            || ListValues("_MACHINE_ID").Count > 1) return [];
+        var (boots, running) = (new List<JournalBoot>(), ReadRunningBoot());
+        foreach (var id in ListValues(BootField))
+        {
+            SetMatches([$"{BootField}={id}"]);
+            SeekTime(0);
+            // A damaged old file must not stop the source: its boot is listed without times.
+            var first = _library.Next(_journal) > 0 && TryTimestamp(out var head) ? head : 0;
+            var last = _library.SeekTail(_journal) >= 0 && _library.PreviousSkip(_journal, 1) > 0
+                && TryTimestamp(out var tail) ? tail : first;
+            boots.Add(new JournalBoot(id, Math.Min(first, last), Math.Max(first, last), IsRunning: id == running));
+        }
+
+        SetMatches(Matches);
+        return boots;
+    }
+
+    public void SelectBoots(IEnumerable<string> ids) =>
+        SetMatches([.. Matches, .. ids.Select(id => $"{BootField}={id}")]);
 
     public unsafe bool IsAt(string cursor)
     {
@@ -159,6 +189,44 @@ internal sealed class SystemdJournal : IJournal
         if (descriptor < 0)
             throw new JournalException($"{name} cannot be watched: {Text(descriptor)}; "
                 + "raise fs.inotify.max_user_instances and fs.inotify.max_user_watches");
+    }
+
+    /// <returns>"": unknown, as under <c>ProcSubset=pid</c>.</returns>
+    private static string ReadRunningBoot()
+    {
+        try
+        {
+            return File.ReadAllText(RunningBootFile).Trim().Replace("-", "", StringComparison.Ordinal);
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+
+    private unsafe void SetMatches(string[] matches)
+    {
+        _library.FlushMatches(_journal);
+        foreach (var match in matches)
+        {
+            fixed (byte* text = Terminated(match))
+                Check(_library.AddMatch(_journal, text, 0), $"cannot add the match {match}");
+        }
+    }
+
+    /// <returns>All values of a field, whatever the matches are. Empty if a damaged file hides some.</returns>
+    private unsafe List<string> ListValues(string field)
+    {
+        fixed (byte* name = Terminated(field)) Check(_library.QueryUnique(_journal, name), $"cannot list {field}");
+        var values = new List<string>();
+        while (true)
+        {
+            byte* data;
+            nuint length;
+            var result = _library.EnumerateUnique(_journal, &data, &length);
+            if (result <= 0) return result == 0 ? values : [];
+            values.Add(Encoding.UTF8.GetString(data, (int)length)[(field.Length + 1)..]);
+        }
     }
 
     private int Check(int result, string what) =>
