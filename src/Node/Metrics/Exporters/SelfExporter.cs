@@ -1,4 +1,3 @@
-using System.Text;
 using Weir.Node.Discovery;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Configuration.Binding;
@@ -24,7 +23,7 @@ internal sealed class SelfExporter(IComponentHost host, ExporterPages pages, Met
     {
         public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
         {
-            page.Samples(Encoding.UTF8.GetBytes(metrics.Render()));
+            foreach (var part in metrics.RenderParts()) page.Samples(part);
             return ValueTask.CompletedTask;
         }
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Foundation.Metrics;
 
@@ -7,9 +6,9 @@ namespace Weir.Node.Operations.Monitoring;
 /// <summary><c>/metrics</c> in the Prometheus text format.</summary>
 internal sealed class MetricsRoutes(MetricRegistry metrics) : IAdminRoutes
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(ProbePaths.Metrics, context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(ProbePaths.Metrics, async context =>
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        return context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(metrics.Render())).AsTask();
+        foreach (var part in metrics.RenderParts()) await context.Response.Body.WriteAsync(part);
     });
 }

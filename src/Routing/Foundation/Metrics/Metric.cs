@@ -15,7 +15,7 @@ public sealed class Metric
     {
         LabelValues = labelValues;
         _bounds = bounds;
-        _buckets = new long[bounds.Length];
+        _buckets = bounds.Length == 0 ? [] : new long[bounds.Length];
     }
 
     public IReadOnlyList<string> LabelValues { get; }

@@ -7,7 +7,7 @@ namespace Weir.Routing.Foundation.Metrics;
 /// addition.</remarks>
 public sealed class MetricFamily
 {
-    private readonly ConcurrentDictionary<string, Metric> _series = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string[], Metric> _series = new(new LabelValuesComparer());
     private readonly string[] _labelNames;
 
     internal MetricFamily(string name, string help, MetricKind kind, double[] bounds, string[] labelNames)
@@ -32,10 +32,8 @@ public sealed class MetricFamily
     {
         if (labelValues.Length != LabelNames.Count)
             throw new ArgumentException($"{Name} has {LabelNames.Count} labels, not {labelValues.Length}");
-        // Unit separator: no label value in practice holds it, and a clash would only merge two series.
-        var key = string.Join('\u001f', labelValues);
-        return _series.GetOrAdd(
-            key, static (_, made) => new Metric(made.labelValues, made.bounds), (labelValues, bounds: Bounds));
+        if (_series.TryGetValue(labelValues, out var known)) return known;
+        return _series.GetOrAdd([.. labelValues], static (values, bounds) => new Metric(values, bounds), Bounds);
     }
 
     /// <summary>Forgets the series whose values of these two labels are among the pairs; none where the family has
@@ -52,5 +50,18 @@ public sealed class MetricFamily
     }
 
     /// <summary>Forgets a series: its component is gone.</summary>
-    public void Remove(params string[] labelValues) => _series.TryRemove(string.Join('\u001f', labelValues), out _);
+    public void Remove(params string[] labelValues) => _series.TryRemove(labelValues, out _);
+
+    /// <summary>A joined key would repeat the path of a file for each of its series.</summary>
+    private sealed class LabelValuesComparer : IEqualityComparer<string[]>
+    {
+        public bool Equals(string[]? x, string[]? y) => x.AsSpan().SequenceEqual(y);
+
+        public int GetHashCode(string[] obj)
+        {
+            var hash = new HashCode();
+            foreach (var value in obj) hash.Add(value);
+            return hash.ToHashCode();
+        }
+    }
 }

@@ -6,6 +6,8 @@ namespace Weir.Routing.Foundation.Metrics;
 /// <summary>All metrics of a node and their rendering in the Prometheus text format 0.0.4.</summary>
 public sealed class MetricRegistry
 {
+    private const int PartCharacters = 16 * 1024;
+
     private readonly ConcurrentDictionary<string, MetricFamily> _families = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _aliases = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<object, Action> _collectors = new();
@@ -81,21 +83,32 @@ public sealed class MetricRegistry
         lock (_streams) _streams.Remove(metric);
     }
 
-    public string Render()
+    public string Render() => string.Concat(RenderParts().Select(Encoding.UTF8.GetString));
+
+    /// <summary>The page in UTF-8, in small parts. With thousands of files it has megabytes, and a single string would
+    /// take five times that.</summary>
+    internal List<byte[]> RenderParts()
     {
-        var text = new StringBuilder(16 * 1024);
+        var (text, parts) = (new StringBuilder(PartCharacters), new List<byte[]>());
         // One at a time: those that are read remember what they have shown.
         lock (_rendering)
         {
             foreach (var refresh in _collectors.Values) refresh();
             foreach (var family in _families.Values.OrderBy(family => family.Name, StringComparer.Ordinal))
-                Render(family, family.Name, text);
+                Render(family, family.Name, text, parts);
             foreach (var (alias, name) in _aliases.OrderBy(pair => pair.Key, StringComparer.Ordinal))
-                if (_families.TryGetValue(name, out var family)) Render(family, alias, text);
+                if (_families.TryGetValue(name, out var family)) Render(family, alias, text, parts);
             RenderStreams(text);
         }
 
-        return text.ToString();
+        EndPart(text, parts);
+        return parts;
+    }
+
+    private static void EndPart(StringBuilder text, List<byte[]> parts)
+    {
+        parts.Add(Encoding.UTF8.GetBytes(text.ToString()));
+        text.Clear();
     }
 
     private void RenderStreams(StringBuilder text)
@@ -118,14 +131,16 @@ public sealed class MetricRegistry
         _families.GetOrAdd(name, _ => new MetricFamily(name, help, kind, bounds, labelNames));
 
     /// <param name="name">The family's, or an alias.</param>
-    private static void Render(MetricFamily family, string name, StringBuilder text)
+    private static void Render(MetricFamily family, string name, StringBuilder text, List<byte[]> parts)
     {
+        var scratch = new StringBuilder();
         MetricText.Head(text, name, family.Help, family.Kind);
         foreach (var metric in family.Series)
         {
-            var labels = LabelsOf(family, metric);
+            var labels = LabelsOf(family, metric, scratch);
             if (family.Kind == MetricKind.Histogram) RenderHistogram(family, name, metric, labels, text);
             else MetricText.Sample(text, name, "", labels, null, metric.Value);
+            if (text.Length >= PartCharacters) EndPart(text, parts);
         }
     }
 
@@ -146,9 +161,9 @@ public sealed class MetricRegistry
         MetricText.Sample(text, name, "_count", labels, null, count);
     }
 
-    private static string LabelsOf(MetricFamily family, Metric metric)
+    private static string LabelsOf(MetricFamily family, Metric metric, StringBuilder text)
     {
-        var text = new StringBuilder();
+        text.Clear();
         for (var i = 0; i < family.LabelNames.Count; i++)
         {
             if (i > 0) text.Append(',');
