@@ -29,7 +29,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly RunningArguments<OtlpReceiverOptions> _arguments = new();
-    private readonly PushBudget _budget = new(PushSource<ApiSourceOptions>.BytesMax);
+    private readonly PushBudget _budget = new(host);
     private volatile OtlpStatus _status = new(null, null);
 
     /// <summary>An <see cref="OtlpStatus"/>.</summary>

@@ -20,8 +20,7 @@ internal abstract class PushSource<TOptions>(
     IComponentHost host, ISourcePositions positions, ApiMetrics metrics, string what) : Component<TOptions>(host)
     where TOptions : class, IPushListenerOptions
 {
-    /// <summary>Bytes of all pushes together, as they are read and as they wait. A single one is always taken, up to
-    /// <c>max_send_message_size</c>.</summary>
+    /// <summary>Bytes of all requests to a <c>faro.receiver</c> together.</summary>
     public const long BytesMax = 64 * 1024 * 1024;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -35,7 +34,7 @@ internal abstract class PushSource<TOptions>(
     protected ApiMetrics Metrics => metrics;
 
     /// <summary>Bounds all pushes together.</summary>
-    protected PushBudget Budget { get; } = new(BytesMax);
+    protected PushBudget Budget { get; } = new(host);
 
     /// <summary>Those in force.</summary>
     protected TOptions Arguments => _arguments.Current!;

@@ -25,7 +25,7 @@ internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo) 
 
     public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
     {
-        var lines = (LogBatch)batch;
+        var lines = batch is PackedLines packed ? packed.Unpack() : (LogBatch)batch;
         foreach (ref var entry in lines.Entries) entry.Resume = sequence - 1;
         return _inlet.SendAsync(lines, cancel);
     }

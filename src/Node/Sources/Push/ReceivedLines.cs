@@ -19,7 +19,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     // A replacement takes three bytes, and may stand for a single one.
     private const int CleanGrowthMax = 3;
 
-    private readonly List<LogBatch> _batches = [];
+    private readonly List<IBatch> _batches = [];
+    private LogBatch? _last;
     private long _now = UnixNanoseconds.Of(host.Time.GetUtcNow());
     private int _count;
 
@@ -45,9 +46,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
 
     public void Add(long timestamp, LabelSet labels, ReadOnlySpan<byte> line)
     {
-        if (_batches.Count == 0 || _batches[^1].Count >= BatchLinesMax
-            || _batches[^1].BytesUsed + line.Length > LogBatch.ArenaDefault) _batches.Add(NextBatch(line.Length));
-        var batch = _batches[^1];
+        var batch = _last is { Count: < BatchLinesMax } && _last.BytesUsed + line.Length <= LogBatch.ArenaDefault
+            ? _last : StartBatch(line.Length);
         _count++;
         if (Utf8.IsValid(line))
         {
@@ -63,7 +63,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     /// <summary>Adds structured metadata to the line added last.</summary>
     public void AddMetadata(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
-        var batch = _batches[^1];
+        var batch = _last!;
         var room = batch.Reserve(PushRequestWriter.MetadataBytes(name.Length, value.Length)).Span;
         var written = PushRequestWriter.WriteMetadata(room, name, value);
         var at = batch.Advance(written);
@@ -77,9 +77,15 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     {
         foreach (var batch in _batches) batch.Dispose();
         _batches.Clear();
+        _last = null;
     }
 
     /// <summary>Many pushes are small, and many wait: the first batch begins small and grows.</summary>
-    private LogBatch NextBatch(int bytes) =>
-        _batches.Count > 0 ? new LogBatch() : new LogBatch(Math.Max(bytes, FirstBytes), FirstLines);
+    private LogBatch StartBatch(int bytes)
+    {
+        if (_last is not null && PackedLines.IsWorthPacking(_last)) _batches[^1] = new PackedLines(_last);
+        _last = _last is null ? new LogBatch(Math.Max(bytes, FirstBytes), FirstLines) : new LogBatch();
+        _batches.Add(_last);
+        return _last;
+    }
 }

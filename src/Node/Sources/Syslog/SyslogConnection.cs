@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Syslog;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
@@ -10,8 +11,13 @@ namespace Weir.Node.Sources.Syslog;
 internal sealed class SyslogConnection(
     SyslogContext context, Stream stream, SyslogPeer peer, Func<SyslogForm> form)
 {
-    /// <summary>Bytes read at once at the least.</summary>
+    /// <summary>Bytes read at once from a busy connection, if the memory budget has room.</summary>
     private const int ReadBytes = 64 * 1024;
+
+    /// <summary>The buffer of such a read, and its batch.</summary>
+    private const int ReadMemoryBytes = 6 * ReadBytes;
+
+    private const int LineBytesTypical = 128;
 
     /// <summary>What is still read of a connection when Weir stops: a sender that never pauses must not keep
     /// it.</summary>
@@ -22,7 +28,10 @@ internal sealed class SyslogConnection(
 
     private readonly SyslogLines _lines = new(context.Host, form);
     private readonly ListenerOptions _options = form().Options;
+    private readonly MemoryReservation _memory = new(context.Host.Events.Memory.GetAccount(context.Host.Id));
+    private byte[] _buffer = [];
     private int _filled;
+    private bool _isBusy; // the last read filled the buffer
 
     /// <summary>Runs until the sender closes the connection, or is silent for too long.</summary>
     /// <exception cref="IOException">The connection broke.</exception>
@@ -31,7 +40,6 @@ internal sealed class SyslogConnection(
         using var inlet = new FanOut(context.ForwardTo);
         using var handOver = new HandOverTime(cancel);
         var frames = new SyslogFrames(_options.MessageBytes, _options.Delimiter);
-        var buffer = ArrayPool<byte>.Shared.Rent(_options.MessageBytes + SyslogFrames.OverheadMax + ReadBytes);
         var reading = Nothing;
         try
         {
@@ -39,19 +47,44 @@ internal sealed class SyslogConnection(
             {
                 _filled += await reading;
                 reading = Nothing;
-                await SendAsync(frames, buffer, atEnd: false, inlet, handOver.Token);
-                reading = stream.ReadAsync(buffer.AsMemory(_filled), cancel).AsTask();
+                await SendAsync(frames, atEnd: false, inlet, handOver.Token);
+                reading = stream.ReadAsync(PrepareRead(), cancel).AsTask();
             }
             while (await WaitAsync(reading, inlet, cancel) && await reading > 0);
         }
         finally
         {
-            if (cancel.IsCancellationRequested) await ReadLastAsync(frames, buffer, reading, inlet, handOver.Token);
-            await stream.DisposeAsync();
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var read = !cancel.IsCancellationRequested && reading.IsCompletedSuccessfully ? reading.Result : 0;
-            await EndAsync(frames, buffer, read, inlet, handOver.Token);
+            try
+            {
+                if (cancel.IsCancellationRequested) await ReadLastAsync(frames, reading, inlet, handOver.Token);
+                await stream.DisposeAsync();
+                await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var read = !cancel.IsCancellationRequested && reading.IsCompletedSuccessfully ? reading.Result : 0;
+                await EndAsync(frames, read, inlet, handOver.Token);
+                ArrayPool<byte>.Shared.Return(_buffer);
+            }
+            finally
+            {
+                _memory.Release();
+            }
         }
+    }
+
+    /// <summary>Sizes the buffer for the next read. Only a busy connection gets a large one.</summary>
+    private Memory<byte> PrepareRead()
+    {
+        var isLarge = _isBusy && _memory.TryResize(ReadMemoryBytes, isOptional: true);
+        if (!isLarge) _memory.Release();
+        var bytes = _filled + (isLarge ? ReadBytes : SourceMemory.UnreservedReadBytes);
+        if (_buffer.Length < bytes || _buffer.Length > 2 * bytes)
+        {
+            var resized = ArrayPool<byte>.Shared.Rent(bytes);
+            _buffer.AsSpan(0, _filled).CopyTo(resized);
+            ArrayPool<byte>.Shared.Return(_buffer);
+            _buffer = resized;
+        }
+
+        return _buffer.AsMemory(_filled);
     }
 
     /// <returns>False: nothing came for too long.</returns>
@@ -79,8 +112,7 @@ internal sealed class SyslogConnection(
     }
 
     /// <summary>Weir stops. What the sender wrote until now is here already, and nobody sends it again.</summary>
-    private async Task ReadLastAsync(
-        SyslogFrames frames, byte[] buffer, Task<int> reading, FanOut inlet, CancellationToken cancel)
+    private async Task ReadLastAsync(SyslogFrames frames, Task<int> reading, FanOut inlet, CancellationToken cancel)
     {
         try
         {
@@ -89,9 +121,9 @@ internal sealed class SyslogConnection(
             for (var all = 0; all < LastBytesMax; all += read)
             {
                 _filled += read;
-                await SendAsync(frames, buffer, atEnd: false, inlet, cancel);
+                await SendAsync(frames, atEnd: false, inlet, cancel);
                 if (stream is not NetworkStream { DataAvailable: true }) return;
-                read = await stream.ReadAsync(buffer.AsMemory(_filled), cancel);
+                read = await stream.ReadAsync(PrepareRead(), cancel);
                 if (read == 0) return;
             }
         }
@@ -102,31 +134,23 @@ internal sealed class SyslogConnection(
     }
 
     /// <summary>Hands over what came last, although no end of a message followed: nobody sends it again.</summary>
-    private async Task EndAsync(
-        SyslogFrames frames, byte[] buffer, int read, FanOut inlet, CancellationToken cancel)
+    private async Task EndAsync(SyslogFrames frames, int read, FanOut inlet, CancellationToken cancel)
     {
-        try
-        {
-            _filled += read;
-            await SendAsync(frames, buffer, atEnd: true, inlet, cancel);
-            await inlet.ReleaseAsync(ending: true, cancel);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        _filled += read;
+        await SendAsync(frames, atEnd: true, inlet, cancel);
+        await inlet.ReleaseAsync(ending: true, cancel);
     }
 
-    private async ValueTask SendAsync(
-        SyslogFrames frames, byte[] buffer, bool atEnd, FanOut inlet, CancellationToken cancel)
+    private async ValueTask SendAsync(SyslogFrames frames, bool atEnd, FanOut inlet, CancellationToken cancel)
     {
         if (_filled == 0) return;
-        LogBatch? batch = new(_filled) { Losses = context.Metrics };
+        _isBusy = _filled == _buffer.Length;
+        LogBatch? batch = new(_filled, 1 + _filled / LineBytesTypical) { Losses = context.Metrics };
         try
         {
             _lines.Begin();
-            var consumed = SyslogStream.Take(frames, _lines, batch, peer, buffer.AsSpan(0, _filled), atEnd);
-            buffer.AsSpan(consumed, _filled - consumed).CopyTo(buffer);
+            var consumed = SyslogStream.Take(frames, _lines, batch, peer, _buffer.AsSpan(0, _filled), atEnd);
+            _buffer.AsSpan(consumed, _filled - consumed).CopyTo(_buffer);
             _filled -= consumed;
             context.Metrics.Add(_lines.TakeCounts());
             if (batch.Count == 0) return;

@@ -5,13 +5,16 @@ namespace Weir.Routing.Foundation.Memory;
 internal sealed class MemoryReservation(MemoryAccount account)
 {
     // Reads that could also be smaller leave most of the budget to those that cannot.
-    private const int FreePerOptional = 4;
+    private const int FreePerOptional = 8;
 
     // Each component can count on one such part of the budget, whatever the others hold.
     private const int GuaranteedParts = 16;
 
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(1);
+
     private TaskCompletionSource? _granted;
-    private long _bytesWanted;
+    private (long Bytes, bool IsOptional) _wanted;
+    private long _optionalSeen;
 
     public long Bytes { get; private set; }
 
@@ -22,47 +25,61 @@ internal sealed class MemoryReservation(MemoryAccount account)
         lock (account.Budget.Gate)
         {
             if (bytes > Bytes && (account.Waiting.Count > 0 || !Fits(bytes, isOptional))) return false;
-            Resize(bytes);
+            Resize(bytes, isOptional);
             GrantWaiting();
             return true;
         }
     }
 
     /// <summary>Releases the reservation, and waits in line for a new one.</summary>
+    /// <param name="isOptional">The wait ends without memory when the component is stalled.</param>
     /// <exception cref="OperationCanceledException">Nothing is reserved.</exception>
-    public async Task ReserveAsync(long bytes, CancellationToken cancel)
+    public async Task ReserveAsync(long bytes, bool isOptional, TimeProvider time, CancellationToken cancel)
     {
         Task granted;
         lock (account.Budget.Gate)
         {
             Release();
-            if (TryResize(bytes)) return;
-            (_granted, _bytesWanted) = (new(TaskCreationOptions.RunContinuationsAsynchronously), bytes);
-            granted = _granted.Task;
+            if (TryResize(bytes, isOptional) || (isOptional && account.IsStalled)) return;
+            (_granted, _wanted) = (new(TaskCreationOptions.RunContinuationsAsynchronously), (bytes, isOptional));
+            (granted, _optionalSeen) = (_granted.Task, account.OptionalCount);
             account.Waiting.AddLast(this);
             account.Budget.Waiting.Add(account);
         }
 
+        await using var timer = isOptional
+            ? time.CreateTimer(_ => EndWaitIfStalled(), null, StallTime, StallTime) : null;
         try
         {
             await granted.WaitAsync(cancel);
         }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
             Release();
             throw;
         }
     }
 
-    /// <summary>Returns the memory to the budget, or cancels the wait for it.</summary>
+    /// <summary>Returns the memory to the budget, or ends the wait for it.</summary>
     public void Release()
     {
         lock (account.Budget.Gate)
         {
-            if (_granted?.TrySetCanceled() is true) account.Waiting.Remove(this);
+            if (_granted?.TrySetResult() is true) account.Waiting.Remove(this);
             else if (Bytes == 0) return;
             Resize(0);
             GrantWaiting();
+        }
+    }
+
+    private void EndWaitIfStalled()
+    {
+        lock (account.Budget.Gate)
+        {
+            if (_granted!.Task.IsCompleted) return;
+            account.IsStalled |= _optionalSeen == account.OptionalCount;
+            _optionalSeen = account.OptionalCount;
+            if (account.IsStalled) Release();
         }
     }
 
@@ -73,8 +90,10 @@ internal sealed class MemoryReservation(MemoryAccount account)
         return others == 0 || others + bytes <= bytesMax;
     }
 
-    private void Resize(long bytes)
+    private void Resize(long bytes, bool isOptional = false)
     {
+        if (isOptional && bytes > Bytes)
+            (account.OptionalCount, account.IsStalled) = (account.OptionalCount + 1, false);
         account.Bytes += bytes - Bytes;
         account.Budget.Bytes += bytes - Bytes;
         Bytes = bytes;
@@ -84,10 +103,10 @@ internal sealed class MemoryReservation(MemoryAccount account)
     {
         foreach (var one in account.Budget.Waiting)
         {
-            while (one.Waiting.First?.Value is { } first && first.Fits(first._bytesWanted, isOptional: false))
+            while (one.Waiting.First?.Value is { } first && first.Fits(first._wanted.Bytes, first._wanted.IsOptional))
             {
                 one.Waiting.RemoveFirst();
-                first.Resize(first._bytesWanted);
+                first.Resize(first._wanted.Bytes, first._wanted.IsOptional);
                 first._granted!.SetResult();
             }
 

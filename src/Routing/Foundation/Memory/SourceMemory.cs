@@ -22,9 +22,9 @@ internal sealed class SourceMemory(long heapBytes)
     {
     }
 
-    public long HeapBytes => heapBytes;
+    public long HeapBytes { get; } = heapBytes;
 
-    public long BytesMax => Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
+    public long BytesMax { get; init; } = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
 
     /// <summary>Reserved by all components. Changed under <see cref="Gate"/>.</summary>
     public long Bytes { get; set; }
@@ -51,6 +51,12 @@ internal sealed class MemoryAccount(SourceMemory budget)
     public SourceMemory Budget => budget;
 
     public long Bytes { get; set; }
+
+    /// <summary>How many optional reservations were made.</summary>
+    public long OptionalCount { get; set; }
+
+    /// <summary>No optional reservation has succeeded for a while: the memory is held by blocked readers.</summary>
+    public bool IsStalled { get; set; }
 
     /// <summary>Reservations that wait for memory, oldest first. At most one per reader.</summary>
     public LinkedList<MemoryReservation> Waiting { get; } = new();

@@ -2,6 +2,8 @@ using System.IO.Compression;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources.Push;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Memory;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Push;
@@ -49,6 +51,51 @@ public sealed class PushLimitsTests
             () => PushReader.ReadAsync(Gzipped(2 * MiB).Context, MiB, share, default));
 
         Assert.Contains("larger than 1048576 bytes", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_push_that_would_exhaust_the_heap_is_rejected_even_when_alone()
+    {
+        using var share = new PushBudget(new SourceMemory(heapBytes: 96 * MiB).GetAccount("a")).Open();
+        share.Hold(64 * MiB);
+
+        Assert.Contains("memory limit", Assert.Throws<PushesBusyException>(() => share.Hold(80 * MiB)).Message);
+    }
+
+    [Fact]
+    public void One_character_lines_take_about_the_size_of_their_push()
+    {
+        var pushed = new PushedLines(new RecordingHost("a"), new ApiSourceOptions(), tenant: "");
+
+        pushed.ReadRaw([.. Enumerable.Range(0, 2 * MiB).Select(at => "x\n"u8[at % 2])]);
+
+        Assert.Equal(MiB, pushed.Batches.Count);
+        Assert.InRange(pushed.Batches.BytesHeld, MiB, 3 * MiB);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Packed_lines_keep_their_text_time_labels_and_metadata(int seed)
+    {
+        var (random, sets, batch, time) = (new Random(seed), new LabelSets(), new LogBatch(), 0L);
+        while (batch.Count < 4096)
+        {
+            time = random.Next(4) == 0 ? random.NextInt64(long.MinValue, long.MaxValue) : time + 1;
+            var labels = sets.Of([new Label("job", $"{random.Next(5) / 4}")]);
+            ref var entry = ref batch.Add(time, labels, random.GetItems("ab"u8, random.Next(100)), resume: 0);
+            var metadata = random.GetItems("yz"u8, random.Next(2) * random.Next(200));
+            (entry.MetadataStart, entry.MetadataLength) = (batch.Append(metadata), metadata.Length);
+        }
+
+        var expected = Describe(batch);
+        using var unpacked = new PackedLines(batch).Unpack();
+
+        Assert.Equal(expected, Describe(unpacked));
+
+        static string[] Describe(LogBatch lines) => Array.ConvertAll(lines.Entries.ToArray(), entry =>
+            $"{entry.Timestamp} {entry.Labels} {Convert.ToHexString(lines.Line(entry))} "
+            + Convert.ToHexString(lines.Metadata(entry)));
     }
 
     [Fact]

@@ -6,6 +6,7 @@ namespace Weir.Routing.Tests.Foundation.Memory;
 public sealed class SourceMemoryTests
 {
     private readonly SourceMemory _budget = new(heapBytes: 4000);
+    private readonly ManualTime _time = new();
 
     [Theory]
     [InlineData(96, 24)]
@@ -24,7 +25,7 @@ public sealed class SourceMemoryTests
 
     [Fact]
     public void Optional_reservations_leave_room_for_required_ones() =>
-        Assert.Equal([200, 500], [Exhaust("a", isOptional: true), Exhaust("a")]);
+        Assert.Equal([110, 500], [Exhaust("a", isOptional: true), Exhaust("a")]);
 
     [Fact]
     public async Task A_waiting_reader_is_not_overtaken_and_gets_memory_that_another_component_releases()
@@ -32,7 +33,7 @@ public sealed class SourceMemoryTests
         var (other, waiter) = (Create("b"), Create("a"));
         Assert.True(other.TryResize(500) && Create("a").TryResize(100));
 
-        var waiting = waiter.ReserveAsync(300, default);
+        var waiting = waiter.ReserveAsync(300, isOptional: false, _time, default);
         Assert.Equal(0, waiter.Bytes);
         Assert.False(Create("a").TryResize(1));
         other.Release();
@@ -46,13 +47,33 @@ public sealed class SourceMemoryTests
     {
         using var stop = new CancellationTokenSource();
         Assert.True(Create("a").TryResize(400));
-        var (large, small) = (Create("a").ReserveAsync(300, stop.Token), Create("a").ReserveAsync(50, default));
+        var large = Create("a").ReserveAsync(300, isOptional: false, _time, stop.Token);
+        var small = Create("a").ReserveAsync(50, isOptional: false, _time, default);
 
         await stop.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
         await small.WaitAsync(Signals.Patience);
         Assert.Equal(450, _budget.Bytes);
+    }
+
+    [Fact]
+    public async Task Readers_stop_waiting_for_optional_memory_only_while_their_component_is_stalled()
+    {
+        var (blocked, reader) = (Create("a"), Create("a"));
+        Assert.True(blocked.TryResize(100, isOptional: true));
+
+        var waiting = ReserveAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await waiting.WaitAsync(Signals.Patience);
+        Assert.True(ReserveAsync().IsCompleted);
+        Assert.Equal(0, reader.Bytes);
+
+        blocked.Release();
+        Assert.True(blocked.TryResize(100, isOptional: true));
+        Assert.False(ReserveAsync().IsCompleted);
+
+        Task ReserveAsync() => reader.ReserveAsync(100, isOptional: true, _time, default);
     }
 
     private MemoryReservation Create(string component) => new(_budget.GetAccount(component));

@@ -1,60 +1,56 @@
+using Weir.Routing.Foundation.Memory;
+using Weir.Routing.Pipeline.Components;
+
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Bounds the memory of all pushes together: bodies as they come, what they unpack to, and lines that wait
-/// for the pipeline.</summary>
-/// <param name="bytesMax">A push that is alone may take more: its own size is bounded elsewhere.</param>
-internal sealed class PushBudget(long bytesMax)
+/// <summary>Bounds the memory of a listener's pushes: bodies as they come, what they unpack to, and lines that wait
+/// for the pipeline. A push that is alone may take more: its own size is bounded elsewhere.</summary>
+internal sealed class PushBudget(MemoryAccount account)
 {
-    private readonly Lock _gate = new();
-    private long _bytes;
-
-    public long Bytes
+    /// <summary>A source's part of the budget that all sources share.</summary>
+    public PushBudget(IComponentHost host) : this(host.Events.Memory.GetAccount(host.Id))
     {
-        get
-        {
-            lock (_gate) return _bytes;
-        }
     }
+
+    /// <summary>A separate budget, for a listener that is not a source.</summary>
+    public PushBudget(long bytesMax)
+        : this(new MemoryAccount(new SourceMemory { BytesMax = 2 * bytesMax })) // an account can use half
+    {
+    }
+
+    public long Bytes => account.Bytes;
 
     /// <summary>The share of one push; it holds nothing yet.</summary>
-    public PushShare Open() => new(this);
-
-    /// <summary>Changes what a share holds.</summary>
-    /// <returns>False, and nothing is changed: others hold too much.</returns>
-    public bool TryChange(long before, long after)
-    {
-        lock (_gate)
-        {
-            var others = _bytes - before;
-            if (after > before && others > 0 && others + after > bytesMax) return false;
-            _bytes = others + after;
-            return true;
-        }
-    }
+    public PushShare Open() => new(account);
 }
 
 /// <summary>What one push holds of a <see cref="PushBudget"/>. One owner at a time.</summary>
-internal sealed class PushShare(PushBudget budget) : IDisposable
+internal sealed class PushShare(MemoryAccount account) : IDisposable
 {
-    private long _bytes;
+    // Even a push that is alone leaves the rest of the heap to the node.
+    private const double HeapPartMax = 0.75;
+
+    private readonly MemoryReservation _memory = new(account);
 
     /// <summary>Of a push that needs no memory.</summary>
-    public static PushShare None => new(new PushBudget(0));
+    public static PushShare None { get; } = new PushBudget(0).Open();
 
     /// <summary>Grows or shrinks it to this.</summary>
-    /// <exception cref="PushesBusyException">Other pushes hold too much.</exception>
+    /// <exception cref="PushesBusyException">Other pushes hold too much, or the memory limit is too low.</exception>
     public void Hold(long bytes)
     {
-        if (!budget.TryChange(_bytes, bytes)) throw new PushesBusyException();
-        _bytes = bytes;
+        var growth = bytes - _memory.Bytes;
+        if (growth > 0 && account.Budget.Bytes + growth > account.Budget.HeapBytes * HeapPartMax)
+        {
+            throw new PushesBusyException(
+                "not enough memory for this push: send smaller batches, or raise Weir's memory limit");
+        }
+
+        if (!_memory.TryResize(bytes)) throw new PushesBusyException("too many bytes are being pushed at once");
     }
 
-    public void Dispose()
-    {
-        budget.TryChange(_bytes, 0);
-        _bytes = 0;
-    }
+    public void Dispose() => _memory.Release();
 }
 
-/// <summary>Too much is being pushed at once: the sender is to push again.</summary>
-internal sealed class PushesBusyException() : Exception("too many bytes are being pushed at once");
+/// <summary>There is no memory for a push now: the sender is to push again.</summary>
+internal sealed class PushesBusyException(string message) : Exception(message);

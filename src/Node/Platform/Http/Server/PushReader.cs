@@ -26,6 +26,7 @@ internal static class PushReader
             "deflate" => new ZLibStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
             _ => throw new PushException($"Content-Encoding {encoding} is not known: use gzip, deflate or none"),
         };
+        var expected = source == context.Request.Body ? context.Request.ContentLength ?? bytesMax : bytesMax;
         byte[] body = [];
         var used = 0;
         try
@@ -34,7 +35,7 @@ internal static class PushReader
             {
                 if (used > bytesMax)
                     throw new PushException($"the push is larger than {bytesMax} bytes") { IsTooLarge = true };
-                if (used == body.Length) Grow(ref body, bytesMax, share);
+                if (used == body.Length) Grow(ref body, Math.Min(expected, bytesMax), share);
                 var read = await source.ReadAsync(body.AsMemory(used), cancel);
                 if (read == 0) return body.AsMemory(0, used);
                 used += read;

@@ -17,8 +17,8 @@ internal enum ReadOutcome : byte
     /// <summary>The file no longer has what was read before: it was emptied or rewritten.</summary>
     Truncated,
 
-    /// <summary>The next line does not fit into the memory budget. Await <see cref="LineReader.ReserveAsync"/>, then
-    /// read again.</summary>
+    /// <summary>The memory budget is used up. Await <see cref="LineReader.ReserveAsync"/>, then read
+    /// again.</summary>
     NeedsMemory,
 }
 
@@ -49,9 +49,10 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private readonly MemoryReservation _memory = new(account);
     private readonly LineCleaner _cleaner = new(counters);
     private long _lastTimestamp;
-    private int _awaitedWindow;
+    private (int Window, bool IsOptional)? _awaited;
 
-    public Task ReserveAsync(CancellationToken cancel) => _memory.ReserveAsync(_awaitedWindow * MemoryPerByte, cancel);
+    public Task ReserveAsync(CancellationToken cancel) =>
+        _memory.ReserveAsync(_awaited!.Value.Window * MemoryPerByte, _awaited.Value.IsOptional, time, cancel);
 
     /// <summary>Returns the memory of the last batch to the budget. The next read does so, too.</summary>
     public void ReleaseMemory() => _memory.Release();
@@ -61,9 +62,10 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     public ReadOutcome Read(FileCursor file, LabelSet labels, bool flush, out LogBatch? batch)
     {
         batch = null;
-        if (_awaitedWindow == 0) _memory.Release();
-        var windowMin = Math.Max(_awaitedWindow, SourceMemory.UnreservedReadBytes);
-        for (_awaitedWindow = 0; ;)
+        var hasWaited = _awaited is not null;
+        if (!hasWaited) _memory.Release();
+        _awaited = null;
+        for (var windowMin = Math.Max((int)_memory.Bytes / MemoryPerByte, SourceMemory.UnreservedReadBytes); ;)
         {
             var available = file.Available;
             if (available < 0) return ReadOutcome.Truncated;
@@ -76,12 +78,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             }
 
             var unread = file.Tail.Length + available;
-            if (!TryReserveWindow(unread, windowMin, out var limit))
-            {
-                _awaitedWindow = windowMin;
-                return ReadOutcome.NeedsMemory;
-            }
-
+            if (!TryReserveWindow(unread, windowMin, hasWaited, out var limit)) return ReadOutcome.NeedsMemory;
             var step = Fill(file, labels, (int)Math.Min(unread, limit), limit, flush, out batch);
             switch (step)
             {
@@ -96,15 +93,16 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         }
     }
 
-    /// <summary>Reserves a full window if the budget has room to spare, and otherwise the smallest one that may hold
-    /// the next line.</summary>
-    private bool TryReserveWindow(long unread, int windowMin, out int limit)
+    /// <summary>Reserves a full window. If waiting for one has not helped, because blocked files hold the memory,
+    /// reserves the smallest one that may hold the next line.</summary>
+    private bool TryReserveWindow(long unread, int windowMin, bool hasWaited, out int limit)
     {
         // The limit also bounds the lines, so it stays close to the size that is reserved.
         limit = Math.Max(windowMin, (int)Math.Min(unread, WindowBytes / 2) * 2);
         if (TryReserve(limit, isOptional: true)) return true;
-        limit = windowMin;
-        return TryReserve(limit, isOptional: false);
+        if (hasWaited && TryReserve(limit = windowMin, isOptional: false)) return true;
+        _awaited = (limit, IsOptional: !hasWaited);
+        return false;
 
         bool TryReserve(int window, bool isOptional) => Math.Min(unread, window) <= SourceMemory.UnreservedReadBytes
             || _memory.TryResize(Math.Min(unread, window) * MemoryPerByte, isOptional);
