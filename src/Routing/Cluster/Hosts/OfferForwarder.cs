@@ -32,12 +32,6 @@ internal sealed class OfferForwarder : LaneRunner
     private int _proposalBytes; // held in the uplink until the writer answers
     private int _attempts; // in a row, that finished no fragment
 
-    /// <param name="endpoint">Its name in the directory; the lane may have a former one.</param>
-    public OfferForwarder(ILaneQueue lane, string endpoint, WritersRoute route, WriterContext context, Random random)
-        : this(lane, lane.Key with { Endpoint = endpoint }, route, context, random)
-    {
-    }
-
     /// <param name="offeredAs">The lane under the names that the writers know.</param>
     public OfferForwarder(ILaneQueue lane, LaneKey offeredAs, WritersRoute route, WriterContext context, Random random)
         : base("forwarder", lane, endpoint: null, OfferLimits.LineBytesMax, context)
