@@ -26,13 +26,16 @@ internal sealed class ComponentView(ConfiguredBlock block, BodyView body)
     public bool IsDestination => Name is "loki.write" or "prometheus.remote_write";
 
     /// <summary>All sources whose lines come here, over whatever components.</summary>
-    public IReadOnlyCollection<ComponentView> Sources()
+    public IReadOnlyCollection<ComponentView> Sources() => [.. Upstream().Where(component => component.IsSource)];
+
+    /// <summary>This component, and all that forward to it directly or indirectly.</summary>
+    public IReadOnlyCollection<ComponentView> Upstream()
     {
         var reached = new HashSet<ComponentView> { this };
         var waiting = new Stack<ComponentView>(reached);
         while (waiting.TryPop(out var component))
             foreach (var feeder in component.FedBy)
                 if (reached.Add(feeder)) waiting.Push(feeder);
-        return [.. reached.Where(component => component.IsSource)];
+        return reached;
     }
 }

@@ -44,7 +44,7 @@ public static class ConfigurationDoctor
         new OtlpEndpointCheck(),
         new DockerSocketCheck(host), new JournalAccessCheck(host), new PathMatchCheck(host),
         new CollectorCheck(host), new KernelFolderCheck(host), new ScrapeCheck(),
-        new WriterRulesCheck(),
+        new WriterRulesCheck(), new TenantEndpointsCheck(),
         new UnsetVariableCheck(host), new TemplateFaultCheck(),
     ];
 }

@@ -14,7 +14,7 @@ internal sealed class DuplicateEndpointCheck : IConfigurationCheck
             foreach (var endpoint in PushPathCheck.EndpointsOf(write))
             {
                 var (url, tenant) = (endpoint.Text("url").TrimEnd('/'), endpoint.Text("tenant_id"));
-                if (url.Length == 0) continue;
+                if (url.Length == 0 || endpoint.Text("other_tenants") == "skip") continue;
                 BodyView? first = null;
                 foreach (var origin in origins)
                     if (!seen.TryAdd((origin, url, tenant, labels), endpoint))
