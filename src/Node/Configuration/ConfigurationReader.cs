@@ -213,7 +213,7 @@ internal sealed class ConfigurationReader
 
     private static ComponentPlan PlanOf(ConfiguredBlock block) => new(
         block.Id, block.Name, block.References, exportsOf => Evaluate(block, exportsOf),
-        block.Description.Exports == typeof(ModuleExports));
+        block.Description.Exports == typeof(ModuleExports)) { Preview = block.Preview };
 
     private static PlanResult Evaluate(ConfiguredBlock block, Func<string, object?> exportsOf)
     {

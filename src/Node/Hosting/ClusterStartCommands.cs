@@ -3,11 +3,13 @@ using System.Globalization;
 using Weir.Node.Cluster;
 using Weir.Node.Cluster.Commands;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Configuration;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Destinations;
 
 namespace Weir.Node.Hosting;
 
@@ -15,6 +17,8 @@ namespace Weir.Node.Hosting;
 /// <c>weir run</c> does. Given again, they only start the node.</summary>
 internal static class ClusterStartCommands
 {
+    private const string ServiceConfiguration = "/etc/weir/config.alloy";
+
     /// <summary>The writer that has printed the token may still be starting.</summary>
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(15);
 
@@ -28,7 +32,7 @@ internal static class ClusterStartCommands
         _ =>
         {
             WriterBuild.Demand();
-            return FoundAsync;
+            return (FoundAsync, true);
         });
 
     public static Command CreateJoin()
@@ -45,12 +49,12 @@ internal static class ClusterStartCommands
             if (text == "-") text = Console.In.ReadLine() ?? "";
             var read = JoinToken.Read(File.Exists(text) ? File.ReadAllText(text) : text);
             if (read.IsForWriters) WriterBuild.Demand();
-            return (settings, cancel) => JoinAsync(read, settings, cancel);
+            return ((settings, cancel) => JoinAsync(read, settings, cancel), read.IsForWriters);
         });
     }
 
     /// <param name="prepare">Runs as the user who has given the command.</param>
-    private static Command Complete(Command command, Func<ParseResult, Enrol> prepare)
+    private static Command Complete(Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare)
     {
         var flags = new RunFlags();
         var staysOff = new Option<bool>("--no-start") { Description = "Only enrol the node; `weir run` starts it." };
@@ -63,7 +67,7 @@ internal static class ClusterStartCommands
             if (flags.TryRead(parsed, out var settings, out var problem) && isService
                 && settings.Configuration is not null)
                 problem =
-                    "the service reads /etc/weir/config.alloy: put the configuration there, or give --storage.path";
+                    $"the service reads {ServiceConfiguration}: put the configuration there, or give --storage.path";
             if (flags.IsDryRun(parsed)) problem = "--dry-run belongs to `weir run`";
             if (settings is null || problem.Length > 0)
             {
@@ -73,7 +77,10 @@ internal static class ClusterStartCommands
 
             var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
             if (WriterBuild.HasTakenOver) return await NodeProcess.RunAsync(settings, log, cancel);
-            var (enrol, starts) = (prepare(parsed), !parsed.GetValue(staysOff));
+            var ((enrol, isWriter), starts) = (prepare(parsed), !parsed.GetValue(staysOff));
+            // A node that starts in this process logs its warnings itself.
+            var path = isService ? ServiceConfiguration : starts ? null : settings.Configuration;
+            if (path is not null) PrintRoleWarnings(path, settings, isWriter, streams.Error);
             if (isService) return await EnrolServiceAsync(enrol, settings, starts, streams.Output, cancel);
             StorageFolder.CloseWhatIsMade();
             SpoolLock.Check(settings.SpoolPath);
@@ -82,6 +89,16 @@ internal static class ClusterStartCommands
             return starts ? await NodeProcess.RunAsync(settings, log, cancel) : ExitCodes.Done;
         }));
         return command;
+    }
+
+    private static void PrintRoleWarnings(string path, NodeSettings settings, bool isWriter, TextWriter errors)
+    {
+        foreach (var plan in new ConfigurationReader(settings.Stability, settings.Format).ReadPath(path).Plans ?? [])
+        {
+            var warning = plan.Preview() is not { } options ? null
+                : isWriter ? RoleWarnings.FindOnWriter(options, collects: false) : RoleWarnings.FindOnHost(options);
+            if (warning is not null) errors.WriteLine($"weir: warning: {plan.Id}: {warning}");
+        }
     }
 
     private static async Task<int> EnrolServiceAsync(

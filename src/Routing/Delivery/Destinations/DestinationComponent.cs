@@ -33,6 +33,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
     private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
     private readonly List<OpenEndpoint> _endpoints = [];
+    private (string? Collecting, string? Otherwise) _roleWarnings;
+    private bool _hasCollected;
     private long? _undefinedSince;
 
     protected NodeDelivery Delivery { get; } = delivery;
@@ -148,6 +150,19 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             $"{option} is not supported over RabbitMQ; remove it, or use a fleet of writers (`weir cluster create`)");
     }
 
+    /// <summary>Warns about settings that have no effect in this node's role, in the log and in its health.</summary>
+    private protected void CheckRole(TOptions options)
+    {
+        if (!IsInCluster || Delivery.UsesBroker) return;
+        var before = _roleWarnings;
+        _roleWarnings = (Find(collects: true), Find(collects: false));
+        if (_roleWarnings != before && _roleWarnings.Collecting is { } warning)
+            Log.Write(LogSeverity.Warn, Id, warning);
+
+        string? Find(bool collects) =>
+            IsClusterWriter ? RoleWarnings.FindOnWriter(options, collects) : RoleWarnings.FindOnHost(options);
+    }
+
     /// <summary>Separates the tenant entries, which can change without restarting the endpoint's writers.</summary>
     private protected virtual (TEndpoint Shared, EndpointTenantOptions Tenants) SplitTenants(TEndpoint endpoint) =>
         (endpoint, EndpointTenantOptions.None);
@@ -206,7 +221,15 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             ? (HealthState.Degraded,
                 $"the label {label.Label} has more than {label.ValuesMax} values, and each makes streams of its own; "
                 + "move it to structured metadata: action = \"demote\" in cardinality_guard")
+            : FindRoleWarning() is { } warning ? (HealthState.Degraded, warning)
             : (HealthState.Healthy, "delivering");
+    }
+
+    private string? FindRoleWarning()
+    {
+        if (_roleWarnings.Otherwise is null) return null;
+        _hasCollected = _hasCollected || Delivery.Lanes.Any(lane => lane.Lane.Destination == Id);
+        return _hasCollected ? _roleWarnings.Collecting : _roleWarnings.Otherwise;
     }
 
     /// <summary>Where the guard only warns, somebody has to act.</summary>

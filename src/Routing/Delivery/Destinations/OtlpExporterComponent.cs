@@ -10,12 +10,18 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
     where TOptions : class, IOtlpExporterOptions
 {
     private readonly SignalDestinations _signals;
+    private readonly bool _isFleetHost;
+    private volatile string? _roleWarning;
 
     /// <param name="open">Makes the client of an endpoint; the component disposes it.</param>
     public OtlpExporterComponent(
         IComponentHost host, NodeDelivery delivery, Func<OtlpEndpointOptions, IPushClient> open,
         IClusterWriters? writers = null, Func<string, bool>? isUndefined = null)
-        : base(host) => _signals = new SignalDestinations(host, delivery, open, Report, writers, isUndefined);
+        : base(host)
+    {
+        _signals = new SignalDestinations(host, delivery, open, Report, writers, isUndefined);
+        _isFleetHost = isUndefined is not null && writers is null && !delivery.UsesBroker;
+    }
 
     /// <summary>The lanes of all signals.</summary>
     public override object? Status => _signals.Lanes;
@@ -37,12 +43,20 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
         // Where a signal has no endpoint, its sources wait, if there are any.
         foreach (var signal in Enum.GetValues<OtlpSignal>())
             await _signals[signal].SetEndpointAsync(options.EndpointOf(signal), options.ClientOptions?.Passed);
+        if (_isFleetHost && RoleWarnings.FindOnHost(options) is var warning && warning != _roleWarning)
+        {
+            _roleWarning = warning;
+            Report();
+        }
+
         Host.Export(new TelemetryExports { Input = this });
     }
 
     private void Report()
     {
         var (state, message) = _signals.Health;
+        if (state == HealthState.Healthy && _roleWarning is { } warning)
+            (state, message) = (HealthState.Degraded, warning);
         Host.Report(state, message);
     }
 }

@@ -35,7 +35,7 @@ public sealed class RemoteWriteComponent(
                 + "of its own, or equal write_relabel_config, send_exemplars and send_native_histograms");
         }
 
-        if (IsClusterWriter && options.Endpoints.Any(endpoint => endpoint.WriteRelabelRules.Count > 0))
+        if (IsClusterWriter && Delivery.UsesBroker && options.Endpoints.Any(one => one.WriteRelabelRules.Count > 0))
         {
             Events.Log.Write(LogSeverity.Warn, Id,
                 "write_relabel_config applies only to what this node itself collects: what agents send was relabelled "
@@ -46,6 +46,7 @@ public sealed class RemoteWriteComponent(
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
+        CheckRole(options);
         Host.Export(new RemoteWriteExports { Receiver = Delivery.SamplesReceiverOf(Id) });
     }
 

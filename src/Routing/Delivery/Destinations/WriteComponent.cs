@@ -28,6 +28,7 @@ public sealed class WriteComponent(
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
+        CheckRole(options);
         Host.Export(new WriteExports { Receiver = Delivery.ReceiverOf(Id) });
     }
 

@@ -10,7 +10,11 @@ namespace Weir.Routing.Pipeline.Components;
 /// component.</param>
 public sealed record ComponentPlan(
     string Id, string Name, IReadOnlyList<string> References, Func<Func<string, object?>, PlanResult> Evaluate,
-    bool IsModule = false);
+    bool IsModule = false)
+{
+    /// <summary>Evaluates its options while nothing runs, with references left unknown; null after an error.</summary>
+    internal Func<object?> Preview { get; init; } = () => null;
+}
 
 /// <summary>A configuration as far as it can be known from what runs.</summary>
 /// <param name="Components">What runs, in evaluation order.</param>

@@ -1,0 +1,93 @@
+using Weir.Routing.Configuration.Binding;
+
+namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>Finds settings of a destination that have no effect in a node's role. Hosts label, filter and batch their
+/// data; writers push it unchanged.</summary>
+internal static class RoleWarnings
+{
+    /// <summary>Settings that one warning names: the fleet cuts a health message at 300 characters.</summary>
+    private const int NamesMax = 4;
+
+    /// <summary>Applied where data is collected. Relabeling can replace these for a writer's own data.</summary>
+    private static readonly string[] Labeling =
+        ["external_labels", "tenant_label", "tenant_id", "write_relabel_config"];
+
+    /// <summary>Settings of an endpoint that are applied where data is collected.</summary>
+    private static readonly string[] Collecting =
+    [
+        "write_relabel_config", "send_exemplars", "send_native_histograms", "metadata_config", "batch_wait",
+        "batch_send_deadline", "capacity", "min_shards", "block_on_overflow",
+    ];
+
+    /// <summary>Settings of an endpoint that both roles apply.</summary>
+    private static readonly string[] Shared =
+        ["batch_size", "max_samples_per_send", "sample_age_limit", "drain_timeout"];
+
+    /// <param name="options">Of any component.</param>
+    /// <returns>The cause and, after a semicolon, the remedy; null if all settings have an effect.</returns>
+    public static string? FindOnHost(object options)
+    {
+        // With from_context, a host needs the client block to know which value to pass on.
+        if (options is IOtlpExporterOptions { ClientOptions: { Passed: null } })
+        {
+            return "a host ignores its client block, including a tenant in its headers; configure the client on the "
+                + "writers, and remove the block here once its backlog is delivered";
+        }
+
+        var endpoints = GetEndpoints(options);
+        var tenant = endpoints.Select(one => one.TenantId).FirstOrDefault(id => id.Length > 0);
+        if (tenant is not null && !ListChanged(options).Contains("tenant_id"))
+        {
+            return $"a host ignores its endpoint's tenant \"{tenant}\", so the writers' default tenant is used; "
+                + $"to keep it, set tenant_id = \"{tenant}\" on the component, outside the endpoint block";
+        }
+
+        var changed = endpoints.SelectMany(ListChanged).ToList();
+        var ignored = changed.Except(Collecting).Except(Shared).ToList();
+        // An endpoint that has settings for collecting needs a url to be valid.
+        var isNeeded = changed.Except(ignored).Any();
+        if (isNeeded) ignored.RemoveAll(name => name is "url" or "name");
+        return ignored.Count == 0 ? null
+            : $"a host ignores its endpoint's {Join(ignored)}; configure the endpoint on the writers, and remove "
+                + $"{(isNeeded ? "these settings" : "the endpoint block")} here once its backlog is delivered";
+    }
+
+    /// <param name="collects">The writer has data of its own for this destination, so its limits have an
+    /// effect.</param>
+    /// <inheritdoc cref="FindOnHost"/>
+    public static string? FindOnWriter(object options, bool collects)
+    {
+        var endpoints = GetEndpoints(options);
+        if (endpoints.Count == 0) return null;
+        var ignored = ListChanged(options).Where(name => name is not ("endpoint" or "wal"))
+            .Concat(endpoints.SelectMany(ListChanged).Intersect(Collecting))
+            .Where(name => !collects || Labeling.Contains(name)).ToList();
+        return ignored.Count == 0 ? null
+            : $"a writer does not apply {Join(ignored)} to the data of hosts; move "
+                + $"{(ignored.Count == 1 ? "it" : "them")} to the same component on the hosts"
+                + (collects ? ", and use a relabel component for this writer's own data" : "");
+    }
+
+    private static IReadOnlyList<IEndpointOptions> GetEndpoints(object options) => options switch
+    {
+        WriteOptions write => write.Endpoints,
+        RemoteWriteOptions write => write.Endpoints,
+        _ => [],
+    };
+
+    /// <summary>Names the settings that differ from their defaults, including those inside
+    /// <c>queue_config</c>.</summary>
+    private static IEnumerable<string> ListChanged(object options)
+    {
+        var schema = RecordSchema.Of(options.GetType());
+        var defaults = schema.Create();
+        return schema.Slots.Where(slot => !OptionEquality.AreEqual(slot.Get(options), slot.Get(defaults)))
+            .SelectMany(slot => slot.Name == "queue_config" ? ListChanged(slot.Get(options)!) : [slot.Name])
+            // Prometheus' queue sizes have no effect in any role.
+            .Where(name => options is not RemoteWriteQueueOptions || name is not ("capacity" or "max_shards"));
+    }
+
+    private static string Join(List<string> names) => string.Join(", ", names.Take(NamesMax))
+        + (names.Count > NamesMax ? $" and {names.Count - NamesMax} more" : "");
+}

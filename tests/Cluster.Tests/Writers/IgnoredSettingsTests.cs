@@ -1,0 +1,51 @@
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+
+namespace Weir.Cluster.Tests.Writers;
+
+public sealed class IgnoredSettingsTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("weir-roles-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Each_role_reports_the_settings_that_it_ignores_at_join_and_in_status()
+    {
+        string[] expected = ["does not apply external_labels", "tenant_id = \"payroll\"", "ignores its client block"];
+        await using var sink = await LokiSink.StartAsync();
+        var (file, address) = ($"{_folder}/both.alloy", $"127.0.0.1:{LoopbackPort.Pick()}");
+        await File.WriteAllTextAsync($"{_folder}/token", "t");
+        await File.WriteAllTextAsync(file, $$"""
+            local.file "token" { filename = "{{_folder}}/token" }
+            loki.write "default" {
+              external_labels = {site = "a"}
+              endpoint {
+                url          = "{{sink.PushUrl}}"
+                tenant_id    = "payroll"
+                bearer_token = local.file.token.content
+              }
+            }
+            otelcol.exporter.otlphttp "default" {
+              client { endpoint = "http://{{sink.PushUrl.Authority}}" }
+            }
+            """);
+
+        var created = await WeirCommand.RunAsync(
+            "cluster", "create", file, "--no-start", $"--storage.path={_folder}/w", $"--cluster.listen-addr={address}",
+            $"--cluster.advertise-addr={address}", $"--cluster.actor-port={LoopbackPort.Pick()}");
+        await using var writer = WeirProcess.Start(file, $"{_folder}/w");
+        await writer.SaidAsync("this node is a writer");
+        var token = (await WeirCommand.RunAsync("cluster", "token", $"--storage.path={_folder}/w")).Output.Trim();
+        var joined = await WeirCommand.RunAsync(
+            "cluster", "join", token, file, "--no-start", $"--storage.path={_folder}/h");
+        await using var host = WeirProcess.Start(file, $"{_folder}/h");
+
+        Assert.Contains(expected[0], created.Errors);
+        Assert.All(expected[1..], warning => Assert.Contains(warning, joined.Errors));
+        var admin = (await writer.AddressAsync()).Authority;
+        await Eventually.SeeAsync(
+            "the warnings", () => WeirCommand.RunAsync("status", "--addr", admin),
+            status => expected.All(status.Output.Contains));
+    }
+}

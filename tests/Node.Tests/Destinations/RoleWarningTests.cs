@@ -1,0 +1,48 @@
+using Weir.Node.Tests.Configuration;
+using Weir.Routing.Delivery.Destinations;
+
+namespace Weir.Node.Tests.Destinations;
+
+/// <summary>Settings that have no effect on a host or on a writer.</summary>
+public sealed class RoleWarningTests
+{
+    [Theory]
+    [InlineData("", "tenant_id = \"payroll\"", "set tenant_id = \"payroll\" on the component")]
+    [InlineData("tenant_id = \"payroll\"", "tenant_id = \"payroll\"", "url, tenant_id; configure")]
+    [InlineData("", "bearer_token = \"t\"", "url, bearer_token; configure the endpoint on the writers, and remove the")]
+    [InlineData("", "batch_wait = \"2s\"\ntenant { id = \"a\" }", "endpoint's tenant; configure")]
+    [InlineData("external_labels = {a = \"b\"}", "queue_config { min_shards = 2 }", null)]
+    public void A_host_ignores_how_lines_are_pushed(string component, string endpoint, string? expected) =>
+        AssertWarns(expected, RoleWarnings.FindOnHost(Read<WriteOptions>("loki.write", component, endpoint)));
+
+    [Theory]
+    [InlineData("external_labels = {a = \"b\"}", "", true, "does not apply external_labels to")]
+    [InlineData("max_streams = 5", "batch_wait = \"2s\"", false, "max_streams, batch_wait to")]
+    [InlineData("max_streams = 5", "batch_wait = \"2s\"", true, null)]
+    [InlineData("", "tenant_id = \"a\"\nbatch_size = \"2MiB\"\nbatch_wait = \"1s\"", false, null)]
+    public void A_writer_ignores_how_lines_are_collected(
+        string component, string endpoint, bool collects, string? expected) => AssertWarns(
+        expected, RoleWarnings.FindOnWriter(Read<WriteOptions>("loki.write", component, endpoint), collects));
+
+    [Theory]
+    [InlineData("headers = {\"X-Scope-OrgID\" = \"a\"}", "set tenant_id = \"a\"", null)]
+    [InlineData("write_relabel_config { action = \"drop\" }", null, "write_relabel_config")]
+    [InlineData("queue_config {\nmax_backoff = \"9s\"\ncapacity = 5\n}", "url, max_backoff;", null)]
+    public void Remote_write_settings_belong_to_one_role(string endpoint, string? onHost, string? onWriter)
+    {
+        var options = Read<RemoteWriteOptions>("prometheus.remote_write", "", endpoint);
+
+        AssertWarns(onHost, RoleWarnings.FindOnHost(options));
+        AssertWarns(onWriter, RoleWarnings.FindOnWriter(options, collects: false));
+    }
+
+    private static void AssertWarns(string? expected, string? warning)
+    {
+        if (expected is null) Assert.Null(warning);
+        else Assert.Contains(expected, warning);
+    }
+
+    private static T Read<T>(string name, string component, string endpoint)
+        where T : class => ComponentText.Read<T>(
+        $"{name} \"w\" {{\n{component}\nendpoint {{\nurl = \"http://127.0.0.1:1/\"\n{endpoint}\n}}\n}}");
+}
