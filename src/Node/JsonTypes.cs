@@ -24,6 +24,7 @@ using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
+using Weir.Node.Operations.Tenants;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Server;
@@ -71,6 +72,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(LanePaused))]
 [JsonSerializable(typeof(LaneRetried))]
 [JsonSerializable(typeof(LanesAnswer))]
+[JsonSerializable(typeof(TenantsAnswer))]
 [JsonSerializable(typeof(LedgerAnswer))]
 [JsonSerializable(typeof(List<DestinationView>))]
 [JsonSerializable(typeof(List<MemberView>))]

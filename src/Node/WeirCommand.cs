@@ -16,8 +16,8 @@ internal static class WeirCommand
     private static readonly string[] Order =
     [
         "run", "validate", "test", "fmt", "convert", "status", "doctor", "nodes", "cluster", "shards", "lanes",
-        "ledger", "audit", "logs", "tail", "drain", "deadletters", "health", "completion", "positions", "shadow",
-        "takeover", "giveback", "manual", "top", "reload", "support",
+        "tenants", "ledger", "audit", "logs", "tail", "drain", "deadletters", "health", "completion", "positions",
+        "shadow", "takeover", "giveback", "manual", "top", "reload", "support",
     ];
 
     public static RootCommand Create()

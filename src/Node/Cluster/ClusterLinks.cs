@@ -4,6 +4,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -41,6 +42,9 @@ internal sealed record ClusterLinks(
 
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
+
+    /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
+    public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
 
     /// <summary>Whether no live writer has endpoints for a destination; null: the node is alone.</summary>
     public Func<string, bool>? IsUndefined { get; init; }

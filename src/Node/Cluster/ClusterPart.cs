@@ -49,7 +49,7 @@ internal sealed class ClusterPart
             new TrafficMeter(events.Metrics, time), new SpoolForecast(time));
         var service = new NodeService(
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
-            searches);
+            searches) { ListLanes = description.ListLanes };
         Participation = new Participation(
             new ParticipationParts(
                 self, ties.Messages, Describe, service, delivery.Pauses, delivery.Taps)
@@ -62,7 +62,12 @@ internal sealed class ClusterPart
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);
         var letters = ties.Letters?.Invoke(() => Participation.Members.All.Where(member => member.IsLive)
             .SelectMany(member => member.State.Destinations.Select(one => one.Id)).Distinct());
-        var fleet = new FleetContext(Participation, delivery, letters, time) { Directories = ties.Directories };
+        var fleet = new FleetContext(Participation, delivery, letters, time)
+        {
+            Directories = ties.Directories,
+            FindDecidedLimits = ties.FindDecidedLimits,
+            IsWriter = ties.Roles.Contains(NodeSelf.Writer),
+        };
         Routes = [.. features.SelectMany(feature => feature.CreateFleetRoutes(fleet)), .. ties.Routes];
 
         Protocol.Cluster.NodeState Describe()

@@ -20,6 +20,9 @@ internal sealed class NodeDescription(
 {
     private const int BlockedSourcesMax = 10;
 
+    /// <summary>With an error of 300 characters each, they still fit into one message of 8 MiB.</summary>
+    private const int ListedLanesMax = 12_000;
+
     public NodeState Describe()
     {
         var components = running();
@@ -61,7 +64,6 @@ internal sealed class NodeDescription(
 
         foreach (var component in components)
             if (component.Options is IClusteredOptions { IsClustered: true }) state.Clustered.Add(component.Id);
-        var tenants = new Dictionary<(string Destination, string Endpoint), string>();
         foreach (var (id, settings) in delivery.Destinations)
         {
             state.Destinations.Add(new DestinationState
@@ -69,23 +71,36 @@ internal sealed class NodeDescription(
                 Id = id, Local = settings.IsLocal,
                 Endpoints = { settings.Endpoints.Where(_ => !settings.IsLocal).Select(endpoint => endpoint.Name) },
             });
-            foreach (var endpoint in settings.Endpoints) tenants[(id, endpoint.Name)] = endpoint.TenantId;
         }
 
         if (broker?.Invoke() is { } status) state.Broker = Describe(status);
         foreach (var shard in shards?.Owned ?? []) state.Shards.Add(Describe(shard));
-        AddLanes(state, tenants);
+        var lanes = AddLanes(state, MembershipLimits.LanesMax);
+        var fullIn = forecast.Estimate(new SpoolRoom(delivery.SpoolUsage), lanes.Exists(BacklogLimiter.IsStalled));
+        state.Spool.FullInMs = (long)(fullIn?.TotalMilliseconds ?? 0);
         return state;
     }
 
-    private void AddLanes(NodeState state, Dictionary<(string Destination, string Endpoint), string> tenants)
+    /// <summary>A state with only the lanes, and more of them than a regular state has.</summary>
+    public NodeState ListLanes()
     {
+        var state = new NodeState();
+        AddLanes(state, ListedLanesMax);
+        return state;
+    }
+
+    /// <returns>All lanes, including the omitted ones.</returns>
+    private List<LaneStatus> AddLanes(NodeState state, int lanesMax)
+    {
+        var tenants = new Dictionary<(string Destination, string Endpoint), string>();
+        foreach (var (id, settings) in delivery.Destinations)
+            foreach (var endpoint in settings.Endpoints) tenants[(id, endpoint.Name)] = endpoint.TenantId;
         var lanes = delivery.Lanes.Concat(shards?.Lanes ?? [])
-            .OrderByDescending(lane => lane.BacklogBytes).ThenByDescending(lane => lane.RefusedLately).ToList();
-        foreach (var lane in lanes.Take(MembershipLimits.LanesMax)) state.Lanes.Add(Describe(lane, tenants));
+            .OrderByDescending(lane => lane.BacklogBytes).ThenByDescending(lane => lane.RefusedLately)
+            .ThenByDescending(lane => lane.LastError.Length > 0).ToList();
+        foreach (var lane in lanes.Take(lanesMax)) state.Lanes.Add(Describe(lane, tenants));
         state.LanesOmitted = lanes.Count - state.Lanes.Count;
-        var fullIn = forecast.Estimate(new SpoolRoom(delivery.SpoolUsage), lanes.Exists(BacklogLimiter.IsStalled));
-        state.Spool.FullInMs = (long)(fullIn?.TotalMilliseconds ?? 0);
+        return lanes;
     }
 
     private static Protocol.Cluster.LaneState Describe(

@@ -89,7 +89,7 @@ internal sealed class WriterFleet : IFleet
         {
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
             Routes = [new DecisionRoutes(_decisions, known, _cluster.FlushAsync)], Troubles = FindTroubles,
-            Directories = directories,
+            Directories = directories, FindDecidedLimits = _gates.FindDecided,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
             Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,

@@ -2,6 +2,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Node.Features;
 
@@ -13,4 +14,10 @@ internal sealed record FleetContext(
 {
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
+
+    /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
+    public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
+
+    /// <summary>This node pushes to its endpoints itself. A standalone node does too.</summary>
+    public bool IsWriter { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Google.Protobuf;
 using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Monitoring;
@@ -36,6 +37,8 @@ internal sealed class NodeService(
 {
     private static readonly TimeSpan DiscardMax = MembershipLimits.AnswerWithin - TimeSpan.FromSeconds(2);
 
+    public required Func<NodeState> ListLanes { get; init; }
+
     public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
     {
         try
@@ -43,6 +46,7 @@ internal sealed class NodeService(
             return request.WhatCase switch
             {
                 Request.WhatOneofCase.Details => Details(),
+                Request.WhatOneofCase.ListLanes => new NodeAnswer("", ListLanes().ToByteArray()),
                 Request.WhatOneofCase.Drain => Drain(),
                 Request.WhatOneofCase.Rebalance => Answer(new RebalanceAnswer(shards?.Rebalance() ?? 0)),
                 Request.WhatOneofCase.ListDeadLetters => await ListAsync(request.ListDeadLetters, cancel),

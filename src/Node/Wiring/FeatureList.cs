@@ -14,6 +14,7 @@ using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
+using Weir.Node.Operations.Tenants;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Sources.Faro;
@@ -61,6 +62,7 @@ internal static class FeatureList
 
         new StatusFeature(),
         new NodesFeature(),
+        new TenantsFeature(),
         new LedgerFeature(),
         new DeadLettersFeature(),
         new SearchFeature(),

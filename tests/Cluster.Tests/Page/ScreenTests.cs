@@ -60,6 +60,16 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     }
 
     [Fact]
+    public async Task Tenants_shows_errors_first_and_the_source_of_credentials()
+    {
+        await OpenAsync("tenants");
+
+        await Expect(_page.Locator("tbody").First.Locator(".why")).ToBeVisibleAsync();
+        await Expect(_page.Locator("tbody").Filter(new() { HasText = "shop" }).First.Locator("[data-name=Credentials]"))
+            .ToHaveTextAsync("endpoint");
+    }
+
+    [Fact]
     public async Task Tail_shows_lines_that_match_as_they_are_read()
     {
         await OpenAsync("tail");

@@ -63,6 +63,11 @@ public sealed class TenantGates
         }
     }
 
+    internal TenantLimits? FindDecided(string tenant)
+    {
+        lock (_gate) return _decided.GetValueOrDefault(tenant);
+    }
+
     /// <summary>Forgets the gates of an endpoint that has no writer any more.</summary>
     internal void Remove(string destination, string endpoint)
     {

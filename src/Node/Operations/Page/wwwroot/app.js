@@ -11,6 +11,7 @@ import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
 import { Logs } from './screens/logs.js';
 import { Tail } from './screens/tail.js';
+import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
 
 const screens = [
@@ -20,6 +21,7 @@ const screens = [
   ['xray', 'X-ray', XRay],
   ['components', 'Components', Components],
   ['lanes', 'Lanes', Lanes],
+  ['tenants', 'Tenants', Tenants],
   ['cluster', 'Cluster', Cluster],
   ['deadletters', 'Dead letters', DeadLetters],
   ['labels', 'Labels', LabelCounts],

@@ -1,0 +1,13 @@
+using System.CommandLine;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.Operations.Tenants;
+
+/// <summary>The state of each tenant at each endpoint.</summary>
+internal sealed class TenantsFeature : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [TenantsCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new TenantRoutes(fleet)];
+}

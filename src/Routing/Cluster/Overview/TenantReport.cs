@@ -1,0 +1,75 @@
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
+using ReportedLane = Weir.Protocol.Cluster.LaneState;
+
+namespace Weir.Routing.Cluster.Overview;
+
+/// <summary>One tenant at one endpoint, summed over all nodes.</summary>
+/// <param name="Tenant">As the endpoint is told; "" for none.</param>
+/// <param name="State">The worst state of its lanes; <c>held</c> or <c>skipped</c> without a tenant entry.</param>
+/// <param name="BytesPerSecond">Compressed, like the backlog.</param>
+/// <param name="LimitBytesPerSecond">Before compression; 0: no limit; null: this node lacks the endpoint.</param>
+/// <param name="Credentials">Where they are configured. Never their value.</param>
+internal sealed record TenantRow(
+    string Tenant, string Destination, string Endpoint, string State, double BytesPerSecond, long BacklogBytes,
+    long? LimitBytesPerSecond, string Credentials, string LastError);
+
+/// <summary>Joins the lanes of all nodes with the tenants that this node has configured.</summary>
+/// <param name="destinations">Those that this node pushes to.</param>
+/// <param name="findDecided">Gives the limit that an operator has set for a tenant.</param>
+internal sealed class TenantReport(
+    IReadOnlyDictionary<string, DestinationSettings> destinations, Func<string, TenantLimits?> findDecided)
+{
+    /// <summary>From best to worst. All other states are worse.</summary>
+    private static readonly string[] States = ["idle", "sending", "draining", "throttled", "retrying"];
+
+    public IReadOnlyList<TenantRow> Create(IEnumerable<ReportedLane> lanes)
+    {
+        var reported = lanes.ToLookup(GetKey);
+        var configured =
+            from destination in destinations
+            from endpoint in destination.Value.Endpoints
+            from tenant in endpoint.Tenants?.Current.Entries.Keys ?? []
+            select new Key(tenant, destination.Key, endpoint.Name);
+        return
+        [
+            .. reported.Select(same => same.Key).Union(configured).Select(key => CreateRow(key, [.. reported[key]]))
+                .Where(row => row.BacklogBytes > 0 || row is not ({ State: "skipped" } or { Endpoint: ['@', ..] }))
+                .OrderBy(row => row.Tenant, StringComparer.Ordinal)
+                .ThenBy(row => row.Destination, StringComparer.Ordinal)
+                .ThenBy(row => row.Endpoint, StringComparer.Ordinal),
+        ];
+    }
+
+    private Key GetKey(ReportedLane lane)
+    {
+        var destination = lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination;
+        return destinations.GetValueOrDefault(destination)?.EndpointOf(lane.Endpoint) is { } endpoint
+            ? new Key(endpoint.ResolveTenant(lane.Tenant), destination, endpoint.Name)
+            : new Key(lane.PushedAs, destination, lane.Endpoint);
+    }
+
+    private TenantRow CreateRow(Key key, ReportedLane[] lanes)
+    {
+        var endpoint = destinations.GetValueOrDefault(key.Destination)?.EndpointOf(key.Endpoint);
+        var worst = lanes.Select(lane => lane.State).MaxBy(one => (uint)Array.IndexOf(States, one)) ?? "idle";
+        var (state, credentials) = endpoint?.GetRule(key.Tenant) switch
+        {
+            TenantRule.Send => (worst, endpoint.Tenants?.Find(key.Tenant)?.Credentials ?? "endpoint"),
+            TenantRule.Hold => ("held", "none"),
+            TenantRule.Skip => ("skipped", "none"),
+            _ => (worst, destinations.ContainsKey(key.Destination) ? "" : "on the writers"),
+        };
+        // A host is told only that its lane fails. The writer's lane has the cause.
+        var error = lanes.Select(lane => lane.LastError).Where(text => text.Length > 0)
+            .MinBy(text => text.Contains(ClusterView.AskAWriter, StringComparison.Ordinal));
+        var rate = lanes.Sum(lane => lane.BytesPerSecond);
+        return new TenantRow(
+            key.Tenant, key.Destination, key.Endpoint, state, double.IsFinite(rate) ? Math.Round(rate, 1) : 0,
+            (long)lanes.Sum(lane => (double)lane.BacklogBytes),
+            endpoint is null ? null : (findDecided(key.Tenant) ?? endpoint.GetLimits(key.Tenant))?.RateBytes ?? 0,
+            credentials, error ?? "");
+    }
+
+    private sealed record Key(string Tenant, string Destination, string Endpoint);
+}
