@@ -73,7 +73,7 @@ internal static class CompareScenario
             + $"| {theirs:0.##} | {ours / theirs:F2} |");
     }
 
-    private static string CreateTenantSource(string path) => $$"""
+    public static string CreateTenantSource(string path) => $$"""
         loki.source.file "tenants" {
             targets    = [{__path__ = "{{path}}", job = "tenants"}]
             forward_to = [loki.process.tenants.receiver]

@@ -26,7 +26,10 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
     public string HostTokenFile => Path.Combine(_folder, "tokens", "hosts", "token");
 
     /// <summary>Returns when they are one cluster.</summary>
-    public async Task StartWritersAsync(int count, Uri endpoint)
+    public Task StartWritersAsync(int count, Uri endpoint) => StartWritersAsync(count, Case.Destination(endpoint));
+
+    /// <inheritdoc cref="StartWritersAsync(int, Uri)"/>
+    public async Task StartWritersAsync(int count, string configuration)
     {
         var tokens = Path.Combine(_folder, "tokens");
         string[] addresses = [.. Enumerable.Range(0, count).Select(_ => FindAddress())];
@@ -37,7 +40,7 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
         {
             _adminAddresses.Add(FindAddress());
             Writers.Add(Start(
-                $"writer-{Writers.Count}", Case.Destination(endpoint), Path.Combine(tokens, "writers", "token"),
+                $"writer-{Writers.Count}", configuration, Path.Combine(tokens, "writers", "token"),
                 _adminAddresses[^1], "--cluster.listen-addr", address, "--cluster.actor-port", $"{Broker.FreePort()}",
                 "--cluster.advertise-addr", advertised[Writers.Count]));
             await Setup.AwaitAsync(

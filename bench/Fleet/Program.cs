@@ -8,6 +8,7 @@ var scenarios = new Dictionary<string, Func<Setup, Task>>
     ["compare"] = CompareScenario.RunAsync,
     ["slow-link"] = SlowLinkScenario.RunAsync,
     ["tenant"] = TenantScenario.RunAsync,
+    ["credentials"] = CredentialsScenario.RunAsync,
     ["crowd"] = CrowdScenario.RunAsync,
     ["idle"] = IdleScenario.RunAsync,
     ["refused"] = RefusedScenario.RunAsync,

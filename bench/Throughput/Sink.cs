@@ -40,6 +40,9 @@ internal sealed class Sink : IAsyncDisposable
     /// counted.</summary>
     public Func<string, Task<int>>? Answer { get; init; }
 
+    /// <summary>Checks the tenant and the <c>Authorization</c> header of a push; false answers 401.</summary>
+    public Func<string, string, bool>? Authorize { get; init; }
+
     /// <summary>The observer sees the lines of this tenant alone; null: of all.</summary>
     public string? ObservedTenant { get; init; }
 
@@ -67,6 +70,8 @@ internal sealed class Sink : IAsyncDisposable
         await context.Request.Body.ReadExactlyAsync(body.AsMemory(0, length));
         var tenant = context.Request.Headers["X-Scope-OrgID"].ToString();
         context.Response.StatusCode = Answer is null ? StatusCodes.Status204NoContent : await Answer(tenant);
+        if (Authorize?.Invoke(tenant, context.Request.Headers.Authorization.ToString()) == false)
+            context.Response.StatusCode = StatusCodes.Status401Unauthorized;
         var isTaken = context.Response.StatusCode == StatusCodes.Status204NoContent;
         var observer = ObservedTenant is null || ObservedTenant == tenant ? _observer : null;
         var entries = !isTaken ? 0 : context.Request.HasJsonContentType()
