@@ -26,6 +26,7 @@ if [ "${1:-all}" = all ]; then
   need prometheus-process-exporter prometheus-process-exporter
   need prometheus-node-exporter prometheus-node-exporter
   need promtool prometheus
+  need /usr/sbin/nginx nginx
   need kcat kcat
   need tmux tmux
   need faketime faketime

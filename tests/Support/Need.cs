@@ -14,6 +14,7 @@ public enum Need
     Kubernetes,
     Namespaces,
     NativeBuild,
+    Nginx,
     NodeExporter,
     Npm,
     Postgres,

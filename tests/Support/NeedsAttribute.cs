@@ -41,6 +41,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.Namespaces => FindLacking(Need.Root) ?? Package("iproute2", "ip") ?? Package("nftables", "nft"),
         Need.NativeBuild => Environment.GetEnvironmentVariable("WEIR_BINARY") is { Length: > 0 }
             ? null : "the native build: WEIR_BINARY names it, and ./test.sh builds it",
+        Need.Nginx => Package("nginx", "/usr/sbin/nginx"),
         Need.NodeExporter => Package("prometheus-node-exporter", "prometheus-node-exporter"),
         Need.Npm => Package("npm", "npm"),
         Need.Postgres => FindLacking(Need.Root) ?? Package("postgresql", "pg_ctlcluster"),

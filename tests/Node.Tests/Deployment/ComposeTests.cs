@@ -18,6 +18,9 @@ public sealed partial class ComposeTests
 
     public static TheoryData<string> ComposeFiles => [.. Files("compose.yaml")];
 
+    public static TheoryData<string> ComposeFilesWithExporters =>
+        [.. Files("compose.yaml").Where(path => path != "compose/tenants/compose.yaml")];
+
     [Theory]
     [MemberData(nameof(Configurations))]
     public void Every_configuration_loads(string path)
@@ -42,7 +45,7 @@ public sealed partial class ComposeTests
     }
 
     [Theory]
-    [MemberData(nameof(ComposeFiles))]
+    [MemberData(nameof(ComposeFilesWithExporters))]
     public void Exporters_see_the_host_and_Prometheus_takes_what_they_say(string path)
     {
         var compose = File.ReadAllText(Path.Combine(Folder, path));

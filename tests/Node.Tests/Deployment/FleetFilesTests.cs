@@ -14,6 +14,7 @@ public sealed partial class FleetFilesTests
     [Theory]
     [InlineData("fleet", 5)]
     [InlineData("rabbitmq", 4)]
+    [InlineData("tenants", 5)]
     public void The_program_takes_the_command_of_every_service(string stack, int count)
     {
         var services = Services(stack).Values.Where(service => service.Build is not null).ToList();
@@ -22,10 +23,12 @@ public sealed partial class FleetFilesTests
         Assert.All(services, service => Assert.Empty(WeirCommand.Create().Parse(service.Command).Errors));
     }
 
-    [Fact]
-    public void Tokens_name_the_writers_and_no_host_gets_the_key()
+    [Theory]
+    [InlineData("fleet")]
+    [InlineData("tenants")]
+    public void Tokens_name_the_writers_and_no_host_gets_the_key(string stack)
     {
-        var services = Services("fleet");
+        var services = Services(stack);
         var writers = services.Where(one => one.Key.StartsWith("writer-", StringComparison.Ordinal)).ToList();
 
         Assert.Equal(

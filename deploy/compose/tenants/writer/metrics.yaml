@@ -1,0 +1,7 @@
+tenants:
+  - id: shop
+    basic_auth: {username: shop, password_file: /etc/weir/passwords/shop}
+  - id: payroll
+    basic_auth: {username: payroll, password_file: /etc/weir/passwords/payroll}
+  - id: search
+    basic_auth: {username: search, password_file: /etc/weir/passwords/search}
