@@ -30,6 +30,12 @@ public static class Rfc3164
     /// <summary>Counter, sequence number and host.</summary>
     private const int CiscoPartsMax = 3;
 
+    /// <summary>Promtail's limit.</summary>
+    private const int TagBytesMax = 48;
+
+    private static readonly SearchValues<byte> OfTags =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./%@()"u8);
+
     private static readonly SearchValues<byte> OfAddresses = SearchValues.Create("0123456789abcdefABCDEF:."u8);
 
     /// <param name="source">One message without its framing.</param>
@@ -177,7 +183,13 @@ public static class Rfc3164
             process = after[1..close];
             after = after[(close + 1)..];
         }
-        else if (after is [_, not ((byte)' ' or (byte)'\t'), ..]) return; // a colon within the text's first word
+        else if (after is [_, not ((byte)' ' or (byte)'\t'), ..])
+        {
+            // As in Promtail, `app:text` names the app and stays whole. A time or an address is no name.
+            if (end <= TagBytesMax && !text[..end].ContainsAnyExcept(OfTags) && !char.IsAsciiDigit((char)text[0]))
+                message.AppName = text[..end];
+            return;
+        }
 
         if (!after.IsEmpty && after[0] == ':') after = after[1..];
         else if (!after.IsEmpty && after[0] != ' ') return;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Syslog;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -96,8 +97,7 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
         }
     }
 
-    /// <summary>One message, whatever its lines begin with (RFC 5426). Raw lines, and messages with their length before
-    /// them, are taken as they are over TCP.</summary>
+    /// <summary>Raw lines, and messages with their length before them, are framed as they are over TCP.</summary>
     private void TakeDatagram(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> datagram)
     {
         var options = _lines.Form.Options;
@@ -108,9 +108,12 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
             return;
         }
 
-        var message = datagram.TrimEnd("\r\n\0"u8);
-        if (message.Length > options.MessageBytes) TakePieces(batch, peer, message, options.MessageBytes);
-        else if (!message.IsEmpty) _lines.Take(batch, peer, message);
+        while (!datagram.IsEmpty)
+        {
+            var message = SyslogDatagram.TakeMessage(ref datagram, options.Format == SyslogFormat.Rfc5424);
+            if (message.Length > options.MessageBytes) TakePieces(batch, peer, message, options.MessageBytes);
+            else if (!message.IsEmpty) _lines.Take(batch, peer, message);
+        }
     }
 
     private void TakePieces(LogBatch batch, SyslogPeer peer, ReadOnlySpan<byte> message, int bytesMax)

@@ -29,6 +29,19 @@ public sealed class DeviceMessageTests : SyslogSourceRig
             $"{name}=\"192.0.2.7\"", Receiver.Entries[0].Stream.Trim('{', '}').Split(", "), StringComparer.Ordinal);
     }
 
+    [Theory]
+    [InlineData(SyslogFormat.Rfc3164, "<13>Dec  7 12:23:16 h a: one\r\n<14>Dec  7 12:23:16 h a: two\n", "one|two")]
+    [InlineData(SyslogFormat.Rfc3164, "<13>one <14>x\n<b>\n<192>y\n z\n<14>two", "one <14>x\n<b>\n<192>y\n z|two")]
+    [InlineData(SyslogFormat.Rfc5424, "<13>1 - - - - - - one\n<3> left\n<14>1 - - - - - - two", "one\n<3> left|two")]
+    public async Task A_datagram_is_split_only_before_a_valid_header(SyslogFormat format, string datagram, string lines)
+    {
+        var port = await StartAsync(Udp with { Format = format });
+
+        await SendUdpAsync(port, datagram);
+
+        Assert.Equal(lines.Split('|'), await Receiver.LinesAsync(2));
+    }
+
     [Fact]
     public async Task A_head_that_cannot_be_read_is_marked_and_counted_and_keeps_its_severity()
     {

@@ -167,7 +167,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     [InlineData("<13>1 - - - - - - one", "one")]
     [InlineData("<13>1 - - - - - - one\n", "one")]
     [InlineData("<13>1 - - - - - - one\ntwo\n", "one\ntwo")]
-    [InlineData("<13>1 - - - - - - one\n<13>1 - - - - - - two\n", "one\n<13>1 - - - - - - two")]
+    [InlineData("<13>1 - - - - - - one\n<13>1 - - - - - - two\n", "one|two")]
     [InlineData("<13>1 - - - - - - <a>\n<b/>\n</a>", "<a>\n<b/>\n</a>")]
     [InlineData("3 disks failed:\nsda", "3 disks failed:\nsda")]
     [InlineData("21 <13>1 - - - - - - one", "one")]
@@ -177,7 +177,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
 
         await SendUdpAsync(port, datagram);
 
-        Assert.Equal([expected], await Receiver.LinesAsync(1));
+        Assert.Equal(expected.Split('|'), await Receiver.LinesAsync(expected.Split('|').Length));
     }
 
     [Fact]
