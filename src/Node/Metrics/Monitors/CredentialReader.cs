@@ -18,7 +18,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
     public List<string> Files { get; } = [];
 
     /// <param name="owner">An endpoint, or what else has the fields of a client.</param>
-    /// <param name="proxy">Its <c>proxyUrl</c>.</param>
+    /// <param name="proxy">The object that has <c>proxyUrl</c>: the owner, or a prober.</param>
     public HttpClientOptions Read(SpecField owner, SpecField proxy)
     {
         var tokenFile = FileOf(owner["bearerTokenFile"], "authorization");
@@ -31,7 +31,8 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
             BearerToken = token,
             BasicAuth = owner["basicAuth"] is { IsSet: true } basic ? new BasicAuthOptions
             {
-                Username = ValueOf(basic["username"], isSecret: true), Password = SecretOf(basic["password"]),
+                Username = basic["username"].IsSet ? ValueOf(basic["username"], isSecret: true) : "",
+                Password = basic["password"].IsSet ? SecretOf(basic["password"]) : null,
             } : null,
             Authorization = owner["authorization"] is { IsSet: true } any ? any.Checked(new AuthorizationOptions
             {
@@ -40,7 +41,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
             }) : null,
             OAuth2 = owner["oauth2"] is { IsSet: true } oauth2 ? OAuth2Of(oauth2) : null,
             Tls = owner["tlsConfig"] is { IsSet: true } tls ? TlsOf(tls) : null,
-            Proxy = proxy.Checked(new ProxyOptions { Url = proxy.Text }),
+            Proxy = ReadProxy(proxy),
             FollowRedirects = owner["followRedirects"].Flag ?? true,
             EnableHttp2 = owner["enableHttp2"].Flag ?? owner["enableHTTP2"].Flag ?? true,
         });
@@ -53,7 +54,28 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         TokenUrl = oauth2["tokenUrl"].Text,
         Scopes = oauth2["scopes"].Texts(),
         EndpointParameters = oauth2["endpointParams"].ToMap(value => value.Text),
+        Tls = oauth2["tlsConfig"] is { IsSet: true } tls ? TlsOf(tls) : null,
+        Proxy = ReadProxy(oauth2),
     });
+
+    /// <summary>The schema allows settings for a proxy that is not used. They have no effect.</summary>
+    private ProxyOptions ReadProxy(SpecField owner)
+    {
+        var url = owner["proxyUrl"];
+        var hasUrl = url.Text.Length > 0;
+        if (!hasUrl && owner["proxyFromEnvironment"].Flag != true) return new ProxyOptions();
+        var headers = owner["proxyConnectHeader"]
+            .ToMap<IReadOnlyList<Secret>>(values => [.. values.Items().Select(SecretOf)]);
+        if (headers.Keys.Any(name => name.AsSpan().ContainsAnyExceptInRange('!', '~')))
+            throw owner["proxyConnectHeader"].Wrong("a header name must be printable ASCII without spaces");
+        return url.Checked(new ProxyOptions
+        {
+            Url = url.Text,
+            NoProxy = hasUrl ? owner["noProxy"].Text : "",
+            FromEnvironment = !hasUrl,
+            ConnectHeaders = headers,
+        });
+    }
 
     private TlsOptions TlsOf(SpecField tls) => tls.Checked(new TlsOptions
     {
@@ -65,7 +87,19 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         KeyPem = tls["keySecret"].IsSet ? SecretOf(tls["keySecret"]) : null,
         ServerName = tls["serverName"].Text,
         InsecureSkipVerify = tls["insecureSkipVerify"].Flag ?? false,
+        VersionMin = ReadVersion(tls["minVersion"]),
+        VersionMax = ReadVersion(tls["maxVersion"]),
     });
+
+    private static TlsVersion ReadVersion(SpecField version) => version.Text switch
+    {
+        "" => TlsVersion.Default,
+        "TLS10" => TlsVersion.Tls10,
+        "TLS11" => TlsVersion.Tls11,
+        "TLS12" => TlsVersion.Tls12,
+        "TLS13" => TlsVersion.Tls13,
+        _ => throw version.Wrong("it must be TLS10, TLS11, TLS12 or TLS13"),
+    };
 
     /// <param name="instead">The field that takes a Secret.</param>
     private string FileOf(SpecField file, string instead)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Node.Metrics.Scraping;
@@ -47,11 +48,11 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
             ScrapeInterval = every,
             ScrapeTimeout = timeout > WaitAttribute.Max ? WaitAttribute.Max : timeout,
             Scheme = scheme,
-            Parameters = owner["params"].ToMap(values => values.Texts()),
+            Parameters = ReadParameters(owner["params"]),
             HonorLabels = owner["honorLabels"].Flag ?? false,
             HonorTimestamps = owner["honorTimestamps"].Flag ?? true,
             EnableCompression = owner["enableCompression"].Flag ?? true,
-            Http = Credentials.Read(owner, server["proxyUrl"]),
+            Http = Credentials.Read(owner, server),
             ScrapeProtocols = Spec["scrapeProtocols"].Items() is { Count: > 0 } wanted
                 ? [.. wanted.Select(ProtocolOf).Distinct()] : usual.ScrapeProtocols,
             BodySizeLimit = Spec["bodySizeLimit"].Size,
@@ -94,6 +95,15 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
             new RelabelRules(
                 [.. options.Rules.Select(Rule.WithDefaults), Rule.Copy("job", "__tmp_prometheus_job_name"), .. rules]),
             Rule.Read(owner["metricRelabelings"]) is { Count: > 0 } ofSeries ? new RelabelRules(ofSeries) : null);
+
+    /// <summary>A Probe has a list of names with values, where the other kinds have a map.</summary>
+    private static Dictionary<string, IReadOnlyList<string>> ReadParameters(SpecField given)
+    {
+        if (given.Value.ValueKind != JsonValueKind.Array) return given.ToMap(values => values.Texts());
+        var parameters = new Dictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal);
+        foreach (var one in given.Items()) parameters[one["name"].RequiredText()] = one["values"].Texts();
+        return parameters;
+    }
 
     private static string NamespaceOf(SpecField name) =>
         MonitorKind.IsNamespace(name.Text) ? name.Text : throw name.Wrong("it is no name of a namespace");

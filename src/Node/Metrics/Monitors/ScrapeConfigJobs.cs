@@ -51,7 +51,7 @@ internal static class ScrapeConfigJobs
             Url = server["url"].RequiredText(),
             RefreshInterval = TimeSpan.FromTicks(
                 Math.Clamp(period.Ticks, JobPlan.IntervalMin.Ticks, WaitAttribute.Max.Ticks)),
-            Http = reader.Credentials.Read(server, server["proxyUrl"]),
+            Http = reader.Credentials.Read(server, server),
         });
     }
 }

@@ -28,7 +28,7 @@ internal readonly record struct SpecField(JsonElement Value, string Path)
 
     /// <summary>Null where it is absent or zero.</summary>
     public TimeSpan? Duration => Text.Length == 0 ? null
-        : !GoDuration.TryParse(Text, out var time, out var problem) ? throw Wrong(problem)
+        : !GoDuration.TryParse(PrometheusDuration.ToGo(Text), out var time, out var problem) ? throw Wrong(problem)
         : time < TimeSpan.Zero ? throw Wrong("it must not be negative")
         : time == TimeSpan.Zero ? null : time;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Expressions.Time;
@@ -7,13 +6,8 @@ using Weir.Routing.Expressions.Time;
 namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>Reads texts of a YAML file as its fields mean them.</summary>
-internal static partial class ScalarReader
+internal static class ScalarReader
 {
-    // Of years and weeks, as Prometheus counts them.
-    private const long HoursOfYear = 365 * 24;
-    private const long HoursOfWeek = 7 * 24;
-    private const long HoursOfDay = 24;
-
     // 21 octal digits are 63 bits.
     private const int OctalDigitsMax = 22;
 
@@ -116,23 +110,8 @@ internal static partial class ScalarReader
         var written = text == "0" ? "0s" : text;
         if (Integer(text) is > 0 and var count)
             written = IsBareDuration(kind, text) ? $"{count}s" : $"{count}ns";
-        if (kind == FieldKind.LongDuration) written = WithoutDays(written);
+        if (kind == FieldKind.LongDuration) written = PrometheusDuration.ToGo(written);
         (expression, canonical) = (Literal.Text(written), written);
         if (GoDuration.TryParse(written, out var value, out problem)) canonical = GoDuration.Format(value);
     }
-
-    private static string WithoutDays(string text)
-    {
-        if (text.AsSpan().IndexOfAny('d', 'w', 'y') < 0) return text;
-        var match = DaysPattern().Match(text);
-        if (!match.Success) return text;
-        long Part(int group) => long.TryParse(match.Groups[group].Value, NumberStyles.None,
-            CultureInfo.InvariantCulture, out var value) ? Math.Min(value, int.MaxValue) : 0;
-        var hours = Part(1) * HoursOfYear + Part(2) * HoursOfWeek + Part(3) * HoursOfDay + Part(4);
-        return hours.ToString(CultureInfo.InvariantCulture) + "h" + match.Groups[5].Value;
-    }
-
-    [GeneratedRegex("^(?:([0-9]+)y)?(?:([0-9]+)w)?(?:([0-9]+)d)?(?:([0-9]+)h)?"
-        + "((?:[0-9]+m)?(?:[0-9]+s)?(?:[0-9]+ms)?)$", RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)]
-    private static partial Regex DaysPattern();
 }

@@ -81,7 +81,8 @@ public sealed record ScrapeTarget(
         IReadOnlyDictionary<string, string> labels, string name, TimeSpan other, ref string problem)
     {
         if (labels.GetValueOrDefault(name) is not { Length: > 0 } text) return other;
-        if (GoDuration.TryParse(text, out var time, out _) && time > TimeSpan.Zero) return time;
+        if (GoDuration.TryParse(PrometheusDuration.ToGo(text), out var time, out _) && time > TimeSpan.Zero)
+            return time;
         if (problem.Length == 0) problem = $"{name} is \"{text}\", not a duration such as \"15s\"";
         return other;
     }

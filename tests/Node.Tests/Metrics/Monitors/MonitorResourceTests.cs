@@ -51,6 +51,16 @@ public sealed class MonitorResourceTests
     [InlineData("", "'path':'/moved','followRedirects':false", "it answered 302")]
     [InlineData("", "'proxyUrl':'http://127.0.0.1:PORT','relabelings':[{'targetLabel':'__address__',"
         + "'replacement':'localhost:1'}]", "Host: localhost:1")]
+    [InlineData("", "'proxyUrl':'http://127.0.0.1:1','noProxy':'127.0.0.1'", OfService)]
+    [InlineData("", "'noProxy':'unused.invalid'", OfService)]
+    [InlineData("", "'proxyUrl':'http://127.0.0.1:1','proxyConnectHeader':{'A':[{'name':'s','key':'x'}]}",
+        "proxyConnectHeader.A[0]: ")]
+    [InlineData("", "'proxyUrl':'http://127.0.0.1:1','proxyConnectHeader':{'a b':[]}", "a header name must be")]
+    [InlineData("", "'tlsConfig':{'minVersion':'SSL3'}", "minVersion: it must be TLS10")]
+    [InlineData("", "'basicAuth':{'username':" + Word + "}", "Basic d29yZDo=")]
+    [InlineData("", "'interval':'1d','relabelings':[{'sourceLabels':['__scrape_interval__'],"
+        + "'targetLabel':'__param_every'}]", "?every=24h")]
+    [InlineData("", "'interval':'1y2w','path':'/rare'", "PORT/rare")]
     [InlineData("", "'bearerTokenSecret':" + Word, "Authorization: Bearer word")]
     [InlineData("", "'bearerTokenSecret':{'key':''},'tlsConfig':{'ca':{},'cert':{}}", OfService)]
     [InlineData("", "'authorization':{'type':'Key','credentials':" + Word + "}", "Authorization: Key word")]
@@ -95,6 +105,8 @@ public sealed class MonitorResourceTests
         + "'targets':{'ingress':{}}", "https://127.0.0.1:PORT/p?")]
     [InlineData(MonitorRig.Probes, Prober + ",'targets':{'ingress':{'relabelingConfigs':"
         + "[{'sourceLabels':['__tmp_ingress_address'],'targetLabel':'x'}]}}", "x='pay.invalid'")]
+    [InlineData(MonitorRig.Probes, Prober + ",'module':'tcp','targets':{'staticConfig':{'static':['x.invalid']}},"
+        + "'params':[{'name':'a','values':['1','2']},{'name':'module','values':['dns']}]", "?a=1&a=2&module=tcp&")]
     [InlineData(MonitorRig.Configs, Listed + ",'metricsPath':'/other'", "GET /other")]
     [InlineData(MonitorRig.Configs, Listed + ",'scrapeInterval':'30ms'", "interval='30ms'")]
     [InlineData(MonitorRig.Configs, Listed + ",'enableCompression':false", "Accept-Encoding: identity")]
