@@ -45,6 +45,9 @@ internal sealed record FieldShape(
         _ => WireType.Bytes,
     };
 
+    /// <summary>For an enum: the names of its values, indexed by number. JSON may have either.</summary>
+    public string[] EnumNames { get; init; } = [];
+
     /// <summary>Repeated numbers may stand in one field.</summary>
     public bool CanBePacked => IsRepeated && WireType != WireType.Bytes;
 }

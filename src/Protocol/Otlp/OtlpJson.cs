@@ -7,8 +7,8 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Protocol.Otlp;
 
 /// <summary>Turns an export request in JSON into protobuf, so that all behind it knows one form only.</summary>
-/// <remarks>64-bit numbers may be strings, ids are hexadecimal, enums are numbers. Unknown members are skipped. Reused
-/// by one owner: it keeps its buffers.</remarks>
+/// <remarks>64-bit numbers may be strings, ids are hexadecimal, enums are numbers or names. Unknown members are
+/// skipped. Reused by one owner: it keeps its buffers.</remarks>
 public sealed class OtlpJson
 {
     // A value within a value takes up to four levels: two objects, an array and an object.
@@ -136,6 +136,12 @@ public sealed class OtlpJson
             var isNumber = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value);
             if (isNumber) buffer.Double(field.Number, value);
             return isNumber;
+        }
+
+        if (Array.IndexOf(field.EnumNames, text) is >= 0 and var named)
+        {
+            buffer.Number(field.Number, (ulong)named);
+            return true;
         }
 
         // What is above the largest signed number is a fixed one without a sign.

@@ -54,7 +54,7 @@ internal static class OtlpShapes
             One(3, "schemaUrl", Text))));
 
     private static MessageShape LogRecord() => new MessageShape { TimeField = 1, OtherTimeField = 11 }.With(
-        One(1, "timeUnixNano", Fixed64), One(2, "severityNumber", Number), One(3, "severityText", Text),
+        One(1, "timeUnixNano", Fixed64), OtlpEnums.Severity, One(3, "severityText", Text),
         One(5, "body", AnyValue), Many(6, "attributes", KeyValue), One(7, "droppedAttributesCount", Number),
         One(8, "flags", Fixed32), One(9, "traceId", Id), One(10, "spanId", Id),
         One(11, "observedTimeUnixNano", Fixed64), One(12, "eventName", Text));
@@ -69,11 +69,11 @@ internal static class OtlpShapes
             One(5, "droppedAttributesCount", Number), One(6, "flags", Fixed32));
         return new MessageShape { TimeField = 8, OtherTimeField = 7 }.With(
             One(1, "traceId", Id), One(2, "spanId", Id), One(3, "traceState", Text), One(4, "parentSpanId", Id),
-            One(5, "name", Text), One(6, "kind", Number), One(7, "startTimeUnixNano", Fixed64),
+            One(5, "name", Text), OtlpEnums.Kind, One(7, "startTimeUnixNano", Fixed64),
             One(8, "endTimeUnixNano", Fixed64), Many(9, "attributes", KeyValue),
             One(10, "droppedAttributesCount", Number), Many(11, "events", happened),
             One(12, "droppedEventsCount", Number), Many(13, "links", link), One(14, "droppedLinksCount", Number),
-            One(15, "status", new MessageShape().With(One(2, "message", Text), One(3, "code", Number))),
+            One(15, "status", new MessageShape().With(One(2, "message", Text), OtlpEnums.StatusCode)),
             One(16, "flags", Fixed32));
     }
 
@@ -83,7 +83,7 @@ internal static class OtlpShapes
             One(2, "startTimeUnixNano", Fixed64), One(3, "timeUnixNano", Fixed64),
             One(4, "asDouble", FieldContent.Double), Many(5, "exemplars", Exemplar), One(6, "asInt", SignedFixed64),
             Many(7, "attributes", KeyValue), One(8, "flags", Number));
-        var temporality = One(2, "aggregationTemporality", Number);
+        var temporality = OtlpEnums.Temporality;
         return new MessageShape().With(
             One(1, "name", Text), One(2, "description", Text), One(3, "unit", Text),
             One(5, "gauge", new MessageShape().With(Many(1, "dataPoints", number))),

@@ -94,6 +94,22 @@ public sealed class OtlpJsonTests
         Assert.StartsWith(fault, found, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(OtlpSignal.Traces, "'spans':[{'kind':?}]", "SPAN_KIND_CLIENT", "3")]
+    [InlineData(OtlpSignal.Traces, "'spans':[{'status':{'code':?}}]", "STATUS_CODE_ERROR", "2")]
+    [InlineData(OtlpSignal.Logs, "'logRecords':[{'severityNumber':?}]", "SEVERITY_NUMBER_WARN2", "14")]
+    [InlineData(OtlpSignal.Metrics, "'metrics':[{'sum':{'aggregationTemporality':?}}]",
+        "AGGREGATION_TEMPORALITY_CUMULATIVE", "2")]
+    public void An_enum_name_stands_for_its_number(OtlpSignal signal, string items, string name, string number)
+    {
+        var kind = signal == OtlpSignal.Traces ? "Spans" : signal.ToString();
+        byte[] With(string value) => Convert(signal, $"{{'resource{kind}':[{{'scope{kind}':[{{{items}}}]}}]}}"
+            .Replace("?", value, StringComparison.Ordinal).Replace('\'', '"'));
+
+        Assert.Equal(With(number), With($"'{name}'"));
+        Assert.NotEqual(With("1"), With($"'{name}'"));
+    }
+
     [Fact]
     public void What_is_taken_is_a_valid_request()
     {

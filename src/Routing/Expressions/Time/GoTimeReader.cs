@@ -10,6 +10,10 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
 
     public readonly GoTimeFields Fields => _fields;
 
+    /// <summary>Reads as strptime does: leading zeros are optional, and so are the colon and minutes of <c>%z</c>.
+    /// </summary>
+    public bool IsStrptime { get; init; }
+
     /// <summary>How far it came.</summary>
     public int At { get; private set; }
 
@@ -57,7 +61,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
             case GoTimeElement.WeekdayShort: return TryReadName(GoTimeNames.Weekdays, 3, out _);
             case GoTimeElement.WeekdayLong: return TryReadName(GoTimeNames.Weekdays, int.MaxValue, out _);
             case GoTimeElement.Day or GoTimeElement.DaySpaced or GoTimeElement.DayPadded:
-                if (element == GoTimeElement.DaySpaced && Rest.StartsWith(" "u8)) At++;
+                if ((element == GoTimeElement.DaySpaced || IsStrptime) && Rest.StartsWith(" "u8)) At++;
                 return TryReadNumber(element == GoTimeElement.DayPadded, 99, out _fields.Day);
             case GoTimeElement.YearDaySpaced or GoTimeElement.YearDayPadded:
                 for (var i = 0; i < 2 && element == GoTimeElement.YearDaySpaced && Rest.StartsWith(" "u8); i++) At++;
@@ -122,7 +126,7 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
 
     /// <summary>One or two digits.</summary>
     private bool TryReadNumber(bool isPadded, int most, out int value) =>
-        (isPadded ? TryReadDigits(2, out value) : TryReadUpTo(2, out value)) && value <= most;
+        (isPadded && !IsStrptime ? TryReadDigits(2, out value) : TryReadUpTo(2, out value)) && value <= most;
 
     private bool TryReadName(string[] names, int lengthMax, out int number)
     {
@@ -184,6 +188,12 @@ internal ref struct GoTimeReader(ReadOnlySpan<byte> text)
         if (At >= _text.Length || _text[At] is not ((byte)'+' or (byte)'-')) return false;
         var sign = _text[At++] == '-' ? -1 : 1;
         if (!TryReadDigits(2, out var hours) || hours > 24) return false;
+        if (IsStrptime && element == GoTimeElement.ZOffset)
+        {
+            hasColon = Rest.StartsWith(":"u8) && IsDigitAt(At + 1);
+            if (!hasColon && !IsDigitAt(At)) form = 0;
+        }
+
         var minutes = 0;
         var seconds = 0;
         if (form >= 1 && !TryReadOffsetPart(hasColon, out minutes)) return false;

@@ -28,6 +28,8 @@ internal sealed class OttlTimeFormat
         _isUtc = isUtc;
     }
 
+    private bool IsStrptime { get; init; }
+
     /// <returns>A format, or a fault.</returns>
     public static object Compile(string format)
     {
@@ -40,7 +42,7 @@ internal sealed class OttlTimeFormat
             else return new OttlFault($"%{format[at]} means nothing in the format of a time");
         }
 
-        return new OttlTimeFormat(layout.ToString(), isUtc: format.EndsWith('Z'));
+        return new OttlTimeFormat(layout.ToString(), isUtc: format.EndsWith('Z')) { IsStrptime = true };
     }
 
     /// <summary>Of a layout as Go writes it.</summary>
@@ -58,7 +60,10 @@ internal sealed class OttlTimeFormat
     /// <returns>A time, or a fault.</returns>
     public object Parse(string text, TimeProvider clock, object? location, OttlLocale? locale)
     {
-        var reader = new GoTimeReader(Encoding.UTF8.GetBytes(locale?.ToEnglish(text, _parts) ?? text));
+        var reader = new GoTimeReader(Encoding.UTF8.GetBytes(locale?.ToEnglish(text, _parts) ?? text))
+        {
+            IsStrptime = IsStrptime,
+        };
         if (text.Length == 0 || !reader.TryRead(_parts, _texts, out _))
             return new OttlFault("the time is not as its format says");
         var fields = reader.Fields;
