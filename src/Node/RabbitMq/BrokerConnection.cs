@@ -1,3 +1,4 @@
+using System.Net;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
 using Weir.Node.Platform.Http.Clients;
@@ -122,8 +123,27 @@ internal sealed class BrokerConnection(
         };
         if (isOwnUser || options.Username.Length > 0)
             (factory.UserName, factory.Password) = (isOwnUser ? address.Username : options.Username, password);
-        AmqpTcpEndpoint[] endpoints = [new(address.Host, address.Port, TlsOf(address), MessageBytesMax)];
+        var host = await ChooseHostAsync(address, cancel);
+        AmqpTcpEndpoint[] endpoints = [new(host, address.Port, TlsOf(address), MessageBytesMax)];
         return await factory.CreateConnectionAsync(endpoints, $"weir {options.DisplayName} {purpose}", cancel);
+    }
+
+    /// <summary>The client library opens its own socket, so it is given the address that wins a race.</summary>
+    private async Task<string> ChooseHostAsync(BrokerAddress address, CancellationToken cancel)
+    {
+        using var timeout = new CancellationTokenSource(ConnectTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
+        try
+        {
+            var addresses = await AddressRace.ResolveAsync(address.Host, either.Token);
+            if (addresses.Length == 1) return address.Host;
+            using var socket = await AddressRace.ConnectAsync(addresses, address.Port, either.Token);
+            return ((IPEndPoint)socket.RemoteEndPoint!).Address.ToString();
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return address.Host; // the library tries again, and reports the failure
+        }
     }
 
     private SslOption TlsOf(BrokerAddress address)

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Enrolment;
@@ -28,6 +29,7 @@ internal sealed class WriterChannel : IDisposable
         Http = new HttpClient(new SocketsHttpHandler
         {
             UseProxy = false, ConnectTimeout = ConnectWithin, EnableMultipleHttp2Connections = true,
+            ConnectCallback = Dialer.DialAsync,
             KeepAlivePingDelay = PingAfter, KeepAlivePingTimeout = PongWithin,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = new SslClientAuthenticationOptions

@@ -21,7 +21,7 @@ internal static class HealthCommand
             try
             {
                 var url = AdminAddress.Url(given, "/-/ready");
-                using var client = new HttpClient { Timeout = Patience };
+                using var client = new HttpClient(Dialer.CreateHandler()) { Timeout = Patience };
                 using var answer = await client.GetAsync(url, cancel);
                 parsed.InvocationConfiguration.Output.WriteLine(
                     (await answer.Content.ReadAsStringAsync(cancel)).TrimEnd());

@@ -218,7 +218,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             var asked = parsed.GetValue(address)!;
             try
             {
-                using var http = new HttpClient { BaseAddress = AdminAddress.Url(asked, "/") };
+                using var http = new HttpClient(Dialer.CreateHandler()) { BaseAddress = AdminAddress.Url(asked, "/") };
                 if (ReadToken(parsed.GetValue(_token)) is { } token)
                     http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
                 var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)

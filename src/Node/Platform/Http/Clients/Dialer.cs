@@ -95,19 +95,18 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         return Encoding.UTF8.GetBytes(text.Append("\r\n").ToString());
     }
 
+    /// <summary>The <see cref="SocketsHttpHandler.ConnectCallback"/> of clients without HTTP options.</summary>
+    public static ValueTask<Stream> DialAsync(SocketsHttpConnectionContext context, CancellationToken cancel) =>
+        new(DialAsync(context.DnsEndPoint, cancel));
+
+    /// <summary>The runtime's default handler, except that it races the addresses of a host.</summary>
+    public static SocketsHttpHandler CreateHandler() => new() { ConnectCallback = DialAsync };
+
     /// <summary>Opens a TCP connection with keep-alive.</summary>
     public static async Task<Stream> DialAsync(DnsEndPoint target, CancellationToken cancel)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(target, cancel);
-        }
-        finally
-        {
-            if (!socket.Connected) socket.Dispose();
-        }
-
+        var addresses = await AddressRace.ResolveAsync(target.Host, cancel);
+        var socket = await AddressRace.ConnectAsync(addresses, target.Port, cancel);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, QuietSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeIntervalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, ProbesMax);

@@ -1,0 +1,81 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Weir.Node.Platform.Http.Clients;
+
+/// <summary>Connects to whichever address of a host answers first (Happy Eyeballs, RFC 8305). The runtime tries them
+/// one after another, so an address that drops packets would use up the whole timeout.</summary>
+internal static class AddressRace
+{
+    /// <summary>The head start of each attempt, as section 5 recommends.</summary>
+    public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
+
+    public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancel) =>
+        IPAddress.TryParse(host, out var literal) ? [literal] : await Dns.GetHostAddressesAsync(host, cancel);
+
+    /// <exception cref="SocketException">Every address failed.</exception>
+    public static Task<Socket> ConnectAsync(IPAddress[] addresses, int port, CancellationToken cancel) =>
+        RunAsync(addresses, (address, lost) => OpenAsync(address, port, lost), TimeProvider.System, cancel);
+
+    /// <summary>Starts the next attempt after <see cref="AttemptDelay"/>, or as soon as one fails.</summary>
+    /// <returns>The first connection. All others are cancelled or closed.</returns>
+    public static async Task<T> RunAsync<T>(
+        IPAddress[] addresses, Func<IPAddress, CancellationToken, Task<T>> connect, TimeProvider time,
+        CancellationToken cancel)
+        where T : IDisposable
+    {
+        if (addresses is [var only]) return await connect(only, cancel);
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var waiting = new Queue<IPAddress>(AlternateFamilies(addresses));
+        List<Task<T>> running = [];
+        SocketException? failure = null;
+        try
+        {
+            while (waiting.Count + running.Count > 0)
+            {
+                if (waiting.TryDequeue(out var next)) running.Add(connect(next, race.Token));
+                var delay = Task.Delay(waiting.Count > 0 ? AttemptDelay : Timeout.InfiniteTimeSpan, time, race.Token);
+                var first = await Task.WhenAny(running.Append(delay));
+                cancel.ThrowIfCancellationRequested();
+                if (first is not Task<T> attempt) continue;
+                running.Remove(attempt);
+                if (attempt.Exception?.InnerException is not SocketException fault) return await attempt;
+                // A refusal tells more than the missing route of the other family.
+                if (failure?.SocketErrorCode != SocketError.ConnectionRefused) failure = fault;
+            }
+
+            throw failure ?? new SocketException((int)SocketError.HostNotFound);
+        }
+        finally
+        {
+            await race.CancelAsync();
+            foreach (var loser in running)
+            {
+                await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (loser.IsCompletedSuccessfully) (await loser).Dispose();
+            }
+        }
+    }
+
+    /// <summary>Keeps the resolver's order within each family, and begins with its first address.</summary>
+    private static IEnumerable<IPAddress> AlternateFamilies(IPAddress[] addresses) => addresses
+        .GroupBy(address => address.AddressFamily).SelectMany(family => family.Index())
+        .OrderBy(ranked => ranked.Index).Select(ranked => ranked.Item);
+
+    private static async Task<Socket> OpenAsync(IPAddress address, int port, CancellationToken cancel)
+    {
+        if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var isOpen = false;
+        try
+        {
+            await socket.ConnectAsync(address, port, cancel);
+            isOpen = true;
+            return socket;
+        }
+        finally
+        {
+            if (!isOpen) socket.Dispose();
+        }
+    }
+}
