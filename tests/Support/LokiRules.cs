@@ -37,6 +37,8 @@ public sealed class LokiRules(TimeProvider time)
     /// <summary>Entries that end a push with a 500 that says nothing of them.</summary>
     public Func<ReceivedEntry, bool> IsFatal { get; set; } = _ => false;
 
+    public string FatalText { get; init; } = "internal error";
+
     /// <summary>As a real ingester: the error of a stream is lost when another stream follows it.</summary>
     public bool TellsOfLastStreamOnly { get; init; }
 
@@ -57,7 +59,7 @@ public sealed class LokiRules(TimeProvider time)
             }
             else if (BlankNameOf(entry) is { } name)
                 return Answer(500, $"normalization for label name \"{name}\" resulted in invalid name \"_\"");
-            else if (IsFatal(entry)) return Answer(500, "internal error");
+            else if (IsFatal(entry)) return Answer(500, FatalText);
             else valid.Add(entry);
         }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -11,7 +12,7 @@ namespace Weir.Node.Destinations;
 internal sealed class LokiServer : IDisposable
 {
     /// <summary>Why a request was not sent whose tenant <see cref="IsTenant"/> refuses.</summary>
-    public const string NoTenant = "the tenant's id has characters that a header cannot carry";
+    public const string NoTenant = TenantIds.NotSendable;
 
     private const string TenantHeader = "X-Scope-OrgID";
 
@@ -38,7 +39,7 @@ internal sealed class LokiServer : IDisposable
     /// <summary>What has happened when <see cref="StartTimeout"/> has come to its end.</summary>
     public string TimedOut => $"no answer within {_options.Timeout.TotalSeconds} s";
 
-    public static bool IsTenant(string tenant) => !tenant.AsSpan().ContainsAnyExceptInRange(' ', '~');
+    public static bool IsTenant(string tenant) => TenantIds.IsSendable(tenant);
 
     /// <summary>Begins now; the caller's.</summary>
     public CancellationTokenSource StartTimeout() => new(_options.Timeout, _time);

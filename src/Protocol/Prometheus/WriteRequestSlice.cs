@@ -38,6 +38,22 @@ public static class WriteRequestSlice
     public static int Write(ReadOnlySpan<byte> request, ReadOnlySpan<bool> wanted, Span<byte> destination) =>
         Write(request, 0, wanted.Length, wanted, destination);
 
+    /// <summary>Copies the metric metadata of a request. It can be appended to a slice, which has none.</summary>
+    /// <returns>Bytes written.</returns>
+    public static int WriteMetadata(ReadOnlySpan<byte> request, Span<byte> destination)
+    {
+        const int MetadataField = 3;
+        var written = 0;
+        var fields = new FieldReader(request);
+        while (fields.TryRead())
+        {
+            if (fields.Field == MetadataField)
+                written += FieldWriter.Write(destination[written..], MetadataField, fields.Bytes);
+        }
+
+        return written;
+    }
+
     private static int Write(
         ReadOnlySpan<byte> request, int first, int count, ReadOnlySpan<bool> wanted, Span<byte> destination)
     {

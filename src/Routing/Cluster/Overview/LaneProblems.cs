@@ -1,5 +1,6 @@
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -27,7 +28,7 @@ internal sealed class LaneProblems : IProblemKind
         if (late.Count == 0)
         {
             var refused = lanes.Sum(lane => lane.RefusedLately);
-            return $"endpoints refused {Amount.Of(refused, "entry", "entries")} in the last 5 minutes";
+            return $"endpoints {DescribeRefusal(refused, lanes)}";
         }
 
         var oldest = TimeSpan.FromSeconds(late.Max(lane => lane.LagSeconds));
@@ -95,7 +96,7 @@ internal sealed class LaneProblems : IProblemKind
             "orphaned" => (ProblemLevel.Warning, "no endpoint of this name is configured any more", ""),
             _ when refused > 0 => (
                 ProblemLevel.Error,
-                $"it refused {Amount.Of(refused, "entry", "entries")} in the last 5 minutes: {lane.LastError}",
+                $"it {DescribeRefusal(refused, [lane])}: {lane.LastError}",
                 RemedyOfRefusal(lane)),
             "throttled" => (ProblemLevel.Warning, $"it limits the rate: {lane.LastError}", LaneRemedy.Of(lane)),
             _ => (
@@ -110,9 +111,19 @@ internal sealed class LaneProblems : IProblemKind
         || lane.LastError.StartsWith("no writer", StringComparison.Ordinal)
         || lane.LastError.StartsWith("the writer", StringComparison.Ordinal);
 
+    private static string DescribeRefusal(long entries, List<LaneView> lanes)
+    {
+        var isPart = lanes.Exists(one => one.LastError.Contains(LaneRefusals.PartlyStored, StringComparison.Ordinal));
+        return $"refused {(isPart ? "some of " : "")}{Amount.Of(entries, "entry", "entries")} in the last 5 minutes";
+    }
+
     private static string RemedyOfRefusal(LaneView lane)
     {
         var text = lane.LastError;
+        if (text.Contains(TenantIds.NotSendable, StringComparison.Ordinal) || AnswerText.IsInvalidTenant(text))
+            return "change the tenant id where it is set, such as in stage.tenant: use ASCII letters, digits, - and _";
+        if (text.Contains("series limit", StringComparison.Ordinal))
+            return "raise the tenant's series limit at the endpoint, or drop series with write_relabel_config";
         if (text.Contains("260", StringComparison.Ordinal) || LaneRemedy.IsLabelExplosion(text))
             return $"{LaneRemedy.Of(lane)}; then `weir deadletters resend --all`";
         if (text.Contains("timestamp too new", StringComparison.Ordinal))

@@ -34,6 +34,9 @@ internal static class LaneRemedy
         {
             > 0 when text.EndsWith(Reconciliation.Asked, StringComparison.Ordinal) =>
                 "Weir soon sends it again without asking; the block reconcile of loki.write says whom it asks",
+            _ when text.Contains(TenantIds.NotSendable, StringComparison.Ordinal) || AnswerText.IsInvalidTenant(text) =>
+                "correct the endpoint's tenant id, then `weir reload`",
+            400 when AnswerText.IsWrongPath(text) => "correct the path in the endpoint's url, then `weir reload`",
             401 or 403 when lane.Tenant.Length > 0 =>
                 "check user, password or token of the endpoint, and whether they may write for this tenant; then "
                 + "`weir reload`",

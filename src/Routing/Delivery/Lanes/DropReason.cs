@@ -32,7 +32,7 @@ public static class DropReason
     /// <summary>No endpoint takes such a tenant, and no message between nodes holds its name.</summary>
     public const string TenantTooLong = "tenant_too_long";
 
-    /// <summary>The value that an exporter passes on is no tenant, or one too many. The sender was told.</summary>
+    /// <summary>The tenant id cannot be sent, is invalid for the endpoint, or exceeds the limit of tenants.</summary>
     internal const string TenantRefused = "tenant_refused";
 
     /// <summary>The lane's parked queues are full.</summary>
@@ -64,7 +64,7 @@ public static class DropReason
     /// <summary>The tenant has as many streams as the endpoint allows, and these entries are of new ones.</summary>
     public const string StreamLimitReached = "stream_limit_reached";
 
-    /// <summary>The endpoint answers 500 to these entries again and again, while it takes others.</summary>
+    /// <summary>The endpoint answers 500 to these entries again and again, while it accepts their stream.</summary>
     public const string ServerError = "server_error";
 
     /// <summary>The fragment is larger than the broker lets a message be.</summary>

@@ -9,6 +9,9 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>What an endpoint refused of a lane for good: in all, and lately. Any thread.</summary>
 internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 {
+    /// <summary>Marks a refusal whose count includes samples that the endpoint has stored.</summary>
+    public const string PartlyStored = "are partly stored, and all of them become dead letters";
+
     private static readonly TimeSpan BucketTime = TimeSpan.FromMinutes(1);
 
     private static readonly int Buckets = (int)(LaneStatus.Lately / BucketTime);
@@ -30,7 +33,9 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             _lately[_bucket % Buckets] += entries;
             var answer = status > 0 ? string.Create(CultureInfo.InvariantCulture, $"status {status}: ") : "";
             var said = detail.AsSpan().Trim().IsEmpty ? reason : detail.Trim();
-            _last = $"{FragmentKinds.ContentOf(lane.Destination)} become dead letters ({answer}{said})";
+            var areSamples = FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite;
+            var fate = areSamples && reason == DropReason.PartlyStored ? PartlyStored : "become dead letters";
+            _last = $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer}{said})";
         }
     }
 

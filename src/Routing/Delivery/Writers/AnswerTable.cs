@@ -60,6 +60,9 @@ internal static class AnswerTable
         if (answer.Status is 400 or >= 500 && AnswerText.IsTooLarge(answer.Detail))
             return new Decision(Verdict.TooLarge, DropReason.IngesterError);
         if (IsBadName(answer)) return new Decision(Verdict.Tainted, DropReason.IngesterError);
+        if (answer.Status >= 500 && AnswerText.IsOutage(answer.Detail)) return new Decision(Verdict.Failed);
+        if (answer.Status == 400 && AnswerText.IsWrongPath(answer.Detail)) return new Decision(Verdict.Misconfigured);
+        if (answer.Status >= 400 && AnswerText.IsInvalidTenant(answer.Detail)) return TenantIds.Invalid;
         if (kind == FragmentKind.RemoteWrite) return RemoteWriteAnswers.Decide(answer, retryOnRateLimit);
         if (kind != FragmentKind.LokiPush) return OtlpAnswers.Decide(answer);
         return answer.Status switch
@@ -87,6 +90,11 @@ internal static class AnswerTable
         _ when answer.Status == TooManyRequests => AnswerText.IsStreamRate(answer.Detail),
         _ => answer.Status is 408 or >= 500 && !IsBadName(answer),
     };
+
+    /// <summary>Whether a single line may cause a failure. 502, 503 and 504 are about the network or the load. Samples
+    /// are always retried in order, because a later sample would make them out of order for good.</summary>
+    public static bool MayBeCausedByLine(FragmentKind kind, in PushAnswer answer) => kind == FragmentKind.LokiPush
+        && answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail);
 
     private static bool IsBadName(in PushAnswer answer) => answer.Status >= 500 && AnswerText.IsBadName(answer.Detail);
 }

@@ -11,6 +11,22 @@ internal static class AnswerText
     // Loki ends the whole push at the first name of metadata that it cannot make a label name of.
     private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];
 
+    // The hash ring of Loki, Mimir and Tempo fails only the streams whose ingesters are down.
+    private static readonly string[] OutageWords =
+        ["live replicas required", "healthy replica required", "unhealthy instances", "empty ring"];
+
+    // VictoriaMetrics, VictoriaLogs and their proxy vmauth answer 400 where other servers answer 404.
+    private static readonly string[] PathWords = ["unsupported path requested", "missing route for"];
+
+    private static readonly string[] TenantWords =
+        ["' contains unsupported character", "tenant ID is too long", "tenant ID is '.'", "multiple org IDs present"];
+
+    public static bool IsOutage(string text) => HasAny(text, OutageWords);
+
+    public static bool IsWrongPath(string text) => HasAny(text, PathWords) && !QuotesLabels(text);
+
+    public static bool IsInvalidTenant(string text) => HasAny(text, TenantWords) && !QuotesLabels(text);
+
     public static bool IsTooLarge(string text) => HasAny(text, SizeWords);
 
     public static bool IsBadName(string text) => HasAny(text, NameWords);
@@ -29,6 +45,9 @@ internal static class AnswerText
 
     public static bool HasAny(string text, string[] words) =>
         Array.Exists(words, word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Such an answer is about the data, and a label value can contain any words.</summary>
+    private static bool QuotesLabels(string text) => text.Contains("=\"", StringComparison.Ordinal);
 
     /// <summary>Reads <c>200</c>, <c>'200'</c> or <c>1.5MB</c>.</summary>
     private static double? BytesAfter(string text, string word)

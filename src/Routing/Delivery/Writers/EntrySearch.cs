@@ -16,14 +16,12 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
 
     protected RefusalMemory Memory => memory;
 
-    /// <summary>Whether the endpoint takes an entry after a newer one of its stream.</summary>
-    protected virtual bool TakesAnyOrder => true;
-
     /// <summary>Settles every entry of the push, which was answered with <paramref name="settled"/>.</summary>
     public virtual ValueTask RunAsync(Settlement settled, CancellationToken cancel) =>
         ResolveAsync(entries.All, settled, cancel);
 
-    private async ValueTask ResolveAsync(int[] part, Settlement settled, CancellationToken cancel)
+    /// <summary>Settles every entry of a part that was answered with <paramref name="settled"/>.</summary>
+    public async ValueTask ResolveAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         part = settled.Rest ?? part;
         if (part.Length == 0) return;
@@ -39,9 +37,6 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
                 return;
             case Verdict.TooLarge or Verdict.Refused:
                 entries.Refuse(part, settled);
-                return;
-            case Verdict.Stuck:
-                await SetAsideAsync(part, settled, cancel);
                 return;
             default:
                 await SearchAsync(part, settled, cancel);
@@ -75,7 +70,7 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
     }
 
     /// <summary>Sends entries to hear the answer, and settles nothing.</summary>
-    protected ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
+    protected virtual ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
         PushAsync(part, isInDoubt: false, Patience.Endless, cancel);
 
     /// <summary>Finds the streams that the endpoint takes, and refuses the others. It sends only the newest entry of
@@ -91,7 +86,7 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
         if (answer.Verdict == Verdict.Accepted) return;
         var (named, others) = SeparateNamed(part, answer);
         if (streams.Length == 1 || others.Length == 0) refuse(part, answer);
-        else if (named.Length > 0 && TrySeparateRefused(part) is null && memory.TryStep())
+        else if (named.Length > 0 && TrySeparateRefused(part) is null && TryStep())
         {
             refuse(named, answer);
             await ProveAsync(others, refuse, giveUp, cancel);
@@ -101,22 +96,25 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
         else giveUp(part, answer);
     }
 
+    /// <returns>False when the search has used up its budget.</returns>
+    protected virtual bool TryStep() => memory.TryStep();
+
     /// <summary>Cuts a part in two: streams that were refused lately apart from the others, or else halves.</summary>
     /// <returns>Null when it cannot be cut, or the lane has no steps left.</returns>
-    protected int[][]? TrySplit(int[] part, bool byStreamOnly)
+    public int[][]? TrySplit(int[] part, bool byStreamOnly)
     {
         if (TrySeparateRefused(part) is { } apart) return apart;
         var streams = entries.ByStream(part);
-        if ((byStreamOnly ? streams.Length : part.Length) < 2 || !memory.TryStep()) return null;
+        if ((byStreamOnly ? streams.Length : part.Length) < 2 || !TryStep()) return null;
         return streams.Length == 1 ? Halve(part) : [.. Halve(streams).Select(Join)];
     }
 
-    protected static int[] Join(IEnumerable<int[]> parts) => [.. parts.SelectMany(part => part).Order()];
+    public static int[] Join(IEnumerable<int[]> parts) => [.. parts.SelectMany(part => part).Order()];
 
     protected static T[][] Halve<T>(T[] all) => [all[..(all.Length / 2)], all[(all.Length / 2)..]];
 
     /// <summary>The first, the middle and the last.</summary>
-    protected static IEnumerable<T> Spread<T>(T[] all) =>
+    public static IEnumerable<T> Spread<T>(T[] all) =>
         new[] { 0, all.Length / 2, all.Length - 1 }.Distinct().Select(place => all[place]);
 
     private int[][]? TrySeparateRefused(int[] part) =>
@@ -125,69 +123,4 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
 
     private ValueTask<Settlement> PushAsync(int[] part, bool isInDoubt, Patience patience, CancellationToken cancel) =>
         sender.SettleAsync(entries.Slice(part) with { IsInDoubt = isInDoubt }, patience, cancel);
-
-    /// <summary>A part gets the same 500 again and again. While the endpoint takes none of its entries, that is an
-    /// outage and all wait. Once it takes any entry, those that still fail make way.</summary>
-    private async ValueTask SetAsideAsync(int[] part, Settlement stuck, CancellationToken cancel)
-    {
-        while (!memory.IsCausedByEntries(stuck.Detail))
-        {
-            if (await FindTakenAsync(part, cancel) is { } taken)
-            {
-                part = [.. part.Except([taken])];
-                break;
-            }
-
-            if (await sender.TakesOthersAsync(cancel)) break;
-            stuck = await PushAsync(part, true, Patience.Usual with { Failures = stuck.Failures }, cancel);
-            if (stuck.Verdict != Verdict.Stuck)
-            {
-                await ResolveAsync(part, stuck, cancel);
-                return;
-            }
-
-            part = stuck.Rest ?? part;
-        }
-
-        var failing = await FindFailingAsync(part, cancel);
-        if (failing.Length == 0) return;
-        var last = await PushAsync(failing, isInDoubt: true, Patience.Short, cancel);
-        if (last.Verdict != Verdict.Stuck || last.Detail != stuck.Detail) await ResolveAsync(failing, last, cancel);
-        else
-        {
-            if (!memory.IsCausedByEntries(last.Detail)) memory.NoteCausedByEntries(last.Detail);
-            Refuse(last.Rest ?? failing, last);
-        }
-    }
-
-    /// <summary>Sends a few entries alone.</summary>
-    /// <returns>The first that the endpoint takes.</returns>
-    private async ValueTask<int?> FindTakenAsync(int[] part, CancellationToken cancel)
-    {
-        if (part.Length < 2) return null;
-        var streams = entries.ByStream(part);
-        foreach (var place in Spread(TakesAnyOrder && streams.Length == 1 ? part : [.. streams.Select(one => one[0])]))
-        {
-            var answer = await PushAsync([place], isInDoubt: true, Patience.None, cancel);
-            if (answer.Verdict == Verdict.Accepted) return place;
-        }
-
-        return null;
-    }
-
-    /// <summary>Settles what does not get a 500.</summary>
-    /// <returns>The others.</returns>
-    private async ValueTask<int[]> FindFailingAsync(int[] part, CancellationToken cancel)
-    {
-        var answer = await PushAsync(part, isInDoubt: true, Patience.None, cancel);
-        if (answer.Verdict != Verdict.Stuck)
-        {
-            await ResolveAsync(part, answer, cancel);
-            return [];
-        }
-
-        part = answer.Rest ?? part;
-        return TrySplit(part, byStreamOnly: !TakesAnyOrder) is [var first, var second]
-            ? Join([await FindFailingAsync(first, cancel), await FindFailingAsync(second, cancel)]) : part;
-    }
 }

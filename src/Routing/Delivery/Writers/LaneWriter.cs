@@ -77,6 +77,15 @@ internal sealed class LaneWriter : LaneRunner
             return;
         }
 
+        _memory.Resends.Earn(body.Facts.Entries);
+        if (_kind == FragmentKind.RemoteWrite && !isInDoubt && _memory.ExpectsRefusals
+            && Decode(fragments) is { } samples
+            && await new SampleSearch(samples, _sender, _memory, IsInDoubt).TrySendApartAsync(cancel))
+        {
+            Conclude(samples);
+            return;
+        }
+
         var settled = await _sender.SettleAsync(body, Patience.Usual with { AgesAt = agesAt }, cancel);
         if (settled.Verdict == Verdict.Accepted) _order?.NoteAccepted(fragments);
         else if (settled.HasAged) await DeliverAsync(fragments, settled.IsInDoubt, cancel);
@@ -141,7 +150,8 @@ internal sealed class LaneWriter : LaneRunner
     {
         foreach (var (part, account, why) in entries.GetRefused())
             AddDeadLetter(part.Pieces[0], part.Facts, account, why);
-        if (entries.NotRefused(entries.All) is [.., var last]) _sender.LastAccepted.Keep(entries.Slice([last]));
+        if (_kind == FragmentKind.LokiPush && entries.ByStream(entries.NotRefused(entries.All)) is [_, ..] stored)
+            _sender.LastAccepted.Keep(entries.Slice([.. stored.Select(stream => stream[^1]).Order()]));
     }
 
     // A copy: the letter outlives the fragment's rented memory.

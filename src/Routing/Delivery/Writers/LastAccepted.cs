@@ -4,33 +4,33 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
-/// <summary>The last small push that an endpoint accepted. Its last entry can be sent again to see whether the endpoint
-/// still takes anything. A lane with large pushes has enough other entries to try.</summary>
+/// <summary>The last small pushes that Loki accepted. The last line of a stream can be sent again to test whether Loki
+/// still accepts that stream. A large push usually has enough lines of its own to test with.</summary>
 internal sealed class LastAccepted(FragmentKind kind, SnappyEncoders encoders)
 {
     /// <summary>Compressed. Each lane that is in use holds up to this much.</summary>
     private const int BytesMax = 4096;
 
-    private byte[] _body = [];
-    private int _length;
-    private FragmentFacts _facts;
+    private readonly Queue<(byte[] Body, FragmentFacts Facts)> _pushes = new();
+    private int _bytes;
 
     public void Keep(PushBody push)
     {
         var bytes = push.Bytes;
-        if (bytes > BytesMax) return;
-        if (_body.Length < bytes) _body = new byte[bytes];
-        (_length, _facts) = (0, push.Facts);
+        if (kind != FragmentKind.LokiPush || bytes > BytesMax) return;
+        while (_bytes + bytes > BytesMax) _bytes -= _pushes.Dequeue().Body.Length;
+        var (body, length) = (new byte[bytes], 0);
         foreach (var piece in push.Pieces)
         {
-            piece.CopyTo(_body.AsMemory(_length));
-            _length += piece.Length;
+            piece.CopyTo(body.AsMemory(length));
+            length += piece.Length;
         }
+
+        _pushes.Enqueue((body, push.Facts));
+        _bytes += bytes;
     }
 
-    /// <returns>A push of its last entry; null when there is none.</returns>
-    public PushBody? GetLastEntry() => _length > 0
-        && PushEntries.Read(kind, [new Fragment(default, [], _facts, _body.AsMemory(0, _length))], encoders)
-            is { All: [.., var last] } entries
-        ? entries.Slice([last]) : null;
+    /// <summary>Decodes the lines of these pushes, in the order in which they were accepted.</summary>
+    public PushEntries? Decode() =>
+        PushEntries.Read(kind, [.. _pushes.Select(push => new Fragment(default, [], push.Facts, push.Body))], encoders);
 }

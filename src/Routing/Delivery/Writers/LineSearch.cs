@@ -11,6 +11,7 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
     /// <summary>Streams of one push that get a request of their own at the stream limit.</summary>
     private const int AloneMax = 64;
 
+    private PoisonLineSearch? _poison;
     private int _alone;
 
     /// <summary>Sends a push while the tenant is at its stream limit. Loki reports the error of the last stream only,
@@ -32,6 +33,9 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
     {
         switch (settled.Verdict)
         {
+            case Verdict.Stuck:
+                await (_poison ??= new PoisonLineSearch(this, Entries, Sender)).RunAsync(part, settled, cancel);
+                return;
             case Verdict.Invalid when part.Length > 1:
                 await FindInvalidAsync(part, settled, cancel);
                 return;

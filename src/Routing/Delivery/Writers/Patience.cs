@@ -7,9 +7,6 @@ internal readonly record struct Patience(int Attempts, TimeSpan Time)
     /// <summary>Longer than an ingester takes to restart: meanwhile some streams fail and others do not.</summary>
     public static readonly Patience Usual = new(4, TimeSpan.FromMinutes(1));
 
-    /// <summary>For entries that failed while the endpoint took others: it may have been chance.</summary>
-    public static readonly Patience Short = new(4, TimeSpan.Zero);
-
     public static readonly Patience None = new(1, TimeSpan.Zero);
 
     public static readonly Patience Endless = new(int.MaxValue, TimeSpan.Zero);

@@ -73,12 +73,17 @@ internal sealed class PushEntries
     }
 
     /// <summary>A push of only these entries; there must be some.</summary>
-    public PushBody Slice(int[] part)
+    public PushBody Slice(int[] part) => Slice(part, withMetadata: false);
+
+    /// <param name="withMetadata">Adds the metric metadata of a remote-write request.</param>
+    public PushBody Slice(int[] part, bool withMetadata)
     {
         var wanted = new bool[_entries.Count];
         foreach (var place in part) wanted[place] = true;
         _part ??= new byte[_request.Length];
-        var request = _part.AsSpan(0, RequestParts.Write(_kind, _request, wanted, _part));
+        var length = RequestParts.Write(_kind, _request, wanted, _part);
+        if (withMetadata) length += WriteRequestSlice.WriteMetadata(_request, _part.AsSpan(length));
+        var request = _part.AsSpan(0, length);
         return new PushBody([_encoders.CompressToArray(request)], RequestParts.FactsOf(_kind, request))
         {
             Places = part,

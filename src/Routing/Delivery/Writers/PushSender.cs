@@ -30,6 +30,8 @@ internal sealed class PushSender
     /// </summary>
     private static readonly TimeSpan BurstWaitMax = TimeSpan.FromMinutes(2);
 
+    private readonly LaneKey _lane;
+    private readonly WriterContext _context;
     private readonly EndpointSettings _endpoint;
     private readonly string _tenant;
     private readonly FragmentKind _kind;
@@ -40,11 +42,13 @@ internal sealed class PushSender
     private readonly WriterControls _writer;
     private readonly Backoff _backoff;
     private readonly Reconciliation _reconciliation;
+    private bool _hasLoggedExemplars;
 
     public PushSender(
         LaneKey lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random,
         WriterControls writer)
     {
+        (_lane, _context) = (lane, context);
         _endpoint = endpoint;
         _tenant = lane.Tenant.Length > 0 ? lane.Tenant : endpoint.TenantId;
         _kind = FragmentKinds.Of(lane.Destination);
@@ -74,12 +78,15 @@ internal sealed class PushSender
     /// <summary>When a part of the push is found stored, only the rest is sent again.</summary>
     public async ValueTask<Settlement> SettleAsync(PushBody push, Patience patience, CancellationToken cancel)
     {
+        if (!TenantIds.IsSendable(_lane.Tenant)) return new Settlement(TenantIds.Invalid, 0, TenantIds.NotSendable);
         var attempts = new Attempts(push, patience, _time);
         if (push.IsInDoubt && CanLookUp) await Task.Delay(_reconciliation.SettleTime, _time, cancel);
         while (true)
         {
             var answer = await AttemptAsync(attempts, cancel);
             var decision = AnswerTable.Decide(_kind, answer, _endpoint.RetryOnRateLimit);
+            // The endpoint's own tenant_id can be corrected, unlike a tenant that is stored with the data.
+            if (decision == TenantIds.Invalid && _lane.Tenant.Length == 0) decision = new(Verdict.Misconfigured);
             switch (decision.Verdict)
             {
                 case Verdict.Throttled:
@@ -89,19 +96,21 @@ internal sealed class PushSender
                 case Verdict.Misconfigured:
                     var patient = _backoff with { Min = _backoff.Min * MisconfiguredFactor };
                     await WaitAsync(
-                        attempts.Push, LaneState.Misconfigured, $"{Describe(answer)}; {RemedyOf(answer.Status)}",
+                        attempts.Push, LaneState.Misconfigured, $"{Describe(answer)}; {RemedyOf(answer)}",
                         patient.Delay(++attempts.Refusals, _random), cancel);
                     break;
                 case Verdict.Failed when _endpoint.RetriesMax > 0 && attempts.Failures >= _endpoint.RetriesMax:
                     return attempts.End(
                         new(Verdict.Refused, DropReason.IngesterError), answer with { Detail = Describe(answer) });
                 case Verdict.Failed:
-                    if (attempts.Fail(answer)) return attempts.End(new(Verdict.Stuck, DropReason.ServerError), answer);
+                    if (attempts.Fail(AnswerTable.MayBeCausedByLine(_kind, answer) ? answer.Detail : null))
+                        return attempts.End(new(Verdict.Stuck, DropReason.ServerError), answer);
                     var delay = _backoff.Delay(attempts.Failures, _random);
                     await WaitAsync(attempts.Push, LaneState.Retrying, Describe(answer),
                         delay > answer.RetryAfter ? delay : answer.RetryAfter, cancel);
                     break;
                 default:
+                    if (decision.Verdict == Verdict.Accepted && answer.Status >= 400) LogRejectedExemplars(answer);
                     Settled(decision, attempts);
                     return attempts.End(decision, answer);
             }
@@ -128,10 +137,13 @@ internal sealed class PushSender
         return null;
     }
 
-    /// <summary>Whether the endpoint takes again the last entry that it took. It does not store that one twice.
-    /// </summary>
-    public async ValueTask<bool> TakesOthersAsync(CancellationToken cancel) => LastAccepted.GetLastEntry() is { } push
-        && AnswerTable.Decide(_kind, await PushAsync(push, 0, cancel), true).Verdict == Verdict.Accepted;
+    /// <summary>Waits, and shows the failure as the lane's state meanwhile.</summary>
+    public Task WaitAsync(Settlement failure, TimeSpan delay, CancellationToken cancel)
+    {
+        var answer = new PushAnswer(PushOutcome.Answered, failure.Status, default, failure.Detail);
+        _writer.Progress.Troubled(LaneState.Retrying, Describe(answer), delay);
+        return _writer.DelayAsync(delay, cancel, delay);
+    }
 
     /// <summary>Sends a push. One that may have been stored already is looked up first.</summary>
     private async ValueTask<PushAnswer> AttemptAsync(Attempts attempts, CancellationToken cancel)
@@ -254,6 +266,15 @@ internal sealed class PushSender
         Metrics.Propagation.Observe(Math.Max(age.TotalSeconds, 0));
     }
 
+    private void LogRejectedExemplars(in PushAnswer answer)
+    {
+        if (_hasLoggedExemplars) return;
+        _hasLoggedExemplars = true;
+        _context.Events.Log.Write(LogSeverity.Warn, _lane.Destination,
+            "the endpoint stores all samples but rejects some exemplars, which are not kept",
+            new("endpoint", _lane.Endpoint), new("tenant", _tenant), new("detail", Describe(answer)));
+    }
+
     private static string Describe(in PushAnswer answer) => answer.Outcome switch
     {
         PushOutcome.Answered when answer.Detail.AsSpan().Trim().IsEmpty => $"status {answer.Status}",
@@ -262,8 +283,10 @@ internal sealed class PushSender
     };
 
     /// <returns>What an operator looks at when the endpoint refuses this node.</returns>
-    private string RemedyOf(int status) => status switch
+    private string RemedyOf(in PushAnswer answer) => answer.Status switch
     {
+        _ when AnswerText.IsInvalidTenant(answer.Detail) => "check its tenant id",
+        400 when AnswerText.IsWrongPath(answer.Detail) => "check the path of its url",
         401 or 403 => "check its credentials",
         404 or 405 or (>= 200 and < 400) => "check its url",
         415 when _kind == FragmentKind.RemoteWrite => "check its url and protobuf_message",
@@ -295,12 +318,11 @@ internal sealed class PushSender
 
         public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
+        /// <param name="error">The text of a failure that a line may have caused; otherwise null.</param>
         /// <returns>Whether the patience has ended.</returns>
-        public bool Fail(in PushAnswer answer)
+        public bool Fail(string? error)
         {
             Failures++;
-            // 502, 503 and 504 speak of the way or of the load, never of an entry.
-            var error = answer is { Outcome: PushOutcome.Answered, Status: 500 } ? answer.Detail : null;
             if (error is null || error != _error) (_error, _errors, _errorsSince) = (error, 0, time.GetTimestamp());
             return error is not null && ++_errors >= patience.Attempts
                 && time.GetElapsedTime(_errorsSince) >= patience.Time;

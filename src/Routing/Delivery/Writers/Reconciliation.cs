@@ -205,7 +205,7 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
             400 or 404 or 408 or 413 or 422 or 425 or 429 or 499 or >= 500 and not 501 =>
                 new Lookup(LookupOutcome.Failed, Detail: $"status {answer.Status}: {answer.Detail}")
                 {
-                    IsNotFound = answer.Status == 404,
+                    IsNotFound = answer.Status == 404 || AnswerText.IsWrongPath(answer.Detail),
                 },
             // 401, 403, 405, 501, a redirect to a login page: it is not for us to read.
             _ => new Lookup(LookupOutcome.Refused, Detail: $"status {answer.Status}: {answer.Detail}"),

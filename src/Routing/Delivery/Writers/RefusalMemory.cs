@@ -13,7 +13,7 @@ internal sealed class RefusalMemory(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a stream limit, or an error that entries have caused, is expected again.</summary>
+    /// <summary>How long a stream limit, or the refusal of a stream, is expected again.</summary>
     private static readonly TimeSpan ExpectedFor = TimeSpan.FromMinutes(5);
 
     /// <summary>Half of the time after which Loki forgets an idle stream by default.</summary>
@@ -24,7 +24,12 @@ internal sealed class RefusalMemory(TimeProvider time)
     private long _countedSince = time.GetTimestamp();
     private int _steps;
     private (Settlement Answer, long At)? _limit;
-    private (string Text, long At)? _error;
+    private long _refusedAt;
+
+    public ResendBudget Resends { get; } = new();
+
+    /// <summary>Whether the next push is likely to contain a stream that was refused before.</summary>
+    public bool ExpectsRefusals => _refused.Count > 0 && time.GetElapsedTime(_refusedAt) < ExpectedFor;
 
     /// <summary>The answer that told of the tenant's stream limit lately; else null.</summary>
     public Settlement? StreamLimit
@@ -61,8 +66,11 @@ internal sealed class RefusalMemory(TimeProvider time)
     {
         if (_refused.Count >= StreamsMax) _refused.Clear();
         _refused.Add(stream);
+        _refusedAt = time.GetTimestamp();
         _activeAt.Remove(stream);
     }
+
+    public void ForgetRefused(string stream) => _refused.Remove(stream);
 
     /// <summary>Whether the endpoint has the stream, so that its stream limit does not concern it.</summary>
     public bool IsActive(string stream) =>
@@ -76,10 +84,4 @@ internal sealed class RefusalMemory(TimeProvider time)
     }
 
     public void NoteStreamLimit(in Settlement answer) => _limit = (answer, time.GetTimestamp());
-
-    /// <summary>Whether the text of a 500 was lately shown to be about some entries only.</summary>
-    public bool IsCausedByEntries(string text) => text.Length > 0 && _error is { } error && error.Text == text
-        && time.GetElapsedTime(error.At) < ExpectedFor;
-
-    public void NoteCausedByEntries(string text) => _error = (text, time.GetTimestamp());
 }

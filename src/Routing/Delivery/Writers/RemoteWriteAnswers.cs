@@ -27,6 +27,7 @@ internal static class RemoteWriteAnswers
                 new Decision(Verdict.Refused, written > 0 ? DropReason.PartlyStored : DropReason.IngesterError),
             >= 200 and < 300 => new Decision(Verdict.Accepted),
             408 or 425 => new Decision(Verdict.Failed),
+            409 when SampleRefusal.IsOnlyExemplars(answer.Detail) => new Decision(Verdict.Accepted),
             413 => new Decision(Verdict.TooLarge, DropReason.IngesterError),
             429 when !retryOnRateLimit => new Decision(Verdict.Refused, DropReason.RateLimited),
             429 => new Decision(Verdict.Throttled, DropReason.RateLimited),

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
 
@@ -26,6 +27,12 @@ internal static partial class SampleRefusal
     public static bool IsRestKept(in Settlement answer) => answer.Status == Conflict
         || answer.Detail.Contains("series limit", StringComparison.Ordinal) || Series().IsMatch(answer.Detail);
 
+    /// <summary>Thanos lists every kind of item that it rejects. If it lists only exemplars, it has all samples.
+    /// </summary>
+    public static bool IsOnlyExemplars(string text) => text.Length < PushAnswer.DetailMax
+        && RejectedItems().Matches(text) is { Count: > 0 } items
+        && items.All(item => item.Groups["kind"].Value == "exemplars");
+
     /// <summary>The series that a text names, as <see cref="SeriesText"/> writes them.</summary>
     public static HashSet<string> FindSeries(string text)
     {
@@ -42,6 +49,9 @@ internal static partial class SampleRefusal
 
         return found;
     }
+
+    [GeneratedRegex(@"\badd \d+ (?<kind>\w+)")]
+    private static partial Regex RejectedItems();
 
     // `for series {__name__="up"}`, `series: 'up{job="a"}'`, `series={…}`, or without labels `from series up`.
     [GeneratedRegex("""

@@ -1,3 +1,5 @@
+using Weir.Routing.Delivery.Lanes;
+
 namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>The search after a refusal of a remote-write endpoint, which cannot be asked what it has.</summary>
@@ -9,15 +11,44 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
     : EntrySearch(entries, sender, memory)
 {
     private readonly HashSet<string> _repeated = new(StringComparer.Ordinal); // series that still need a proof
-
-    protected override bool TakesAnyOrder => false;
+    private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
 
     public override async ValueTask RunAsync(Settlement settled, CancellationToken cancel)
     {
         await base.RunAsync(settled, cancel);
-        // Only now all samples of these series have had their chance.
-        var (repeated, _) = Entries.Separate(Entries.NotRefused(Entries.All), one => _repeated.Contains(one.Stream));
-        await ProveAsync(repeated, isInDoubt: true, cancel);
+        await ProveRepeatedAsync(cancel);
+    }
+
+    /// <summary>Sends the series that were rejected recently in a request of their own. The other request is then
+    /// accepted, so a persistent rejection needs no resend.</summary>
+    /// <returns>False, with nothing sent, when the push has no such series.</returns>
+    public async ValueTask<bool> TrySendApartAsync(CancellationToken cancel)
+    {
+        var (suspects, others) = Entries.Separate(Entries.All, entry => Memory.WasRefused(entry.Stream));
+        if (suspects.Length == 0) return false;
+        // Suspects are sent first: after a kill, a push counts as sent if the endpoint has its ordinary series.
+        var answer = await Sender.SettleAsync(
+            Entries.Slice(suspects, withMetadata: others.Length == 0), Patience.Endless, cancel);
+        if (others.Length > 0)
+        {
+            var push = Entries.Slice(others, withMetadata: true);
+            await ResolveAsync(others, await Sender.SettleAsync(push, Patience.Endless, cancel), cancel);
+        }
+
+        // They are searched last, so that they cannot use up the steps that the ordinary series need.
+        await ResolveAsync(suspects, answer, cancel);
+        await ProveRepeatedAsync(cancel);
+        NoteOutcomes(suspects);
+        return true;
+    }
+
+    protected override bool TryStep() =>
+        (_overdraftMax is not { } overdraft || Memory.Resends.Samples > -overdraft) && base.TryStep();
+
+    protected override ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel)
+    {
+        if (_overdraftMax is not null && part.Length > 1) Memory.Resends.Spend(part.Length);
+        return base.ProbeAsync(part, cancel);
     }
 
     protected override (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer)
@@ -28,9 +59,12 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
 
     protected override async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
-        if (SampleRefusal.IsRestKept(settled))
+        if (SampleRefusal.IsRestKept(settled) && (part.Length > 1 || settled.IsInDoubt))
         {
+            // Bisecting costs twice the part. A repeat after a lost answer is no persistent rejection, so it is free.
+            _overdraftMax = settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled) ? null : 2 * part.Length;
             await ConfirmAsync(part, settled, cancel);
+            _overdraftMax = null;
             return;
         }
 
@@ -63,8 +97,27 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
 
         var parts = SampleRefusal.IsTooOld(settled) ? TrySplitByTime(part) : TrySplit(part, byStreamOnly: false);
         if (parts is not null) await SendAsync(parts, settled.IsInDoubt, cancel);
-        else Refuse(part, Judge(settled, settled.IsInDoubt));
+        else
+        {
+            Refuse(part, Judge(settled, settled.IsInDoubt));
+            if (SampleRefusal.IsTooOld(settled)) NoteOutcomes(part);
+        }
     }
+
+    /// <summary>Remembers the series whose newest sample is refused, and forgets the others.</summary>
+    private void NoteOutcomes(int[] part)
+    {
+        foreach (var series in Entries.ByStream(part))
+        {
+            if (Entries.NotRefused([series[^1]]) is []) Memory.NoteRefused(Entries[series[0]].Stream);
+            else Memory.ForgetRefused(Entries[series[0]].Stream);
+        }
+    }
+
+    /// <summary>Runs last, when all samples of these series have had their chance.</summary>
+    private ValueTask ProveRepeatedAsync(CancellationToken cancel) => ProveAsync(
+        Entries.Separate(Entries.NotRefused(Entries.All), one => _repeated.Contains(one.Stream)).Matching,
+        isInDoubt: true, cancel);
 
     /// <summary>Whether samples are out of order because an earlier attempt has stored them. That attempt was stored
     /// whole or not at all, so a few series stand for all.</summary>
@@ -103,18 +156,40 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
     private async ValueTask ConfirmAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         var (named, others) = SeparateNamed(part, settled);
-        if (Older(others) is [var first, ..] && (await ProbeAsync([first], cancel)).Verdict == Verdict.Accepted)
+        var mayResend = _overdraftMax is null || Memory.Resends.Samples > 0;
+        if (named.Length > 0 && Older(others) is [var first, ..]
+            && (await ProbeAsync([first], cancel)).Verdict == Verdict.Accepted)
         {
             // It did not have them after all, or it takes any order. Both ways they can be sent again.
             int[] rest = [.. others.Except([first])];
-            if (Memory.TryStep()) await SendAsync([rest, named], settled.IsInDoubt, cancel);
-            else Entries.Refuse(Join([rest, named]), settled.AsUnconfirmed());
+            if (mayResend && TryStep())
+            {
+                Memory.Resends.Spend(rest.Length);
+                await SendAsync([rest], settled.IsInDoubt, cancel);
+            }
+            else Entries.Refuse(rest, settled.AsUnconfirmed());
+            await SendAsync([named], settled.IsInDoubt, cancel);
             return;
         }
 
-        await ProveAsync(others, settled.IsInDoubt, cancel);
-        await ProveAsync(named, settled.IsInDoubt, cancel);
-        await RefuseTooOldAsync(Older(Entries.NotRefused(part)), settled.IsInDoubt, cancel);
+        if (SampleRefusal.IsTooOld(settled))
+        {
+            await RefuseTooOldAsync(part, settled.IsInDoubt, areSeriesValid: false, cancel);
+            NoteOutcomes(part);
+        }
+
+        var open = Entries.NotRefused(others);
+        if (!mayResend) Entries.Refuse(open, AsUnproven(settled, settled.IsInDoubt));
+        else
+        {
+            // If nothing was taken out, the same series together would only get the same answer.
+            var halves = open.Length == part.Length ? TrySplit(open, byStreamOnly: true) : null;
+            foreach (var series in halves ?? [open]) await ProveAsync(series, settled.IsInDoubt, cancel);
+        }
+
+        await ProveAsync(Entries.NotRefused(named), settled.IsInDoubt, cancel);
+        NoteOutcomes(named);
+        await RefuseTooOldAsync(Older(Entries.NotRefused(part)), settled.IsInDoubt, areSeriesValid: true, cancel);
 
         var isOutOfOrder = SampleRefusal.IsOutOfOrder(settled);
         var suspects = named.Length > 0 ? named : part;
@@ -126,7 +201,9 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
     }
 
     /// <summary>Finds the time before which the endpoint takes nothing. It is the same for all series.</summary>
-    private async ValueTask RefuseTooOldAsync(int[] older, bool isInDoubt, CancellationToken cancel)
+    /// <param name="areSeriesValid">The endpoint accepts these series, so any rejection is about the sample.</param>
+    private async ValueTask RefuseTooOldAsync(
+        int[] older, bool isInDoubt, bool areSeriesValid, CancellationToken cancel)
     {
         int[] byTime = [.. older.DistinctBy(TimeOf).OrderBy(TimeOf)];
         Settlement refusal = default;
@@ -134,7 +211,8 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
         for (var at = 0; low < high; at = (low + high) / 2)
         {
             var answer = await ProbeAsync([byTime[at]], cancel);
-            if (answer.Verdict == Verdict.Accepted || SampleRefusal.IsOutOfOrder(answer)) high = at;
+            if (answer.Verdict == Verdict.Accepted || SampleRefusal.IsOutOfOrder(answer)
+                || !(areSeriesValid || SampleRefusal.IsTooOld(answer))) high = at;
             else (low, refusal) = (at + 1, answer);
         }
 
@@ -147,8 +225,12 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
     private ValueTask ProveAsync(int[] part, bool isInDoubt, CancellationToken cancel) => ProveAsync(
         part,
         refuse: (series, answer) => Refuse(IsOvertaken(answer) ? [] : series, Judge(answer, isInDoubt)),
-        giveUp: (series, answer) => Entries.Refuse(IsOvertaken(answer) ? [] : series, answer.AsUnconfirmed()),
+        giveUp: (series, answer) => Entries.Refuse(IsOvertaken(answer) ? [] : series, AsUnproven(answer, isInDoubt)),
         cancel);
+
+    /// <summary>The reason for samples among which the search could not find the rejected ones.</summary>
+    private static Settlement AsUnproven(in Settlement answer, bool isInDoubt) =>
+        answer.Because(isInDoubt ? DropReason.Unconfirmed : DropReason.PartlyStored);
 
     /// <summary>A lane sends in order: where its earlier writer came to later samples, it had stored these.</summary>
     private bool IsOvertaken(in Settlement answer) => isRetaken && SampleRefusal.IsOutOfOrder(answer);

@@ -29,6 +29,22 @@ public sealed class OfferTests
     }
 
     [Fact]
+    public void A_tenant_id_that_cannot_be_sent_becomes_a_dead_letter_on_its_host()
+    {
+        var fleet = Fleet(hosts: 1, writers: 1);
+
+        fleet.Play(async () =>
+        {
+            fleet.Hosts[0].Write(1, "büro");
+            fleet.Hosts[0].Write(1, "shop");
+            await fleet.DeliveredAsync();
+        });
+
+        Assert.Equal(["host0:1"], _stored);
+        Assert.Equal("tenant_refused", Assert.Single(fleet.Hosts[0].Spool.DeadLetters).Letter.Reason);
+    }
+
+    [Fact]
     public void An_outcome_that_gets_lost_is_given_again_and_nothing_is_pushed_again()
     {
         var fleet = Fleet(hosts: 1, writers: 1);

@@ -102,7 +102,7 @@ public sealed class SamplesDeliveryTests
         Assert.Equal(1 + 5 * 99, endpoint.Stored.Count);
         Assert.Equal(5, _fixture.Spool.DeadLetters.Sum(stored => stored.Letter.Facts.Entries));
         Assert.InRange(pushes[0], 10, 20);
-        Assert.All(pushes.Skip(1), count => Assert.Equal(3, count));
+        Assert.All(pushes.Skip(1), count => Assert.Equal(2, count));
     }
 
     [Fact]
@@ -199,6 +199,23 @@ public sealed class SamplesDeliveryTests
         Assert.Equal(["2 load Ha", "2 up ", "2 load Ha"], each.Metadata);
         Assert.Empty(none.Metadata);
         Assert.Equal((3, 3), (each.Stored.Count, none.Stored.Count));
+    }
+
+    [Fact]
+    public void Metadata_arrives_while_a_rejected_series_is_sent_apart()
+    {
+        var endpoint = new SampleEndpoint { Oldest = 500 };
+
+        _fixture.Run(Settings(Endpoint(endpoint)), async () =>
+        {
+            await SendAsync(("old", 1, 1));
+            await _fixture.DeliveredAsync();
+            await SendAsync([0x1a, 6, 0x08, 2, 0x12, 2, .. "up"u8], ("old", 2, 1), ("up", 1000, 1));
+            await _fixture.DeliveredAsync();
+        }, Id);
+
+        Assert.Equal([1, 1, 1], endpoint.Pushes);
+        Assert.Equal(["2 up "], endpoint.Metadata);
     }
 
     [Fact]

@@ -154,8 +154,9 @@ internal sealed class AnswerTrial
             2 => line with { Text = line.Text.PadRight(Pick(200, 400, 600), '.') },
             3 => line with { Age = TimeSpan.FromHours(2) },
             4 => line with { Metadata = ("имя", "x") },
-            // Alone and right after a start, such a line cannot be told from an outage.
-            5 when !_hasKills => line with { Text = line.Text + "!" },
+            // Without an accepted line of its stream, such a line cannot be told from an outage.
+            5 when !_hasKills => new RuledLine("a", line.Text + "!"),
+            _ when _names == 1 => line with { App = "a" },
             _ => line,
         };
     }

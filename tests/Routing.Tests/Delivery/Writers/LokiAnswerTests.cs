@@ -179,6 +179,54 @@ public sealed class LokiAnswerTests
         Assert.InRange(loki.Client.Pushes.Count, 300, 24 * 60); // the backoff stays at its longest
     }
 
+    [Theory]
+    [InlineData(200, "at least 2 live replicas required, could only find 1")]
+    [InlineData(403, "at least 2 live replicas required, could only find 1")]
+    [InlineData(200, "internal error")]
+    [InlineData(403, "internal error")]
+    public void Streams_that_fail_in_a_partial_outage_wait_until_it_ends(int queries, string text)
+    {
+        var rules = new LokiRules(_fixture.Time) { FatalText = text };
+        var loki = new RuledLoki(rules, queries);
+
+        Run(loki, async () =>
+        {
+            await SendAsync(loki, Lines("a1 b1 c1"));
+            await _fixture.DeliveredAsync();
+            rules.IsFatal = entry => entry.Line[0] != 'a';
+            await SendAsync(loki, Lines("a2 a3 b2 b3 c2 d1"));
+            await Task.Delay(TimeSpan.FromHours(3), _fixture.Time);
+            Assert.Contains(text, Assert.Single(_fixture.Delivery.Lanes).LastError, StringComparison.Ordinal);
+            rules.IsFatal = _ => false;
+        });
+
+        AssertFates(loki, "a1 a2 a3 b1 b2 b3 c1 c2 d1", "");
+    }
+
+    [Fact]
+    public void The_neighbour_of_a_failing_line_may_be_several_pushes_back()
+    {
+        var loki = new RuledLoki(new LokiRules(_fixture.Time) { IsFatal = entry => entry.Line == "a!" }, 403);
+
+        Deliver(loki, Lines("a1"), Lines("b1"), Lines("b2 a!"));
+
+        AssertFates(loki, "a1 b1 b2", "server_error: a!");
+    }
+
+    [Fact]
+    public void A_line_that_fails_alone_for_less_than_two_minutes_is_delivered()
+    {
+        var until = _fixture.Time.GetUtcNow() + TimeSpan.FromSeconds(115);
+        var loki = new RuledLoki(new LokiRules(_fixture.Time)
+        {
+            IsFatal = entry => entry.Line == "a2" && _fixture.Time.GetUtcNow() < until,
+        });
+
+        Deliver(loki, Lines("a1 a2 a3"));
+
+        AssertFates(loki, "a1 a2 a3", "");
+    }
+
     [Fact]
     public void A_429_with_a_time_to_wait_is_halved_too_and_the_time_is_kept()
     {

@@ -123,6 +123,99 @@ public sealed class SampleAnswerTests
         Assert.Equal([1, 2, 3], endpoint.Attempts);
     }
 
+    [Theory]
+    [InlineData("at least 2 live replicas required, could only find 1")]
+    [InlineData("internal error")]
+    public void Samples_that_fail_in_a_partial_outage_are_retried_in_order(string text)
+    {
+        var until = _fixture.Time.GetUtcNow() + TimeSpan.FromHours(1);
+        var endpoint = new SampleEndpoint
+        {
+            IsMimir = true,
+            Gateway = forward => forward() is var answer && _fixture.Time.GetUtcNow() < until && answer.Status == 400
+                ? ScriptedPushClient.Status(500, text) : answer,
+            IsInvalid = series => Is(series, "m7") && _fixture.Time.GetUtcNow() < until,
+        };
+
+        Deliver(endpoint, Scrapes(20, 1000, 2000), Scrapes(20, 3000));
+
+        AssertFates(endpoint, 60, "");
+    }
+
+    [Theory]
+    [InlineData("Prometheus")]
+    [InlineData("Mimir")]
+    [InlineData("Thanos")]
+    public void Stale_series_in_every_scrape_cost_little_traffic_and_are_the_only_dead_letters(string server)
+    {
+        var endpoint = new SampleEndpoint
+        {
+            IsMimir = server != "Prometheus", Oldest = 500,
+            Gateway = forward => forward() is var answer && server == "Thanos" && answer.Status == 400
+                ? ScriptedPushClient.Status(409, "add 2 samples: out of bounds") : answer,
+        };
+
+        Deliver(endpoint, [.. Enumerable.Range(1, 12).Select(i =>
+            Scrapes(1000, i * 1000).Append(("old", i)).Append(("stale", i)).ToArray())]);
+
+        AssertFates(endpoint, 12_000, "ingester_error 24");
+        Assert.InRange(endpoint.Pushes.Sum(), 12_024, 13_200);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Many_rejected_series_cost_little_traffic_and_are_reported_as_partly_stored(bool areNamed)
+    {
+        var endpoint = new SampleEndpoint
+        {
+            IsMimir = true, IsInvalid = series => series.Contains("7{", StringComparison.Ordinal),
+            Gateway = forward => forward() is var answer && !areNamed && answer.Status == 400
+                ? answer with { Detail = "per-user series limit of 900 exceeded" } : answer,
+        };
+
+        Deliver(endpoint, [.. Enumerable.Range(1, 30).Select(i => Scrapes(1000, i * 1000))]);
+
+        Assert.Equal(27_000, endpoint.Stored.Count);
+        Assert.InRange(endpoint.Pushes.Sum(), 30_000, 36_000);
+        Assert.Contains("partly_stored", Letters, StringComparison.Ordinal);
+        Assert.Equal(3000, _fixture.Spool.DeadLetters.SelectMany(one => SampleEndpoint.Decode(one.Letter.Body.Span))
+            .Count(sample => endpoint.IsInvalid(sample.Series)));
+    }
+
+    [Fact]
+    public void Known_stale_series_leave_the_search_steps_to_a_newly_rejected_one()
+    {
+        var endpoint = new SampleEndpoint { Oldest = 500, IsInvalid = series => Is(series, "m7") };
+        var stale = Enumerable.Range(1, 100).ToArray();
+
+        Deliver(endpoint, [.. stale.Select(i => ($"old{i}", 1L))],
+            [.. stale.Select(i => ($"old{i}", 1L + i)), .. Scrapes(20, 1000)]);
+
+        AssertFates(endpoint, 19, "ingester_error 201");
+    }
+
+    [Fact]
+    public void A_series_that_is_accepted_again_rejoins_the_others()
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true };
+
+        Deliver(endpoint, [("m7", 1500)], Scrapes(10, 1000), Scrapes(10, 2000), Scrapes(10, 3000));
+
+        AssertFates(endpoint, 30, "ingester_error 1");
+        Assert.Equal([1, 9, 10], endpoint.Pushes[^3..]);
+    }
+
+    [Theory]
+    [InlineData("add 1 exemplars: out of order exemplar", 3)]
+    [InlineData("2 errors: add 1 samples: out of order sample; add 1 exemplars: out of order exemplar", 0)]
+    public void Rejected_exemplars_alone_make_no_dead_letters_of_samples(string text, int sent)
+    {
+        Deliver(new SampleEndpoint { Gateway = _ => ScriptedPushClient.Status(409, text) }, Scrapes(3, 1000));
+
+        Assert.Equal(sent, Sent);
+    }
+
     private int Sent => (int)_fixture.Metrics.Sum("prometheus_remote_storage_samples_total");
 
     private string Letters => string.Join(", ", _fixture.Spool.DeadLetters.GroupBy(one => one.Letter.Reason)

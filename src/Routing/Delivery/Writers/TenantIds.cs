@@ -1,0 +1,14 @@
+using Weir.Routing.Delivery.Lanes;
+
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>Recognizes tenant ids for which no retry can help.</summary>
+internal static class TenantIds
+{
+    public const string NotSendable = "the tenant id cannot be sent in an HTTP header: it must be printable ASCII";
+
+    /// <summary>The id cannot be sent, or the endpoint rejects its syntax.</summary>
+    public static readonly Decision Invalid = new(Verdict.Refused, DropReason.TenantRefused);
+
+    public static bool IsSendable(string tenant) => !tenant.AsSpan().ContainsAnyExceptInRange(' ', '~');
+}
