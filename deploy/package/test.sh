@@ -3,6 +3,8 @@
 #   deploy/package/test.sh weir_VERSION-1_amd64.deb [ROOT]
 # Where the package weir-writer lies beside it, the service becomes a writer of a fleet too, and then a host.
 # Needs root, debootstrap and systemd-container. ROOT keeps the Debian for the next run; it is made where it is missing.
+# PROMTAIL names a real Promtail binary to take over from, instead of the stand-in.
+# TRIALS=takeover runs only that script.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 package=$(realpath "${1:?usage: test.sh PACKAGE [ROOT]}")
@@ -24,6 +26,7 @@ cp "$package" "$work/root/root/weir.deb"
 writer=$(dirname "$package")/weir-writer_${package##*/weir_}
 if [ -e "$writer" ]; then cp "$writer" "$work/root/root/weir-writer.deb"; fi
 cp "$here"/tests/* "$work/root/root/"
+if [ -n "${PROMTAIL:-}" ]; then cp "$PROMTAIL" "$work/root/root/promtail"; fi
 # The same program with a higher version: what an upgrade replaces is all of it.
 dpkg-deb -R "$package" "$work/next"
 sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
@@ -41,6 +44,6 @@ for _ in $(seq 100); do
 done
 
 inside() { nsenter -t "$init" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin ROUNDS="${ROUNDS:-3}" python3 "$@"; }
-inside /root/service.py
-inside /root/takeover.py
-if [ -e "$writer" ]; then inside /root/fleet.py; fi
+trials="service takeover"
+if [ -e "$writer" ]; then trials+=" fleet"; fi
+for trial in ${TRIALS:-$trials}; do inside "/root/$trial.py"; done

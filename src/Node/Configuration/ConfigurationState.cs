@@ -38,6 +38,9 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     private DateTimeOffset _since;
     private IReadOnlyList<string> _doubts = [];
 
+    /// <summary>A warning that no reload can resolve; null if there is none.</summary>
+    public string? StartWarning { get; init; }
+
     /// <summary>The file of Promtail that is in force, without secrets; "" for others.</summary>
     public string Masked { get; private set; } = "";
 
@@ -55,6 +58,7 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         _since = time.GetUtcNow();
         Masked = read.Masked;
         _doubts = [.. read.Doubts.Select(doubt => $"{doubt.Place}: {doubt.Message}")];
+        if (StartWarning is not null) _doubts = [StartWarning, .. _doubts];
         _loads.Increment();
         _digest.Remove(_digestShown);
         _digestShown = read.Digest;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Weir.Node.Checking;
 using Weir.Node.Cluster;
@@ -41,6 +42,7 @@ internal sealed class NodeProcess(
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
     private volatile string _unready = "the configuration is not in force yet";
+    private ConfigurationState? _state;
 
     /// <returns>The exit code: 0 after a stop by signal, 1 when the node could not start.</returns>
     public static async Task<int> RunAsync(NodeSettings settings, ProcessLog log, CancellationToken cancel)
@@ -60,24 +62,37 @@ internal sealed class NodeProcess(
             early = reader.ReadPath(settings.Path!);
         }
 
-        settings = early?.ReadsInput == true ? settings.BesideService() : settings.StoredBeside(early?.PositionsFile);
-        var before = new Predecessor(settings, early?.PositionsFile, log);
+        Predecessor? before = null;
         try
         {
-            var code = await new NodeProcess(settings, reader, early, remote, log).BuildAsync(before, stop);
+            settings = early?.ReadsInput == true ? settings.BesideService() : ChooseStorage(settings, early, log);
+            before = new Predecessor(settings, early, log);
+            var process = new NodeProcess(settings, reader, early, remote, log);
+            var code = await process.BuildAsync(before, stop);
             HandedSockets.OfProcess.Leave();
-            if (code == 0) await before.PrecedeAsync();
+            await (code == 0 ? before.PrecedeAsync(process._state?.InForce) : before.PrecedeAfterFailureAsync());
             return code;
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
         {
             log.Write(LogSeverity.Error, Part, "cannot start", new LogField("error", unusable.Message));
+            if (before is not null) await before.PrecedeAfterFailureAsync();
             return 1;
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             return 0; // while it waited to join
         }
+    }
+
+    private static NodeSettings ChooseStorage(NodeSettings settings, ReadConfiguration? early, ProcessLog log)
+    {
+        if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;
+        var (path, warning, isScratch) = new PromtailStorage(Environment.GetEnvironmentVariable)
+            .Choose(Path.GetFullPath(early?.PositionsFile ?? "positions.yaml"));
+        log.Write(warning is null ? LogSeverity.Info : LogSeverity.Warn, Part, warning ?? "storage path chosen",
+            new LogField("path", path));
+        return settings with { StoragePath = path, StorageWarning = isScratch ? null : warning };
     }
 
     /// <param name="before">Whoever collected here before.</param>
@@ -102,7 +117,11 @@ internal sealed class NodeProcess(
         var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
         var access = CreateAccess(listen.Address);
         await using var server = new AdminServer(listen, access);
-        var state = new ConfigurationState(settings.Configuration ?? BuiltInConfiguration.Name, _metrics, _time);
+        var state = new ConfigurationState(settings.Configuration ?? BuiltInConfiguration.Name, _metrics, _time)
+        {
+            StartWarning = settings.StorageWarning,
+        };
+        _state = state;
         var builder = new NodeBuilder(
             log, events, new SpoolOptions { Directory = settings.SpoolPath, BytesMax = settings.SpoolBytesMax })
         {
@@ -208,6 +227,9 @@ internal sealed class NodeProcess(
     private IPEndPoint? PromtailEndpoint()
     {
         var isInItsPlace = settings.Dialect == Dialect.Promtail;
+        // Promtail needed no port with its server disabled, so a port in use must not prevent the start.
+        if (isInItsPlace && early?.ListenAddress is "" && !CanBind(ListenEndpoint.Default))
+            return new IPEndPoint(IPAddress.Loopback, 0);
         if ((early?.ListenAddress ?? (isInItsPlace ? NodeSettings.PromtailPort : "")) is not { Length: > 0 } text)
             return null;
         _ = ListenEndpoint.TryParse( // checked when the file was read
@@ -220,6 +242,20 @@ internal sealed class NodeProcess(
         }
 
         return endpoint;
+    }
+
+    private static bool CanBind(IPEndPoint address)
+    {
+        using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(address);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 
     /// <summary>A block that is needed before the graph runs; it refers to no component.</summary>

@@ -59,14 +59,8 @@ internal sealed record NodeSettings(
     /// <summary>Everybody may scrape <c>/metrics</c>, without a token.</summary>
     public bool MetricsArePublic { get; init; }
 
-    /// <summary>The same, with the storage beside Promtail's positions where nothing else was said: there its user may
-    /// write, and what is there lasts as long.</summary>
-    /// <param name="positions">Promtail's file.</param>
-    public NodeSettings StoredBeside(string? positions) => StoragePath.Length > 0 ? this : this with
-    {
-        StoragePath = System.IO.Path.Combine(
-            System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(positions ?? "positions.yaml"))!, "weir"),
-    };
+    /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
+    public string? StorageWarning { get; init; }
 
     /// <summary>The same for a run that reads its input, to try a file of Promtail: the service that runs here with
     /// that file keeps its port, its storage and its positions.</summary>

@@ -10,15 +10,10 @@ internal static class ForeignFlags
     /// <summary>By the beginning of the name, the longest first.</summary>
     private static readonly (string Prefix, string Remedy)[] Remedies =
     [
-        ("server.profiling", "Weir serves no profiles: /metrics has what the process uses"),
         ("server.", "Weir's listener has --server.http.listen-addr, and TLS and credentials in the block `http`"),
         ("check-syntax", "`weir validate FILE` checks a file without running it"),
         ("inspect", "`weir run --dry-run FILE` prints what would be pushed"),
         ("client.", "put what it says under `clients` of Promtail's file, or into the `endpoint` of `loki.write`"),
-        ("limit", "put it under `limits_config` of Promtail's file"),
-        ("max-", "put it under `limits_config` of Promtail's file"),
-        ("target.", "put it under `target_config` of Promtail's file"),
-        ("tracing.", "Weir writes no traces of itself"),
     ];
 
     /// <summary>Programs in Go take <c>-name</c> for <c>--name</c>.</summary>

@@ -47,10 +47,8 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("which configuration?", "validate")]
     [InlineData("give the configuration once", "validate", "a", "--config.file=b")]
     [InlineData("Argument 'toml' not recognized.", "run", "--config.format=toml")]
-    [InlineData("Weir does not take -limit.readline-rate: put it under `limits_config`",
-        "run", "-limit.readline-rate=9", "-config.file=promtail.yml")]
-    [InlineData("Weir does not take -server.http-write-timeout: Weir's listener has --server.http.listen-addr",
-        "run", "-server.http-write-timeout=1s")]
+    [InlineData("Weir does not take -server.http-listen: Weir's listener has --server.http.listen-addr",
+        "run", "-server.http-listen=:80")]
     [InlineData("Weir does not take -inspect: `weir run --dry-run FILE`", "run", "-inspect")]
     public async Task The_remedy_is_named_where_it_is_known(string expected, params string[] arguments)
     {
@@ -156,7 +154,7 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("--storage.path=/a --storage.alloy-path=/b", "/a", "/b")]
     [InlineData("--dialect=alloy", "data-alloy/weir", "data-alloy/")]
     [InlineData("--dialect=alloy --storage.path=/a", "/a/weir", "/a")]
-    [InlineData("--dialect=promtail", "/var/lib/promtail/weir", "")]
+    [InlineData("--dialect=promtail", "", "")]
     [InlineData("--dialect=promtail --storage.path=/a", "/a", "/a")]
     public void The_storage_is_where_the_program_before_could_write(string flags, string storage, string alloy)
     {
@@ -165,25 +163,7 @@ public sealed class CommandLineTests : CommandTrial
 
         _ = read.TryRead(run.Parse($"a.alloy {flags}"), out var settings, out _);
 
-        Assert.Equal(
-            (storage, alloy),
-            (settings!.StoredBeside("/var/lib/promtail/positions.yaml").StoragePath, settings.AlloyPath));
-    }
-
-    [Theory]
-    [InlineData("/usr/bin/promtail -config.file /etc/p.yml", "promtail -config.file /etc/p.yml")]
-    [InlineData("-/opt/promtail-linux-amd64 --config.file=p.yml", "promtail --config.file=p.yml")]
-    [InlineData("/usr/bin/alloy run $CUSTOM_ARGS --storage.path=/var/lib/alloy/data $CONFIG_FILE",
-        "alloy run $CUSTOM_ARGS --storage.path=/var/lib/alloy/data $CONFIG_FILE")]
-    [InlineData("/usr/lib/alloy/alloy-wrapper",
-        "alloy run $CUSTOM_ARGS --storage.path=/var/lib/alloy/data $CONFIG_FILE")]
-    [InlineData("/usr/bin/podman start -a promtail", null)]
-    public void A_unit_starts_weir_with_the_arguments_that_it_has(string line, string? expected)
-    {
-        var isTaken = ForeignService.TryTranslate(line, "/usr/bin/weir", out var command);
-
-        Assert.Equal(expected is not null, isTaken);
-        Assert.Equal(expected is null ? null : $"/usr/bin/weir {expected}", command);
+        Assert.Equal((storage, alloy), (settings!.StoragePath, settings.AlloyPath));
     }
 
     private Task<int> RunAsync(params string[] arguments) => InvokeAsync(

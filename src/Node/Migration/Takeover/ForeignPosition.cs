@@ -22,17 +22,19 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
     private const int ContainerIdLength = 64;
 
     /// <summary>Of each file its newest content.</summary>
-    public static IReadOnlyList<ForeignPosition> Newest(IEnumerable<SourcePosition> positions) =>
+    public static IReadOnlyList<ForeignPosition> Newest(
+        IEnumerable<SourcePosition> positions, IReadOnlyDictionary<string, string>? jobs = null) =>
     [
         .. from position in positions
-           let written = Of(position)
+           let written = Of(position, jobs)
            where written is not null
            group (written, Sequence: SequenceOf(position)) by (position.Source.Component, written.Reader) into reader
            select reader.MaxBy(one => one.Sequence).written,
     ];
 
+    /// <param name="jobs">See <see cref="JournalJobs"/>.</param>
     /// <returns>Null for what neither of them has.</returns>
-    public static ForeignPosition? Of(SourcePosition position)
+    public static ForeignPosition? Of(SourcePosition position, IReadOnlyDictionary<string, string>? jobs)
     {
         var (source, offset, context) = position;
         if (source.Component.StartsWith(FileComponent, StringComparison.Ordinal))
@@ -45,10 +47,10 @@ internal sealed record ForeignPosition(SourceKey Source, string Reader, string N
         if (source.Component.StartsWith(DockerComponent, StringComparison.Ordinal)
             && source.Key.Length == ContainerIdLength)
             return new(source, source.Key, CursorPrefix + source.Key, Text(offset / UnixNanoseconds.PerSecond));
-        // Promtail calls a journal by the name of its job; the converter makes that the component's label.
-        return source.Component.StartsWith(JournalComponent, StringComparison.Ordinal)
-            && JournalPlace.TryParse(context, out var place)
-            ? new(source, "", CursorPrefix + source.Component[JournalComponent.Length..], place.Cursor) : null;
+        if (!source.Component.StartsWith(JournalComponent, StringComparison.Ordinal)
+            || !JournalPlace.TryParse(context, out var place)) return null;
+        var job = jobs?.GetValueOrDefault(source.Component) ?? source.Component[JournalComponent.Length..];
+        return new(source, "", CursorPrefix + job, place.Cursor);
     }
 
     private static long SequenceOf(SourcePosition position) =>

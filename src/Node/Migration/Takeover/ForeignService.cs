@@ -1,90 +1,147 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Net;
 using Weir.Node.Platform.Linux;
-using Weir.Node.Terminal;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>A systemd service of Promtail or Alloy. A file beside its unit lets it start Weir instead, with the same
-/// arguments, user and environment.</summary>
+/// <summary>A systemd service of Promtail or Alloy. A drop-in makes it start Weir instead, with the same arguments,
+/// user and environment.</summary>
 /// <param name="name">As <c>systemctl</c> takes it.</param>
-internal sealed class ForeignService(string name)
+internal sealed class ForeignService(string name) : IForeignService
 {
-    private const string Units = "/etc/systemd/system";
-    private const string Start = "ExecStart=";
-
-    /// <summary>What may stand before the path of a program.</summary>
-    private const string Prefixes = "-@:+!";
+    /// <summary>Ends the unit that holds a private <c>/tmp</c> if this command is killed.</summary>
+    private const string HoldSecondsMax = "3600";
 
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
         | UnixFileMode.OtherRead;
 
-    private readonly string _unit = name.Contains('.', StringComparison.Ordinal) ? name : $"{name}.service";
+    private readonly string _unit = name.EndsWith(".service", StringComparison.Ordinal) ? name : $"{name}.service";
+
+    public string Name => name;
 
     /// <summary>The file that makes the service start Weir.</summary>
-    public string File => Path.Combine(Units, $"{_unit}.d", "weir.conf");
+    public string DropIn => $"/etc/systemd/system/{_unit}.d/weir.conf";
 
-    public bool StartsWeir => System.IO.File.Exists(File);
+    public bool StartsWeir => File.Exists(DropIn);
 
-    /// <returns>Null when it does not run.</returns>
-    public async Task<string?> FindProcessAsync()
+    public async Task<bool> IsRunningAsync() => await ShowAsync("SubState") == "running";
+
+    /// <summary>Whether its <c>/tmp</c> is a tmpfs that no other unit can join, and so cannot survive a restart.
+    /// </summary>
+    public async Task<bool> HasDisconnectedTmpAsync() => await ShowAsync("PrivateTmpEx") == "disconnected";
+
+    /// <returns>The folders below <c>/proc</c> of the main process and, as that may be a shell, of its children.
+    /// </returns>
+    public async Task<IEnumerable<string>> ListProcessesAsync()
     {
-        var (_, text) = await Systemctl.RunAsync("show", "--property=MainPID", "--value", _unit);
-        return int.TryParse(text, CultureInfo.InvariantCulture, out var id) && id > 0 ? $"/proc/{id}" : null;
+        var main = await ShowAsync("MainPID");
+        if (!int.TryParse(main, CultureInfo.InvariantCulture, out var id) || id == 0) return [];
+        var file = $"/proc/{main}/task/{main}/children";
+        var children = File.Exists(file) ? await File.ReadAllTextAsync(file) : "";
+        return $"{main} {children}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => $"/proc/{one}");
     }
 
-    /// <summary>Makes the service start Weir from its next start on.</summary>
-    /// <param name="weir">The path of the program.</param>
-    /// <returns>What is in the way; "" for nothing.</returns>
-    public async Task<string> TakeAsync(string weir)
+    /// <returns>The <c>ExecStart</c> for Weir; null if the service's own does not name the program.</returns>
+    public async Task<string?> TranslateCommandAsync(RunningCommand running)
     {
-        var (isKnown, text) = await Systemctl.RunAsync("cat", _unit);
-        if (!isKnown) return text;
-        var line = text.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n')
-            .LastOrDefault(line => line.StartsWith(Start, StringComparison.Ordinal) && line.Length > Start.Length);
-        if (line is null || !TryTranslate(line[Start.Length..], weir, out var command))
-        {
-            return $"{_unit} starts neither alloy nor promtail but {line?[Start.Length..] ?? "nothing"}: "
-                + "of a container change the image";
-        }
+        _ = await ReloadAsync(); // the unit may have been edited; a failure shows when the drop-in is installed
+        // ExecStartEx, since systemd 243, also has the prefixes.
+        var shown = await ShowAsync("ExecStartEx") is { Length: > 0 } full ? full : await ShowAsync("ExecStart");
+        var usesHostName = (await Systemctl.RunAsync("cat", _unit)).Text.Contains("=%H", StringComparison.Ordinal);
+        return StartCommand.Translate(
+            shown, running, Environment.ProcessPath!, usesHostName ? Dns.GetHostName() : null);
+    }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(File)!);
-        await WholeFile.ReplaceAsync(File, $"""
-            # Weir runs in the place of this program. `weir giveback {name}` lets it come back.
+    public async Task<string> InstallAsync(string command, bool needsStateDirectory)
+    {
+        // A second state directory would change the $STATE_DIRECTORY that the unit may use.
+        var state = needsStateDirectory && await ShowAsync("StateDirectory") is ""
+            ? $"StateDirectory=weir-{Path.GetFileNameWithoutExtension(_unit).Replace('\\', '_').Replace(':', '_')}\n"
+            : "";
+        var problem = await WriteAsync(DropIn, $"""
+            # Weir runs in place of this service's program. To undo this: weir giveback {name}
             [Service]
             ExecStart=
             ExecStart={command}
             Type=notify
+            NotifyAccess=all
             TimeoutStopSec=45
+            {state}
+            """);
+        if (problem.Length > 0) return problem;
+        return (await ShowAsync("ExecStart")).Contains(Environment.ProcessPath!, StringComparison.Ordinal) ? ""
+            : $"another drop-in overrides ExecStart (see `systemctl cat {name}`): rename it to sort before weir.conf";
+    }
 
-            """, Readable);
+    public Task<string> UninstallAsync() => DeleteAsync(DropIn);
+
+    public async Task<string> RestartAsync()
+    {
+        _ = await Systemctl.RunAsync("reset-failed", _unit); // fails for a unit that is not loaded
+        return await Systemctl.ControlAsync("restart", _unit);
+    }
+
+    public async Task<long?> StopWeirAsync()
+    {
+        using var receipt = (await ListProcessesAsync()).Select(StopReceipt.Find).FirstOrDefault(one => one != null);
+        if (await Systemctl.ControlAsync("stop", _unit) is { Length: > 0 } problem) throw new IOException(problem);
+        return receipt?.ReadBacklog();
+    }
+
+    public Task<string> KeepTemporaryFilesAsync(Func<Task<string>> action) =>
+        KeepRuntimeDirectoryAsync(() => KeepPrivateTmpAsync(action));
+
+    /// <summary>systemd deletes a private <c>/tmp</c> when the last unit that shares it stops.</summary>
+    private async Task<string> KeepPrivateTmpAsync(Func<Task<string>> action)
+    {
+        if (await ShowAsync("PrivateTmp") != "yes") return await action();
+        var holder = $"weir-handover-{Environment.ProcessId}.service";
+        var (isHeld, text) = await Systemctl.StartTransientAsync(
+            $"--unit={holder}", "--collect", "--property=PrivateTmp=yes", $"--property=JoinsNamespaceOf={_unit}",
+            "sleep", HoldSecondsMax);
+        if (!isHeld) return $"cannot keep the private /tmp of {name} across a restart: {text}";
+        try
+        {
+            return await action();
+        }
+        finally
+        {
+            _ = await Systemctl.RunAsync("stop", holder);
+        }
+    }
+
+    private async Task<string> KeepRuntimeDirectoryAsync(Func<Task<string>> action)
+    {
+        if (await ShowAsync("RuntimeDirectory") is "") return await action();
+        var file = $"/run/systemd/system/{_unit}.d/weir-handover.conf";
+        var problem = await WriteAsync(file, "[Service]\nRuntimeDirectoryPreserve=yes\n");
+        try
+        {
+            return problem.Length > 0 ? problem : await action();
+        }
+        finally
+        {
+            _ = await DeleteAsync(file);
+        }
+    }
+
+    private async Task<string> ShowAsync(string property)
+    {
+        var (isDone, text) = await Systemctl.RunAsync("show", $"--property={property}", "--value", _unit);
+        return isDone ? text : throw new IOException(text);
+    }
+
+    private static async Task<string> WriteAsync(string dropIn, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(dropIn)!);
+        await WholeFile.ReplaceAsync(dropIn, text, Readable);
         return await ReloadAsync();
     }
 
-    /// <summary>Makes the service start its own program again from its next start on.</summary>
-    public Task<string> GiveAsync()
+    private static Task<string> DeleteAsync(string dropIn)
     {
-        System.IO.File.Delete(File);
+        File.Delete(dropIn);
         return ReloadAsync();
-    }
-
-    /// <returns>What went wrong; "" for nothing.</returns>
-    public Task<string> RunAsync(string verb) => Systemctl.ControlAsync(verb, _unit);
-
-    /// <param name="line">Of the unit, behind <c>ExecStart=</c>.</param>
-    /// <param name="command">The same for Weir.</param>
-    internal static bool TryTranslate(string line, string weir, [NotNullWhen(true)] out string? command)
-    {
-        line = line.TrimStart([.. Prefixes]).Trim();
-        var program = line.Split(' ', 2);
-        // The binary of a release is called promtail-linux-amd64.
-        var dialect = Path.GetFileName(program[0].Trim('"')).Split('-')[0];
-        command = dialect is "alloy" or "promtail"
-            ? $"{weir} {dialect} {program.ElementAtOrDefault(1)}".TrimEnd() : null;
-        // Alloy's package starts a script, which does this.
-        if (program[0].EndsWith("alloy-wrapper", StringComparison.Ordinal))
-            command = $"{weir} alloy run $CUSTOM_ARGS --storage.path=/var/lib/alloy/data $CONFIG_FILE";
-        return command is not null;
     }
 
     private static async Task<string> ReloadAsync()

@@ -20,8 +20,10 @@ internal static class PositionsCommand
         {
             try
             {
-                using var spool = StoppedSpool.Open(Path.Combine(parsed.GetValue(storage)!, "spool"));
-                parsed.InvocationConfiguration.Output.Write(PositionsText.OfPromtail(spool.ReadPositions()));
+                var folder = Path.Combine(parsed.GetValue(storage)!, "spool");
+                using var spool = StoppedSpool.Open(folder);
+                parsed.InvocationConfiguration.Output.Write(
+                    PositionsText.OfPromtail(spool.ReadPositions(), jobs: JournalJobs.Read(folder)));
                 return ExitCodes.Done;
             }
             catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)

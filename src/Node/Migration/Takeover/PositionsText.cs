@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 
@@ -13,10 +12,13 @@ internal static class PositionsText
 
     /// <summary>Of several readers of a path the one furthest behind counts, so that nothing is left out.</summary>
     /// <param name="before">What Promtail wrote: what this node does not read stays.</param>
-    public static string OfPromtail(IEnumerable<SourcePosition> positions, LegacyPositions? before = null)
+    /// <param name="jobs">See <see cref="JournalJobs"/>.</param>
+    public static string OfPromtail(
+        IEnumerable<SourcePosition> positions, LegacyPositions? before = null,
+        IReadOnlyDictionary<string, string>? jobs = null)
     {
         var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var name in ForeignPosition.Newest(positions).GroupBy(one => one.Name, one => one.Value))
+        foreach (var name in ForeignPosition.Newest(positions, jobs).GroupBy(one => one.Name, one => one.Value))
             values[name.Key] = name.MinBy(Number)!;
         foreach (var (name, value) in before?.Entries ?? []) values.TryAdd(name, value);
         return Compose(values.Select(one => $"  {Quote(one.Key)}: {Quote(one.Value)}\n"));
@@ -43,6 +45,10 @@ internal static class PositionsText
     /// <summary>A cursor is no number, and there is one of a name.</summary>
     private static long Number(string value) => long.TryParse(value, CultureInfo.InvariantCulture, out var n) ? n : 0;
 
-    /// <summary>A string in JSON is one in YAML, too.</summary>
-    private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+    /// <summary>Escapes no more than YAML needs: Go's parser rejects JSON's escaped surrogate pairs.</summary>
+    private static string Quote(string text) => $"\"{string.Concat(text.Select(Escape))}\"";
+
+    private static string Escape(char letter) =>
+        letter is '"' or '\\' or '\u2028' or '\u2029' or >= '\uFFFE' || char.IsControl(letter)
+            ? $"\\u{(int)letter:X4}" : letter.ToString();
 }

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Weir.Node.Configuration;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
@@ -15,19 +15,21 @@ namespace Weir.Node.Migration.Takeover;
 /// has run meanwhile: it is further than the node, whose own positions of these sources are forgotten. Sources without
 /// a position of their own begin at those of the file.
 /// </remarks>
-/// <param name="positions">Promtail's positions file; null where the configuration is not Promtail's.</param>
-internal sealed class Predecessor(NodeSettings settings, string? positions, ProcessLog log)
+/// <param name="early">The configuration at the start; null for the built-in one.</param>
+internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? early, ProcessLog log)
 {
     private const string Part = "node";
-
-    /// <summary>In the spool's folder: what each file held when the node saw it last, as <c>sha256sum</c> writes
-    /// it.</summary>
-    private const string SeenFile = "positions.sha256";
-
-    private const string Separator = "  ";
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    private readonly string _seen = Path.Combine(settings.SpoolPath, SeenFile);
+    /// <summary>Promtail's positions file; null unless the node replaces Promtail.</summary>
+    private readonly string? _positions =
+        settings.Dialect == Dialect.Promtail && early?.PositionsFile is { } file ? Path.GetFullPath(file) : null;
+
+    /// <summary>A copy of a positions file in a temporary folder. A source that has been quiet since the takeover may
+    /// have no other position.</summary>
+    private readonly string _backup = Path.Combine(settings.SpoolPath, "positions.backup");
+
+    private bool _hasFollowed;
 
     public AlloyStorage Alloy { get; } = new(settings.AlloyPath);
 
@@ -35,34 +37,59 @@ internal sealed class Predecessor(NodeSettings settings, string? positions, Proc
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public async Task FollowAsync()
     {
+        await JournalJobs.AddAsync(settings.SpoolPath, early);
         if (settings.Dialect == Dialect.Weir) return;
-        var seen = File.Exists(_seen)
-            ? (await File.ReadAllLinesAsync(_seen)).Select(line => line.Split(Separator, 2))
-                .Where(parts => parts.Length == 2).ToDictionary(parts => parts[1], parts => parts[0])
-            : [];
+        var seen = SeenPositions.Read(settings.SpoolPath);
+        if (_positions is not null && seen.ContainsKey(_positions) && !File.Exists(_positions) && File.Exists(_backup))
+            await RestoreAsync(_positions);
         if (StoppedSpool.Exists(settings.SpoolPath))
         {
             using var spool = StoppedSpool.Open(settings.SpoolPath);
             foreach (var (component, file) in Files())
-                if (seen.TryGetValue(file, out var digest) && digest != DigestOf(file)) Forget(spool, component, file);
+            {
+                if (seen.TryGetValue(file, out var digest) && digest != SeenPositions.ComputeDigest(file))
+                    Forget(spool, component, file);
+            }
         }
 
         Directory.CreateDirectory(settings.SpoolPath);
+        StopReceipt.Delete(settings.SpoolPath);
         await RememberAsync();
+        _hasFollowed = true;
+    }
+
+    /// <summary>Writes Promtail's positions after a failed start, so that a node that has crashed and no longer starts
+    /// can be given back. Alloy's positions need the labels of running sources.</summary>
+    public async Task PrecedeAfterFailureAsync()
+    {
+        try
+        {
+            if (_hasFollowed && _positions is not null && StoppedSpool.Exists(settings.SpoolPath))
+                await PrecedeAsync(early);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            log.Write(LogSeverity.Warn, Part, "cannot write the positions file", new LogField("error", failed.Message));
+        }
     }
 
     /// <summary>Call it when the spool is closed.</summary>
+    /// <param name="last">The configuration that was in force last.</param>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
-    public async Task PrecedeAsync()
+    public async Task PrecedeAsync(ReadConfiguration? last)
     {
+        await JournalJobs.AddAsync(settings.SpoolPath, last);
         if (settings.Dialect == Dialect.Weir) return;
         long waiting;
         using (var spool = StoppedSpool.Open(settings.SpoolPath))
         {
             waiting = spool.Waiting;
             var read = spool.ReadPositions();
-            if (settings.Dialect == Dialect.Promtail && positions is not null)
-                await WriteAsync(positions, PositionsText.OfPromtail(read, LegacyPositions.Read(positions)));
+            if (_positions is not null)
+            {
+                await WriteAsync(_positions, PositionsText.OfPromtail(
+                    read, LegacyPositions.Read(_positions), JournalJobs.Read(settings.SpoolPath)));
+            }
             else
             {
                 foreach (var component in read.GroupBy(position => position.Source.Component)
@@ -73,6 +100,7 @@ internal sealed class Predecessor(NodeSettings settings, string? positions, Proc
         }
 
         await RememberAsync();
+        await StopReceipt.WriteAsync(settings.SpoolPath, waiting);
         if (waiting > 0)
         {
             log.Write(LogSeverity.Warn, Part, "lines wait for delivery in the spool: "
@@ -83,7 +111,7 @@ internal sealed class Predecessor(NodeSettings settings, string? positions, Proc
 
     /// <returns>The components that a file is of, "" for all; and the file, there or not.</returns>
     private IEnumerable<(string Component, string File)> Files() =>
-        settings.Dialect == Dialect.Promtail ? positions is null ? [] : [("", Path.GetFullPath(positions))]
+        settings.Dialect == Dialect.Promtail ? _positions is null ? [] : [("", _positions)]
         : !Directory.Exists(settings.AlloyPath) ? []
         : from folder in Directory.EnumerateDirectories(Path.GetFullPath(settings.AlloyPath))
           let component = Path.GetFileName(folder)
@@ -93,9 +121,10 @@ internal sealed class Predecessor(NodeSettings settings, string? positions, Proc
     private void Forget(StoppedSpool spool, string component, string file)
     {
         var known = LegacyPositions.Read(file);
+        var jobs = JournalJobs.Read(settings.SpoolPath);
         var older = spool.ReadPositions().Where(position =>
             (component.Length == 0 || position.Source.Component == component)
-            && ForeignPosition.Of(position) is { } written
+            && ForeignPosition.Of(position, jobs) is { } written
             && (known.Find(written.Name) is not null || known.FindCursor(written.Name) is not null
                 || known.FindCursor(ForeignPosition.CursorPrefix + component) is not null)).ToList();
         spool.Forget(older.Select(position => position.Source));
@@ -103,15 +132,30 @@ internal sealed class Predecessor(NodeSettings settings, string? positions, Proc
             new("file", file), new("sources", older.Count));
     }
 
-    private Task RememberAsync() => WholeFile.ReplaceAsync(
-        _seen, string.Concat(Files().Select(one => $"{DigestOf(one.File)}{Separator}{one.File}\n")), OwnersFile);
+    private async Task RememberAsync()
+    {
+        if (File.Exists(_positions) && new PromtailStorage(Environment.GetEnvironmentVariable).IsTemporary(_positions))
+            await WriteAsync(_backup, await File.ReadAllTextAsync(_positions));
+        else File.Delete(_backup);
+        await SeenPositions.WriteAsync(settings.SpoolPath, Files().Select(one => one.File));
+    }
+
+    private async Task RestoreAsync(string positions)
+    {
+        try
+        {
+            await WriteAsync(positions, await File.ReadAllTextAsync(_backup));
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            log.Write(LogSeverity.Warn, Part, "cannot restore the positions file: quiet sources may be read again",
+                new LogField("error", failed.Message));
+        }
+    }
 
     private static Task WriteAsync(string file, string text)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
         return WholeFile.ReplaceAsync(file, text, OwnersFile);
     }
-
-    private static string DigestOf(string file) =>
-        File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : "-";
 }

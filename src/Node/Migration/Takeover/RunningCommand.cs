@@ -5,31 +5,55 @@ using Weir.Node.Terminal;
 
 namespace Weir.Node.Migration.Takeover;
 
-/// <summary>The command line of a process, read as if it was Weir's. This process takes over its folder and
-/// environment, for the configuration may depend on them.</summary>
-internal static class RunningCommand
+/// <summary>How a running process was started.</summary>
+/// <param name="Arguments">The first one is the program.</param>
+/// <param name="Variables">Its environment.</param>
+/// <param name="Folder">Its working directory.</param>
+internal sealed record RunningCommand(
+    IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Variables, string Folder)
 {
+    /// <summary><c>promtail</c> or <c>alloy</c>; null for any other program.</summary>
+    public string? Dialect => GetDialect(Arguments[0]);
+
+    /// <remarks>The binary of a release is called promtail-linux-amd64.</remarks>
+    public static string? GetDialect(string program) =>
+        Path.GetFileName(program).Split('-')[0] is ("alloy" or "promtail") and var dialect ? dialect : null;
+
     /// <param name="process">Its folder below <c>/proc</c>.</param>
     /// <exception cref="IOException">It has ended.</exception>
-    public static bool TryRead(string process, [NotNullWhen(true)] out NodeSettings? settings, out string problem)
+    public static RunningCommand Read(string process)
     {
-        var given = File.ReadAllText(Path.Combine(process, "cmdline")).TrimEnd('\0').Split('\0');
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var variable in File.ReadAllText(Path.Combine(process, "environ")).Split('\0'))
-            if (variable.Split('=', 2) is [var name, var value] && name.Length > 0)
-                Environment.SetEnvironmentVariable(name, value);
-        Directory.SetCurrentDirectory(Path.Combine(process, "cwd"));
+            if (variable.Split('=', 2) is [{ Length: > 0 } name, var value]) variables[name] = value;
+        return new(
+            File.ReadAllText(Path.Combine(process, "cmdline")).TrimEnd('\0').Split('\0'), variables,
+            new DirectoryInfo(Path.Combine(process, "cwd")).LinkTarget ?? "/");
+    }
 
-        var program = Path.GetFileName(given[0]).Split('-')[0];
+    /// <summary>Gives this process the same environment and working directory, because the configuration may depend
+    /// on them.</summary>
+    public void Adopt()
+    {
+        // The service's PATH may lack systemctl.
+        foreach (var (name, value) in Variables.Where(one => one.Key != "PATH"))
+            Environment.SetEnvironmentVariable(name, value);
+        if (Directory.Exists(Folder)) Directory.SetCurrentDirectory(Folder);
+    }
+
+    /// <summary>Reads the arguments as Weir would.</summary>
+    public bool TryParse([NotNullWhen(true)] out NodeSettings? settings, out string problem)
+    {
         var (flags, idle, run) = (new RunFlags(), new IdleFlags(), new Command("run"));
         flags.AddTo(run);
         idle.AddTo(run);
-        var arguments = ForeignCommandLine.Translate(program, given[1..]);
+        var arguments = ForeignCommandLine.Translate(Dialect ?? "", [.. Arguments.Skip(1)]);
         var known = run.Options.Select(option => option.Name).ToHashSet(StringComparer.Ordinal);
         var parsed = run.Parse([.. ForeignFlags.WithTwoDashes([.. arguments.Skip(1)], known)]);
         if (arguments is ["run", ..] && parsed.Errors.Count == 0)
             return flags.TryRead(parsed, out settings, out problem);
         settings = null;
-        problem = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : $"it runs {string.Join(' ', given)}";
+        problem = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : $"{Arguments[0]} was not started with `run`";
         return false;
     }
 }

@@ -5,7 +5,6 @@ using System.Net;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Settings;
-using Weir.Node.Spool;
 using Weir.Node.Terminal;
 
 namespace Weir.Node.Migration.Takeover;
@@ -19,6 +18,9 @@ internal static class TakeoverCommand
     /// <summary>A quiet host has no line to show.</summary>
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(15);
 
+    /// <summary>How long giveback lets a Weir run that it had to start.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
     public static Command CreateTakeover() => Create(
@@ -30,7 +32,7 @@ internal static class TakeoverCommand
     {
         var force = new Option<bool>("--force")
         {
-            Description = "Also when lines wait for delivery: they stay in Weir's spool.",
+            Description = "Give back even if Weir has a backlog or does not start. The backlog stays in Weir's spool.",
         };
         return Create("giveback", "Let a service that Weir has taken over run its own program again, from where Weir "
             + "stopped.", [force], (parsed, service, output) => GiveAsync(service, parsed.GetValue(force), output));
@@ -67,65 +69,57 @@ internal static class TakeoverCommand
     private static async Task<string> TakeAsync(string name, TextWriter output)
     {
         var service = new ForeignService(name);
-        if (service.StartsWeir) return $"{name} runs Weir already: {service.File}";
-        if (await service.FindProcessAsync() is not { } process) return $"{name} does not run: start it first";
-        if (!RunningCommand.TryRead(process, out var settings, out var problem)) return problem;
+        if (service.StartsWeir) return $"{name} runs Weir already: {service.DropIn}";
+        if (!await service.IsRunningAsync()) return $"{name} does not run: start it first";
+        var running = (await service.ListProcessesAsync()).Select(RunningCommand.Read)
+            .FirstOrDefault(process => process.Dialect is not null);
+        if (running is null || await service.TranslateCommandAsync(running) is not { } command)
+        {
+            return $"the ExecStart of {name} starts neither alloy nor promtail. In a wrapper script, replace the "
+                + "binary with `weir promtail` or `weir alloy`. For a container, change the image";
+        }
+
+        running.Adopt();
+        if (!running.TryParse(out var settings, out var problem)) return problem;
         var read = new ConfigurationReader(settings.Stability, settings.Format, new HostInspection())
             .ReadPath(settings.Configuration!);
         if (read.Plans is null)
             return $"{string.Join("\n\n", read.Errors)}\n\nWeir cannot run this configuration: {name} was left alone";
-        problem = await service.TakeAsync(Environment.ProcessPath!);
+        var positions = Path.GetFullPath(read.PositionsFile ?? Path.Combine(settings.AlloyPath, "."));
+        var isTemporary = new PromtailStorage(Environment.GetEnvironmentVariable).IsTemporary(positions);
+        if (isTemporary && positions.Contains("/tmp/", StringComparison.Ordinal)
+            && await service.HasDisconnectedTmpAsync())
+            return $"a restart of {name} deletes {positions} (PrivateTmp=disconnected): move it to a StateDirectory";
+        problem = await CreateSwitch(service, output)
+            .TakeOverAsync(command, needsStateDirectory: isTemporary && settings.StoragePath.Length == 0);
         if (problem.Length > 0) return problem;
-        problem = await service.RunAsync("restart");
-        if (problem.Length > 0)
-        {
-            _ = await service.GiveAsync();
-            var back = await service.RunAsync("restart");
-            return $"{problem}\nWeir did not start: {(back.Length > 0 ? back : $"{name} runs its own program again")}";
-        }
 
-        var lines = await CountDeliveredAsync(settings, read);
-        output.WriteLine($"{name} runs Weir, from where {settings.Dialect} stopped. "
-            + (lines > 0 ? $"{lines} lines are delivered." : "No line has come yet.")
-            + $"\nBack: weir giveback {name}");
+        var delivery = FindListener(settings, read) is not { Port: > 0 } listens ? ""
+            : await CountDeliveredAsync(listens) is > 0 and var lines ? $" {lines} lines are delivered."
+            : " No line has come yet.";
+        output.WriteLine(
+            $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nBack: weir giveback {name}");
         return "";
     }
 
     private static async Task<string> GiveAsync(string name, bool isForced, TextWriter output)
     {
         var service = new ForeignService(name);
-        if (!service.StartsWeir) return $"{name} runs its own program: there is no {service.File}";
-        var process = await service.FindProcessAsync();
-        NodeSettings? settings = null;
-        if (process is not null && !RunningCommand.TryRead(process, out settings, out var problem)) return problem;
-        problem = await service.RunAsync("stop");
-        if (problem.Length > 0) return problem;
-        if (settings is not null && !isForced && CountWaiting(settings) is var waiting and > 0)
-        {
-            _ = await service.RunAsync("start");
-            return $"{waiting} lines wait for an endpoint that does not take them: Weir goes on until it does. --force "
-                + "gives back all the same";
-        }
-
-        problem = await service.GiveAsync();
-        if (problem.Length == 0) problem = await service.RunAsync("start");
-        if (problem.Length == 0) output.WriteLine($"{name} runs its own program again, from where Weir stopped.");
-        return problem;
+        return service.StartsWeir ? await CreateSwitch(service, output).GiveBackAsync(isForced)
+            : $"{name} runs its own program: there is no {service.DropIn}";
     }
 
-    private static long CountWaiting(NodeSettings settings)
-    {
-        var early = new ConfigurationReader(settings.Stability, settings.Format, new HostInspection())
-            .ReadPath(settings.Configuration!);
-        using var spool = StoppedSpool.Open(settings.StoredBeside(early.PositionsFile).SpoolPath);
-        return spool.Waiting;
-    }
+    private static ServiceSwitch CreateSwitch(ForeignService service, TextWriter output) =>
+        new(service, output, () => Task.Delay(SettleTime));
 
-    private static async Task<long> CountDeliveredAsync(NodeSettings settings, ReadConfiguration read)
+    /// <returns>Null if Promtail's server is disabled.</returns>
+    internal static IPEndPoint? FindListener(NodeSettings settings, ReadConfiguration read) =>
+        settings.Address ?? (settings.Dialect != Dialect.Promtail ? ListenEndpoint.Default
+            : ListenEndpoint.TryParse(read.ListenAddress ?? NodeSettings.PromtailPort, IPAddress.Any, out var listens)
+                ? listens : null);
+
+    private static async Task<long> CountDeliveredAsync(IPEndPoint listens)
     {
-        var listens = settings.Address ?? ListenEndpoint.Default;
-        if (settings.Address is null && settings.Dialect == Dialect.Promtail)
-            _ = ListenEndpoint.TryParse(read.ListenAddress ?? NodeSettings.PromtailPort, IPAddress.Any, out listens);
         var host = listens.Address.Equals(IPAddress.Any) || listens.Address.Equals(IPAddress.IPv6Any)
             ? IPAddress.Loopback : listens.Address;
         using var client = new HttpClient { BaseAddress = new Uri($"http://{new IPEndPoint(host, listens.Port)}") };

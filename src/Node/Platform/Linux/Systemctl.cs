@@ -14,9 +14,16 @@ internal static class Systemctl
     }
 
     /// <returns>Its output, or its errors where it failed.</returns>
-    public static async Task<(bool IsDone, string Text)> RunAsync(params string[] arguments)
+    public static Task<(bool IsDone, string Text)> RunAsync(params string[] arguments) =>
+        ExecuteAsync("systemctl", arguments);
+
+    /// <summary>Starts a transient unit with <c>systemd-run</c>.</summary>
+    public static Task<(bool IsDone, string Text)> StartTransientAsync(params string[] arguments) =>
+        ExecuteAsync("systemd-run", arguments);
+
+    private static async Task<(bool IsDone, string Text)> ExecuteAsync(string program, string[] arguments)
     {
-        var start = new ProcessStartInfo("systemctl", arguments)
+        var start = new ProcessStartInfo(program, arguments)
         {
             RedirectStandardOutput = true, RedirectStandardError = true,
         };

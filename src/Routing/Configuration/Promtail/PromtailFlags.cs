@@ -14,6 +14,10 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
     private const string Labels = "client.external-labels";
     private const string Stdin = "stdin";
     private const string ServerDisable = "server.disable";
+    private const string RateEnabled = "limit.readline-rate-enabled";
+    private const string RateDrop = "limit.readline-rate-drop";
+    private const string Truncate = "max-line-size-truncate";
+    private const string DropLimited = "client.drop-rate-limited-batches";
     private const string LabelsField = "external_labels";
 
     /// <summary>Flags that replace what the file says.</summary>
@@ -24,6 +28,22 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
         (ServerDisable, ["server", "disable"]),
         ("positions.file", ["positions", "filename"]),
         (Stdin, ["target_config", "stdin"]),
+        ("target.sync-period", ["target_config", "sync_period"]),
+        ("log.format", ["server", "log_format"]),
+        ("server.path-prefix", ["server", "http_path_prefix"]),
+        ("server.http-tls-cert-path", ["server", "http_tls_config", "cert_file"]),
+        ("server.http-tls-key-path", ["server", "http_tls_config", "key_file"]),
+        ("server.http-tls-client-auth", ["server", "http_tls_config", "client_auth_type"]),
+        ("server.http-tls-ca-path", ["server", "http_tls_config", "client_ca_file"]),
+        ("file-watch.min_poll_frequency", ["global", "file_watch_config", "min_poll_frequency"]),
+        ("file-watch.max_poll_frequency", ["global", "file_watch_config", "max_poll_frequency"]),
+        ("limit.readline-rate", ["limits_config", "readline_rate"]),
+        ("limit.readline-burst", ["limits_config", "readline_burst"]),
+        (RateEnabled, ["limits_config", "readline_rate_enabled"]),
+        (RateDrop, ["limits_config", "readline_rate_drop"]),
+        ("max-streams", ["limits_config", "max_streams"]),
+        ("max-line-size", ["limits_config", "max_line_size"]),
+        (Truncate, ["limits_config", "max_line_size_truncate"]),
     ];
 
     /// <summary>Flags of the client, and the fields that they stand for.</summary>
@@ -34,6 +54,7 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
         ("client.min-backoff", ["backoff_config", "min_period"]),
         ("client.max-backoff", ["backoff_config", "max_period"]),
         ("client.max-retries", ["backoff_config", "max_retries"]),
+        (DropLimited, ["drop_rate_limited_batches"]),
     ];
 
     /// <summary>None was given.</summary>
@@ -44,7 +65,8 @@ public sealed class PromtailFlags(IReadOnlyDictionary<string, string> values)
         [.. Fields.Concat(Overrides).Select(field => field.Flag), Labels];
 
     /// <summary>Those that need no value.</summary>
-    public static IReadOnlySet<string> Switches { get; } = new HashSet<string> { Stdin, ServerDisable };
+    public static IReadOnlySet<string> Switches { get; } =
+        new HashSet<string> { Stdin, ServerDisable, RateEnabled, RateDrop, Truncate, DropLimited };
 
     public bool IsEmpty => values.Count == 0;
 

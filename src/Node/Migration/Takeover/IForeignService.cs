@@ -1,0 +1,26 @@
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>The operations on a service that takeover and giveback consist of.</summary>
+/// <remarks>A returned string describes the failure, and is "" on success.</remarks>
+internal interface IForeignService
+{
+    string Name { get; }
+
+    Task<bool> IsRunningAsync();
+
+    /// <summary>Makes the service run Weir from its next start on.</summary>
+    Task<string> InstallAsync(string command, bool needsStateDirectory);
+
+    /// <summary>Makes the service run its own program from its next start on.</summary>
+    Task<string> UninstallAsync();
+
+    /// <summary>Starts or restarts the service, even if it has reached its start limit.</summary>
+    Task<string> RestartAsync();
+
+    /// <returns>Undelivered entries; null if Weir ended without writing the positions.</returns>
+    Task<long?> StopWeirAsync();
+
+    /// <summary>Runs an action during which the service's private <c>/tmp</c> and its runtime directory survive a
+    /// stop. The positions file may be in one of them.</summary>
+    Task<string> KeepTemporaryFilesAsync(Func<Task<string>> action);
+}

@@ -1,0 +1,50 @@
+using System.Globalization;
+using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Spool;
+
+namespace Weir.Node.Migration.Takeover;
+
+/// <summary>A file in the spool's folder that proves a clean stop: the node has written the other program's positions.
+/// It holds the number of undelivered entries.</summary>
+/// <remarks>The folder is opened through the running process, so it is found whatever the service's mount namespace,
+/// environment and current configuration are.</remarks>
+internal sealed class StopReceipt(SafeFileHandle spool) : IDisposable
+{
+    private const string FileName = "stopped";
+
+    public static Task WriteAsync(string spool, long backlog) => WholeFile.ReplaceAsync(
+        Path.Combine(spool, FileName), backlog.ToString(CultureInfo.InvariantCulture),
+        UnixFileMode.UserRead | UnixFileMode.UserWrite);
+
+    public static void Delete(string spool) => File.Delete(Path.Combine(spool, FileName));
+
+    /// <param name="process">Its folder below <c>/proc</c>.</param>
+    /// <returns>Null if the process has no spool open.</returns>
+    public static StopReceipt? Find(string process)
+    {
+        try
+        {
+            var database = Directory.EnumerateFileSystemEntries(Path.Combine(process, "fd"))
+                .Select(descriptor => new FileInfo(descriptor).LinkTarget).FirstOrDefault(
+                    target => target?.EndsWith($"/{SpoolSchema.FileName}", StringComparison.Ordinal) == true);
+            var folder = database is null ? -1 : LibC.Open(
+                $"{process}/root{Path.GetDirectoryName(database)}", LibC.OpenReadOnly | LibC.OpenCloseOnExec, 0);
+            return folder < 0 ? null : new StopReceipt(new SafeFileHandle(folder, ownsHandle: true));
+        }
+        catch (IOException)
+        {
+            return null; // the process has ended
+        }
+    }
+
+    /// <returns>Null while the node runs, and after a crash.</returns>
+    public long? ReadBacklog()
+    {
+        var file = $"/proc/self/fd/{spool.DangerousGetHandle()}/{FileName}";
+        return File.Exists(file) && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var backlog)
+            ? backlog : null;
+    }
+
+    public void Dispose() => spool.Dispose();
+}

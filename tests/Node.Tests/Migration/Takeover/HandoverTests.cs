@@ -1,0 +1,102 @@
+using Weir.Node.Configuration;
+using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Sources;
+using Weir.Node.Spool;
+using Weir.Node.Tests.Terminal;
+
+namespace Weir.Node.Tests.Migration.Takeover;
+
+/// <summary>The files that a node in Promtail's place reads at its start and writes at its stop.</summary>
+public sealed class HandoverTests : CommandTrial
+{
+    private string Positions => Path.Combine(Folder.FullName, "positions.yaml");
+
+    private string SpoolPath => Path.Combine(Folder.FullName, "spool");
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_journal_cursor_goes_back_under_the_job_name(bool startFails)
+    {
+        CreateSpool();
+        var node = await StartAsync();
+
+        await (startFails ? node.PrecedeAfterFailureAsync() : node.PrecedeAsync(null));
+
+        Assert.Equal(
+            KeyValuePair.Create("cursor-systemd-journal", "s=ab"),
+            Assert.Single(LegacyPositions.Read(Positions).Entries));
+    }
+
+    [Fact]
+    public async Task A_cursor_that_Promtail_has_advanced_replaces_the_stored_one()
+    {
+        CreateSpool();
+        await StartAsync();
+        Write(Positions, "positions:\n  cursor-systemd-journal: s=cd\n");
+
+        await StartAsync();
+
+        using var spool = StoppedSpool.Open(SpoolPath);
+        Assert.Empty(spool.ReadPositions());
+    }
+
+    [Fact]
+    public async Task Only_a_clean_stop_leaves_a_receipt_with_the_backlog()
+    {
+        CreateSpool();
+        var process = Folder.CreateSubdirectory("process/fd").Parent!.FullName;
+        File.CreateSymbolicLink($"{process}/root", Folder.FullName);
+        File.CreateSymbolicLink($"{process}/fd/3", $"/spool/{SpoolSchema.FileName}");
+        using var receipt = StopReceipt.Find(process)!;
+
+        await (await StartAsync()).PrecedeAsync(null);
+        Assert.Equal(7, receipt.ReadBacklog());
+
+        await StartAsync();
+        Assert.Null(receipt.ReadBacklog());
+    }
+
+    [Fact]
+    public async Task A_positions_file_that_a_reboot_deleted_is_restored()
+    {
+        var file = $"/tmp/{Folder.Name}.yaml";
+        Write(file, "positions:\n  /quiet.log: \"4\"\n");
+        await StartAsync($"-positions.file={file}");
+        File.Delete(file);
+
+        await StartAsync($"-positions.file={file}");
+
+        Assert.Equal(4, LegacyPositions.Read(file).Find("/quiet.log"));
+        File.Delete(file);
+    }
+
+    private void CreateSpool()
+    {
+        Directory.CreateDirectory(SpoolPath);
+        using var database = SqliteDatabase.Open(Path.Combine(SpoolPath, SpoolSchema.FileName));
+        database.Execute("CREATE TABLE fragments AS SELECT 7 AS entries, 1 AS owed");
+        database.Execute("CREATE TABLE positions (component, key, offset, context)");
+        database.Execute(
+            "INSERT INTO positions VALUES ('loki.source.journal.systemd_journal', 'journal', 1, '1 1 0 s=ab ')");
+    }
+
+    private async Task<Predecessor> StartAsync(params string[] flags)
+    {
+        var path = Write("promtail.yaml", $$$"""
+            positions: {filename: "{{{Positions}}}"}
+            clients: [{url: "http://127.0.0.1:1/loki/api/v1/push"}]
+            scrape_configs: [{job_name: systemd-journal, journal: {}}]
+            """);
+        var command = new RunningCommand(
+            ["promtail", $"-config.file={path}", $"-storage.path={Folder.FullName}", .. flags],
+            new Dictionary<string, string>(), "/");
+        Assert.True(command.TryParse(out var settings, out var problem), problem);
+        var node = new Predecessor(
+            settings, new ConfigurationReader(settings.Stability, settings.Format).ReadPath(path),
+            new ProcessLog(Errors, TimeProvider.System));
+        await node.FollowAsync();
+        return node;
+    }
+}
