@@ -59,7 +59,7 @@ internal sealed class DetectedFields
             IReadOnlyList<string> here = [.. path, property.Name];
             if (property.Value.ValueKind == JsonValueKind.Object) AddObject(entry, property.Value, here);
             else if (property.Value.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
-                Note(entry, string.Join('_', here), property.Value.ToString(), "json", here);
+                Note(entry, string.Join('_', here), LineFields.TextOf(property.Value), "json", here);
         }
     }
 

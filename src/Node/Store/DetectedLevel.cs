@@ -12,7 +12,7 @@ internal static class DetectedLevel
     public static string Of(LabelSet stream, IReadOnlyList<Label> metadata, ReadOnlySpan<byte> line)
     {
         foreach (var (name, value) in metadata)
-            if (LineLevels.IsField(name)) return LineLevels.NameOf(LineLevels.Parse(value));
+            if (value.Length > 0 && LineLevels.IsField(name)) return LineLevels.NameOf(LineLevels.Parse(value));
         return LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line));
     }
 }

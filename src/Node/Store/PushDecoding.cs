@@ -64,7 +64,8 @@ internal static class PushDecoding
     private static StoredRequest Read(LogStore store, StoredPush push, RequiredTexts required)
     {
         var request = store.Read(push);
-        if (required.MayBeIn(request.Bytes)) return request;
+        if (required.MayBeIn(request.Bytes)
+            || (required.ReadsPlainText && store.Index.Find(push) is not { HasEscapes: false })) return request;
         request.Dispose();
         return default;
     }

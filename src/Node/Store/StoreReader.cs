@@ -168,7 +168,12 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     {
         var labels = new List<Label>();
         while (metadata.Read())
-            labels.Add(new Label(Encoding.UTF8.GetString(metadata.Name), Encoding.UTF8.GetString(metadata.Value)));
+        {
+            // Loki stores trace.id as trace_id, the only spelling that LogQL can filter on.
+            labels.Add(new Label(
+                LineFields.NameOf(Encoding.UTF8.GetString(metadata.Name)), Encoding.UTF8.GetString(metadata.Value)));
+        }
+
         return labels;
     }
 }

@@ -15,11 +15,15 @@ internal readonly record struct LineGroup(long Stream, LineLevel Level, int Line
 /// <summary>What is known of a push without decoding it. It can be made again from the push.</summary>
 /// <param name="Groups">Empty when they would take too much room.</param>
 /// <param name="HasMetadata">Lines of one group may differ in it.</param>
+/// <param name="HasEscapes">The <see cref="PlainText"/> of a line differs from its stored bytes.</param>
 /// <seealso href="docs/formats/store-index.md"/>
-internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool HasMetadata)
+internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool HasMetadata, bool HasEscapes)
 {
     /// <summary>Another layout, hash or rule for levels gets another one, and summaries are made again.</summary>
-    private const byte Version = 1;
+    private const byte Version = 2;
+
+    private const int MetadataFlag = 1;
+    private const int EscapesFlag = 2;
 
     // Of the stored push. With the rows around them they stay below 15 %.
     private const double WordsShareMax = 0.11;
@@ -37,6 +41,7 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
         var words = WordFilter.Create((int)(storedBytes * WordsShareMax));
         var counts = new Dictionary<(long Stream, LineLevel Level), (int Lines, int Bytes)>();
         var (stream, streamLevel, hasMetadata, isKnown) = (0L, (LineLevel?)null, false, true);
+        var hasEscapes = false;
         var reader = new PushRequestReader(request);
         for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
         {
@@ -48,6 +53,7 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
             }
 
             words.Add(reader.Line);
+            if (PlainText.MayDiffer(reader.Line)) hasEscapes |= TryAddPlainText(words, reader.Line);
             for (var metadata = reader.Metadata; metadata.Read(); hasMetadata = true) words.Add(metadata.Value);
             var level = LineLevels.Of(streamLevel, reader.EntryContent, reader.Line);
             ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(counts, (stream, level), out _);
@@ -57,7 +63,16 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
         LineGroup[] groups = isKnown && counts.Count * GroupBytes <= storedBytes * GroupsShareMax
             ? [.. counts.Select(one => new LineGroup(one.Key.Stream, one.Key.Level, one.Value.Lines, one.Value.Bytes))]
             : [];
-        return new PushSummary(words.Shrink(), groups, hasMetadata);
+        return new PushSummary(words.Shrink(), groups, hasMetadata, hasEscapes);
+    }
+
+    private static bool TryAddPlainText(WordFilter words, ReadOnlySpan<byte> line)
+    {
+        using var uncoloured = PlainText.StripColours(line);
+        using var unescaped = PlainText.Unescape(uncoloured.Bytes);
+        if (uncoloured.IsChanged) words.Add(uncoloured.Bytes);
+        if (unescaped.IsChanged) words.Add(unescaped.Bytes);
+        return uncoloured.IsChanged || unescaped.IsChanged;
     }
 
     /// <param name="seal">As it was written with.</param>
@@ -69,14 +84,15 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
         var wordsAt = HeadBytes + BinaryPrimitives.ReadInt32LittleEndian(bytes[6..]) * GroupBytes;
         return new PushSummary(
             new WordFilter(MemoryMarshal.Cast<byte, ulong>(bytes[wordsAt..]).ToArray()),
-            MemoryMarshal.Cast<byte, LineGroup>(bytes[HeadBytes..wordsAt]).ToArray(), bytes[5] != 0);
+            MemoryMarshal.Cast<byte, LineGroup>(bytes[HeadBytes..wordsAt]).ToArray(),
+            (bytes[5] & MetadataFlag) != 0, (bytes[5] & EscapesFlag) != 0);
     }
 
     /// <param name="seal">Tells its push from another one with the same id.</param>
     public byte[] Write(uint seal)
     {
         byte[] bytes = [.. new byte[HeadBytes], .. MemoryMarshal.AsBytes(Groups.AsSpan()), .. Words.Bytes];
-        (bytes[4], bytes[5]) = (Version, HasMetadata ? (byte)1 : (byte)0);
+        (bytes[4], bytes[5]) = (Version, (byte)((HasMetadata ? MetadataFlag : 0) | (HasEscapes ? EscapesFlag : 0)));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(6), Groups.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32C.Append(seal, bytes.AsSpan(4)));
         return bytes;

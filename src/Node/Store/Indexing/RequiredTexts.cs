@@ -21,6 +21,9 @@ internal sealed class RequiredTexts
     /// <summary>Whether a summary can rule a push out.</summary>
     public bool HasWords => _words.Count > 0;
 
+    /// <summary>The texts may be in the <see cref="PlainText"/> of a line without being in its stored bytes.</summary>
+    public bool ReadsPlainText { get; private set; }
+
     public static RequiredTexts Of(LogQuery? query)
     {
         var required = new RequiredTexts();
@@ -32,9 +35,14 @@ internal sealed class RequiredTexts
     public static RequiredTexts Of(LogFilter filter, IEnumerable<LabelSet> streams)
     {
         var required = Of(filter.Query);
-        // Letters beyond ASCII have other cases than a bit tells.
-        foreach (var term in filter.Texts.Where(term => !term.IsNegated && Ascii.IsValid(term.Text)))
-            required.Add(Encoding.ASCII.GetBytes(term.Text), term.IsWhole);
+        required.ReadsPlainText = filter.Query is null;
+        foreach (var pattern in filter.Texts.Select(term => term.Required).OfType<TextPattern>())
+        {
+            // Letters beyond ASCII have other cases than a bit tells.
+            foreach (var part in pattern.Parts.Where(part => Ascii.IsValid(part)))
+                required.Add(Encoding.ASCII.GetBytes(part), pattern.IsWhole);
+        }
+
         foreach (var field in filter.Fields)
         {
             if (field.Required is { } value && streams.All(stream => field.Decide(stream) is null))

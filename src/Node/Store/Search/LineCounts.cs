@@ -21,6 +21,7 @@ internal sealed class LineCounts(long from, long step, int buckets)
 
     private readonly long[] _counts = new long[LineLevels.Count * buckets];
     private readonly Dictionary<Label, LineTally> _labels = [];
+    private readonly Dictionary<string, long> _hosts = new(StringComparer.Ordinal);
     private LabelSet? _stream;
     private LineTally _ofStream;
 
@@ -32,6 +33,13 @@ internal sealed class LineCounts(long from, long step, int buckets)
             EndStream();
             return _labels;
         }
+    }
+
+    /// <summary>The counted lines by <see cref="StreamOrigin.GetHost"/>.</summary>
+    public IReadOnlyDictionary<string, long> GetHosts()
+    {
+        EndStream();
+        return _hosts;
     }
 
     /// <summary>Lines whose times have one bucket can be added at once.</summary>
@@ -59,6 +67,8 @@ internal sealed class LineCounts(long from, long step, int buckets)
     {
         if (_stream is null) return;
         foreach (var label in _stream.Labels) Add(label, _ofStream);
+        if (StreamOrigin.GetHost(_stream) is [_, ..] host && (_hosts.Count < ValuesMax || _hosts.ContainsKey(host)))
+            CollectionsMarshal.GetValueRefOrAddDefault(_hosts, host, out _) += _ofStream.Lines;
         (_stream, _ofStream) = (null, default);
     }
 }

@@ -70,7 +70,11 @@ internal sealed class FilterMatcher(LogFilter filter)
         if (filter.DetectsLevel)
             _metadata.Add(new Label(LineLevels.Detected, LineLevels.NameOf(LevelOf(metadata, line))));
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
-            _metadata.Add(new Label(Encoding.UTF8.GetString(pairs.Name), Encoding.UTF8.GetString(pairs.Value)));
+        {
+            _metadata.Add(new Label(
+                LineFields.NameOf(Encoding.UTF8.GetString(pairs.Name)), Encoding.UTF8.GetString(pairs.Value)));
+        }
+
         return _metadata;
     }
 }

@@ -20,7 +20,7 @@ internal static class LineLevels
     private static readonly string[] Names =
         ["unknown", "trace", "debug", "info", "warn", "error", "critical", "fatal"];
 
-    private static readonly string[] Fields = ["level", "severity", "lvl", Detected];
+    private static readonly string[] Fields = ["level", "severity", "lvl", "severity_text", "severitytext", Detected];
 
     private static readonly string[] Words =
         ["trace", "debug", "info", "warn", "warning", "error", "err", "critical", "fatal", "panic"];
@@ -52,7 +52,7 @@ internal static class LineLevels
     public static LineLevel Of(LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
-            if (IsAny(pairs.Name, Fields)) return Parse(pairs.Value);
+            if (!pairs.Value.IsEmpty && IsAny(pairs.Name, Fields)) return Parse(pairs.Value);
         return ofStream ?? OfText(line);
     }
 
@@ -73,6 +73,12 @@ internal static class LineLevels
     }
 
     public static LineLevel OfText(ReadOnlySpan<byte> line)
+    {
+        using var uncoloured = PlainText.StripColours(line);
+        return OfWords(uncoloured.Bytes);
+    }
+
+    private static LineLevel OfWords(ReadOnlySpan<byte> line)
     {
         LineLevel? named = null;
         for (var word = TakeWord(ref line); !word.IsEmpty; word = TakeWord(ref line))

@@ -28,17 +28,34 @@ internal sealed record LogFilter
     /// <summary>The query names <see cref="LineLevels.Detected"/>.</summary>
     public bool DetectsLevel { get; init; }
 
+    /// <summary>It has wildcards, alternatives, comparisons or dotted names, which older nodes read as plain
+    /// text.</summary>
+    public bool HasOperators { get; init; }
+
+    /// <summary>Selects streams by <see cref="StreamOrigin.GetHost"/>; null selects all.</summary>
+    public Func<string, bool>? AcceptsHost { get; init; }
+
     /// <summary>It has words, phrases or stages.</summary>
     public bool ReadsText => Texts.Count > 0 || Query?.Stages.Count > 0;
 
     /// <exception cref="LogQlException">It cannot be understood; the message says what was expected.</exception>
     public static LogFilter Parse(string text) => new LogFilterParser(text).Parse();
 
+    /// <summary>Rewrites a filter so that its words also match inside longer words. Plain words become phrases, which
+    /// nodes of every version understand.</summary>
+    /// <exception cref="LogQlException">The filter is invalid.</exception>
+    public static string ToContains(string text) => new LogFilterParser(text).RewriteToContains();
+
+    /// <summary>Writes a text as a phrase.</summary>
+    public static string Quote(string text) =>
+        $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
     public bool Wants(LineLevel level) => (Levels & (1 << (int)level)) != 0;
 
     /// <returns>False when no line of the stream matches.</returns>
     public bool Selects(LabelSet stream)
     {
+        if (AcceptsHost?.Invoke(StreamOrigin.GetHost(stream)) == false) return false;
         foreach (var field in Fields)
             if (field.Decide(stream) == false) return false;
         foreach (var matcher in Query?.Selector.Matchers ?? [])

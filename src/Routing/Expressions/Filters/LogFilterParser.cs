@@ -11,14 +11,19 @@ internal sealed class LogFilterParser(string text)
     /// <summary>Each one is a pass over a line.</summary>
     private const int TermsMax = 64;
 
-    private static readonly string[] Signs = ["!=", "!~", "=~", "="];
+    /// <summary>Parts of a dotted name. Each dot is tried as part of a key and as a step into an object.</summary>
+    private const int NamePartsMax = 8;
+
+    private static readonly string[] Signs = ["!=", "!~", "=~", "=", ">=", "<=", ">", "<"];
 
     private static readonly string[] StageSigns = ["|", "|=", "|~", "!=", "!~", "=", "=~"];
 
     private readonly List<TextTerm> _texts = [];
     private readonly List<FieldTerm> _fields = [];
+    private readonly List<(int Start, string Word)> _words = [];
     private int _levels = LogFilter.AllLevels;
     private int _at;
+    private bool _hasOperators;
 
     private bool IsAtGap => _at == text.Length || char.IsWhiteSpace(text[_at]);
 
@@ -35,8 +40,29 @@ internal sealed class LogFilterParser(string text)
             ParseTerm();
         }
 
-        return new LogFilter { Texts = _texts, Fields = _fields, Levels = _levels };
+        return new LogFilter { Texts = _texts, Fields = _fields, Levels = _levels, HasOperators = _hasOperators };
     }
+
+    /// <inheritdoc cref="LogFilter.ToContains"/>
+    public string RewriteToContains()
+    {
+        _ = Parse();
+        var rewritten = new StringBuilder(text);
+        foreach (var (start, word) in Enumerable.Reverse(_words))
+        {
+            rewritten.Remove(start, word.Length).Insert(start, HasOperator(word)
+                ? string.Join('|', TextTerm.SplitAlternatives(word).Select(Widen)) : LogFilter.Quote(word));
+        }
+
+        return rewritten.ToString();
+        static string Widen(string word) => word.Trim('*') is { Length: > 0 } core ? $"*{core}*" : word;
+    }
+
+    private static bool HasOperator(string word) => word.Contains('*') || TextTerm.SplitAlternatives(word).Length > 1;
+
+    private static bool IsFieldName(string name) => name is [not ('.' or '-'), ..] and [.., not ('.' or '-')]
+        && name.AsSpan().Count('.') < NamePartsMax
+        && LabelText.IsName(name.Replace('.', '_').Replace('-', '_').Replace('@', '_'));
 
     private LogFilter ParseQuery()
     {
@@ -66,7 +92,7 @@ internal sealed class LogFilterParser(string text)
         {
             var phrase = TakeQuoted();
             if (phrase.Length == 0) throw Fault(start, "a text is expected between the quotes");
-            _texts.Add(new TextTerm(phrase, isWhole: false, isNegated));
+            _texts.Add(new TextTerm([TextPattern.CreatePhrase(phrase)], isNegated));
         }
         else if (!TryParseField(isNegated))
         {
@@ -79,35 +105,66 @@ internal sealed class LogFilterParser(string text)
 
             if (word.Contains("({", StringComparison.Ordinal))
                 throw Fault(start, "a filter for lines is expected, not a function; to find this text, quote it");
-            _texts.Add(new TextTerm(word, isWhole: true, isNegated));
+            var alternatives = TextTerm.SplitAlternatives(word);
+            if (alternatives.Length > TermsMax) throw Fault(start, $"a term has more than {TermsMax} alternatives");
+            _texts.Add(new TextTerm([.. alternatives.Select(TextPattern.CreateWord)], isNegated));
+            _words.Add((_at - word.Length, word));
+            _hasOperators |= HasOperator(word);
         }
     }
 
     private bool TryParseField(bool isNegated)
     {
-        var end = text.IndexOfAny(['=', '!'], _at);
-        if (end < 0 || !LabelText.IsName(text.AsSpan(_at, end - _at))) return false;
+        var (start, end) = (_at, text.IndexOfAny(['=', '!', '<', '>'], _at));
+        if (end < 0 || !IsFieldName(text[start..end])) return false;
         var sign = Array.Find(Signs, one => text.AsSpan(end).StartsWith(one, StringComparison.Ordinal));
         if (sign is null) return false;
-        var name = text[_at..end];
-        var start = _at = end + sign.Length;
-        if (IsAtGap) throw Fault(start, $"a value is expected behind {name}{sign}; write \"\" for none");
-        var value = text[_at] is '"' or '`' ? TakeQuoted() : TakeBare();
-        GoRegex? pattern = null;
-        if (sign[1..] == "~" && !GoRegex.TryCompileAnchored(value, out pattern, out var error))
-            throw Fault(start, error);
+        var name = text[start..end];
+        var isComparison = sign[0] is '<' or '>';
+        // Text such as List<String> or java.home= looks like a field term, and stays searchable as a word.
+        var mayBeWord = isComparison || !LabelText.IsName(name);
+        var valueStart = _at = end + sign.Length;
+        if (IsAtGap && !mayBeWord) throw Fault(_at, $"a value is expected behind {name}{sign}; write \"\" for none");
+        var isQuoted = !IsAtGap && !isComparison && text[_at] is '"' or '`';
+        var value = isQuoted ? TakeQuoted() : TakeBare();
+        var isWildcard = !isQuoted && sign[^1] != '~' && HasOperator(value);
+        var condition = isComparison ? FieldCondition.CreateComparison(sign, value)
+            : sign[^1] == '~' ? Compile(value, valueStart)
+            : isWildcard ? Compile(FieldCondition.ToRegex(value), valueStart) : FieldCondition.CreateEqual(value);
+        var levels = name is "level" or LineLevels.Detected ? LevelsOf(sign, value, condition) : 0;
         isNegated ^= sign[0] == '!';
-        var levels = name is "level" or LineLevels.Detected ? LevelsOf(value, pattern) : 0;
         // A level of the user's own, such as audit, is a value like any other.
-        if (levels == 0) _fields.Add(new FieldTerm(name, value, pattern, isNegated));
-        else _levels &= isNegated ? ~levels : levels;
+        if (levels != 0) _levels &= isNegated ? ~levels : levels;
+        else if (condition is not null && _at > valueStart)
+        {
+            var asWord = mayBeWord && sign[0] != '!' && !value.Contains('*')
+                ? TextPattern.CreateWord(text[start.._at]) : null;
+            _fields.Add(new FieldTerm(name, condition, isNegated, asWord));
+        }
+        else
+        {
+            _at = start;
+            return false;
+        }
+
+        _hasOperators |= mayBeWord || isWildcard;
         return true;
     }
 
-    private static int LevelsOf(string value, GoRegex? pattern) => Enum.GetValues<LineLevel>()
-        .Where(level => pattern?.IsMatch(LineLevels.NameOf(level))
-            ?? (level == LineLevel.Unknown ? value == LineLevels.NameOf(level) : level == LineLevels.Parse(value)))
-        .Sum(level => 1 << (int)level);
+    private FieldCondition Compile(string pattern, int at) =>
+        GoRegex.TryCompileAnchored(pattern, out var regex, out var error)
+            ? FieldCondition.CreateMatch(regex) : throw Fault(at, error);
+
+    private static int LevelsOf(string sign, string value, FieldCondition? condition)
+    {
+        var named = TextTerm.SplitAlternatives(value).Select(LineLevels.Parse)
+            .Where(level => level != LineLevel.Unknown && sign[^1] != '~').ToList();
+        return Enum.GetValues<LineLevel>().Where(IsWanted).Sum(level => 1 << (int)level);
+
+        bool IsWanted(LineLevel level) => sign[0] is '<' or '>'
+            ? level != LineLevel.Unknown && named is [var bound] && FieldCondition.Holds((int)level, sign, (int)bound)
+            : named.Contains(level) || condition?.AcceptsText(LineLevels.NameOf(level)) == true;
+    }
 
     private string TakeBare()
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Expressions.LogQl;
@@ -75,6 +76,7 @@ internal static class LineFields
     /// <summary>The label that a field becomes.</summary>
     public static string NameOf(string field)
     {
+        if (LabelText.IsName(field)) return field;
         var name = new StringBuilder(field.Length);
         foreach (var rune in field.Trim().EnumerateRunes())
             name.Append(rune.IsAscii && Rune.IsLetterOrDigit(rune) ? (char)rune.Value : '_');
@@ -109,7 +111,7 @@ internal static class LineFields
         }
     }
 
-    private static string TextOf(JsonElement element) => element.ValueKind switch
+    public static string TextOf(JsonElement element) => element.ValueKind switch
     {
         JsonValueKind.String => element.GetString()!,
         JsonValueKind.Null => "",

@@ -51,6 +51,63 @@ public sealed class LogFilterTests
     [InlineData("{} | json | took > 5", "{\"took\":7}", true)]
     [InlineData("{} | json | took > 5", "{\"took\":3}", false)]
     [InlineData("{} | detected_level=\"warn\"", "lvl=warn", true)]
+    [InlineData("error level=error", "\u001b[1;31mERROR\u001b[0m disk", true)]
+    [InlineData("error level=error", "{\"log\":\"\\u001b[31merror\\u001b[0m\"}", true)]
+    [InlineData("error", "app: #033[31merror#033[0m", true)]
+    [InlineData("-error", "\u001b[31merror", false)]
+    [InlineData("error", "\u001b[31merrors", false)]
+    [InlineData("\"error disk\" n=1", "\u001b[31mERROR\u001b[0m disk \u001b[36mn\u001b[0m=1", true)]
+    [InlineData("数据库", "数据库连接失败", true)]
+    [InlineData("redis", "连接redis失败", true)]
+    [InlineData("数据库", "\"\\u6570\\u636e\\u5e93\\u8fde\"", true)]
+    [InlineData("エラー", "接続エラーです", true)]
+    [InlineData("second", "\"first\\nsecond\"", true)]
+    [InlineData("second", "\"first\\\\nsecond\"", false)]
+    [InlineData("new temp", "C:\\new\\temp", true)]
+    [InlineData("level=info", "{\"msg\":\"{\\\"level\\\":\\\"error\\\"}\",\"level\":\"info\"}", true)]
+    [InlineData("level=warn", "{\"severity_text\":\"WARN\",\"msg\":\"error\"}", true)]
+    [InlineData("uid=0", "by (uid=0)", true)]
+    [InlineData("uid=0", "uid=0,gid=1", true)]
+    [InlineData("uid=0", "uid=0(root)", true)]
+    [InlineData("uid=0", "ann(uid=7) by (uid=0).", true)]
+    [InlineData("uid=0", "euid=0 uid=0.5 uid=0,5 uid=01", false)]
+    [InlineData("uid!=0", "(uid=0)", false)]
+    [InlineData("tags=a,b", "tags=a,b n=1", true)]
+    [InlineData("user=\"\"", "user=(none)", false)]
+    [InlineData("user=jö", "{\"user\":\"j\\u00f6\"}", true)]
+    [InlineData("fail*", "it Failed", true)]
+    [InlineData("fail*", "unfailing", false)]
+    [InlineData("*exception", "IOException:", true)]
+    [InlineData("*exception", "exceptions", false)]
+    [InlineData("java*exception", "java.io.IOException", true)]
+    [InlineData("java*exception", "java has an exception", false)]
+    [InlineData("***", "a b", false)]
+    [InlineData("count(*)", "select count(*)", true)]
+    [InlineData("error|fatal", "FATAL x", true)]
+    [InlineData("error|fatal", "errors", false)]
+    [InlineData("-error|fatal", "fatal", false)]
+    [InlineData("a||b", "a", false)]
+    [InlineData("level=warning|fatal", "panic: nil", true)]
+    [InlineData("level>=warn", "error", true)]
+    [InlineData("level>=warn", "info", false)]
+    [InlineData("status=5*", "status=503", true)]
+    [InlineData("status=\"5*\"", "status=503", false)]
+    [InlineData("env=dev|prod", "x", true)]
+    [InlineData("id=*", "x", false)]
+    [InlineData("status>=500", "{\"status\":\"500\"}", true)]
+    [InlineData("status>=500", "status=99", false)]
+    [InlineData("status<500", "no status", false)]
+    [InlineData("status>=500", "alert if status>=500", true)]
+    [InlineData("took>1s", "took=900ms", false)]
+    [InlineData("took>1s", "took=1m2s", true)]
+    [InlineData("size>1KB", "size=1001", true)]
+    [InlineData("List<String>", "a List<String> b", true)]
+    [InlineData("http.method=GET", "{\"http\":{\"a\":\"}\",\"method\":\"GET\"}}", true)]
+    [InlineData("http.method=GET", "{\"http.method\":\"GET\"}", true)]
+    [InlineData("http.method=get", "http.method=GET", true)]
+    [InlineData("http.method=GET", "{\"http\":{\"method\":\"PUT\"},\"db\":{\"method\":\"GET\"}}", false)]
+    [InlineData("service.name=web", "{\"service\":{\"name\":\"web\"}}", true)]
+    [InlineData("java.home=", "java.home=/opt", true)]
     public void A_filter_takes_the_lines_that_it_names(string filter, string line, bool isTaken) =>
         Assert.Equal(isTaken, Takes(filter, line));
 
@@ -68,6 +125,14 @@ public sealed class LogFilterTests
     [InlineData("{a=", "a quoted string stands here")]
     public void A_mistake_says_what_was_expected(string filter, string message) => Assert.Contains(
         message, Assert.Throws<LogQlException>(() => LogFilter.Parse(filter)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("fail -health uid=0 \"a b\"", "\"fail\" -\"health\" uid=0 \"a b\"")]
+    [InlineData("err|fat*", "*err*|*fat*")]
+    [InlineData("a\\\"b", "\"a\\\\\\\"b\"")]
+    [InlineData("{} |= \"a\"", "{} |= \"a\"")]
+    public void Contains_widens_words_and_nothing_else(string filter, string expected) =>
+        Assert.Equal(expected, LogFilter.ToContains(filter));
 
     [Fact]
     public void Length_and_terms_are_limited()
@@ -107,7 +172,7 @@ public sealed class LogFilterTests
         var random = new Random(24);
         for (var i = 0; i < 20_000; i++)
         {
-            var filter = new string(random.GetItems<char>("a1 -=!~\"`\\{}|(#\n\ud800", random.Next(9)));
+            var filter = new string(random.GetItems<char>("a1 *.<>-=!~\"`\\{}|(#\n\ud800", random.Next(9)));
 
             var failure = Record.Exception(() => Takes(filter, "a=\"1\\ \"a\": ä"));
 

@@ -1,0 +1,110 @@
+using System.Buffers;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>Tests the values of a field in a line: <c>name=value</c>, or <c>"name": value</c> at any depth. A name
+/// with dots is also a path through JSON objects. Thread-safe; allocates nothing per line.</summary>
+internal sealed class FieldFinder(Func<ReadOnlySpan<byte>, bool> accepts)
+{
+    /// <summary>Occurrences of a name that are tested in one line.</summary>
+    private const int OccurrencesMax = 1000;
+
+    private static readonly SearchValues<byte> Punctuation = SearchValues.Create(",;()[]}>'|\\"u8);
+
+    /// <returns>Whether any value is accepted; null when the line has no such field.</returns>
+    public bool? Test(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name)
+    {
+        var result = TestName(line, name);
+        for (var dot = 1; result != true && dot < name.Length - 1; dot++)
+        {
+            if (name[dot] != '.') continue;
+            for (var at = 0; result != true && line[at..].IndexOf(name[..dot]) is >= 0 and var skipped;)
+            {
+                var member = FindMember(line, at + skipped, dot);
+                at += skipped + dot;
+                if (member is not [(byte)'{' or (byte)'[', ..]) continue;
+                var length = MeasureNested(member);
+                result = Test(member[..length], name[(dot + 1)..]) ?? result;
+                at = line.Length - member.Length + length;
+            }
+        }
+
+        return result;
+    }
+
+    private bool? TestName(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name)
+    {
+        var found = 0;
+        for (var at = 0; found < OccurrencesMax && line[at..].IndexOf(name) is >= 0 and var skipped;)
+        {
+            var start = at + skipped;
+            at = start + name.Length;
+            if (line[at..] is [(byte)'=', .. var pair] && EndsAtBoundary(line[..start]))
+            {
+                found++;
+                if (pair is [(byte)'"', ..] ? TestQuoted(pair) : TestBare(pair)) return true;
+            }
+            else if (FindMember(line, start, name.Length) is [var first, ..] member)
+            {
+                found++;
+                if (first == '"' ? TestQuoted(member) : accepts(TakeUntil(member, " \t\r\n,}]"u8))) return true;
+            }
+        }
+
+        return found > 0 ? false : null;
+    }
+
+    private bool TestQuoted(ReadOnlySpan<byte> text)
+    {
+        var value = text[1..FindClosingQuote(text)];
+        if (accepts(value)) return true;
+        using var unescaped = PlainText.Unescape(value);
+        return unescaped.IsChanged && accepts(unescaped.Bytes);
+    }
+
+    /// <summary>In logfmt a value runs to the next space, but in prose such as <c>(uid=0)</c> or <c>uid=0,gid=0</c> it
+    /// ends at punctuation. Both readings count.</summary>
+    private bool TestBare(ReadOnlySpan<byte> text)
+    {
+        var value = TakeUntil(text, " \t\r\n\"&"u8);
+        if (accepts(value)) return true;
+        if (text is [(byte)'\'', .. var quoted]) return accepts(TakeUntil(quoted, "'"u8));
+        if (text.StartsWith("\\\""u8)) return accepts(TakeUntil(text[2..], "\\"u8)); // logfmt inside a JSON string
+        var trimmed = value.TrimEnd(",;.:!?)]}>'"u8);
+        if (trimmed.Length > 0 && trimmed.Length < value.Length && accepts(trimmed)) return true;
+        // A comma before a digit is part of a number.
+        return value.IndexOfAny(Punctuation) is > 0 and var end
+            && value[end..] is not [(byte)',', >= (byte)'0' and <= (byte)'9', ..] && accepts(value[..end]);
+    }
+
+    private static bool EndsAtBoundary(ReadOnlySpan<byte> before) =>
+        before is [] or [.., (byte)'\\', (byte)'n' or (byte)'t']
+        || !(char.IsAsciiLetterOrDigit((char)before[^1]) || before[^1] == '_');
+
+    /// <returns>The rest of the line from the member's value on; empty when the name is no JSON key.</returns>
+    private static ReadOnlySpan<byte> FindMember(ReadOnlySpan<byte> line, int start, int length) =>
+        line[..start] is [.., (byte)'"'] && line[(start + length)..] is [(byte)'"', .. var rest]
+        && rest.TrimStart((byte)' ') is [(byte)':', .. var member] ? member.TrimStart((byte)' ') : default;
+
+    private static int MeasureNested(ReadOnlySpan<byte> text)
+    {
+        for (int at = 0, depth = 0; at < text.Length; at++)
+        {
+            if (text[at] == '"') at += FindClosingQuote(text[at..]);
+            else if (text[at] is (byte)'{' or (byte)'[') depth++;
+            else if (text[at] is (byte)'}' or (byte)']' && --depth == 0) return at + 1;
+        }
+
+        return text.Length;
+    }
+
+    private static int FindClosingQuote(ReadOnlySpan<byte> text)
+    {
+        var end = 1;
+        while (end < text.Length && text[end] != '"') end += text[end] == '\\' ? 2 : 1;
+        return Math.Min(end, text.Length);
+    }
+
+    private static ReadOnlySpan<byte> TakeUntil(ReadOnlySpan<byte> text, ReadOnlySpan<byte> ends) =>
+        text.IndexOfAny(ends) is >= 0 and var length ? text[..length] : text;
+}

@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace Weir.Routing.Expressions.Filters;
+
+/// <summary>A line as a person reads it: without ANSI sequences, or with its escapes decoded.</summary>
+/// <remarks>Memory is rented only for a line that changes. The store's index depends on these rules, so changing them
+/// needs a new summary version.</remarks>
+internal ref struct PlainText
+{
+    private const byte Escape = 0x1b;
+
+    /// <summary>Bytes of an OSC sequence, such as a hyperlink. A longer one stays in the text.</summary>
+    private const int CommandBytesMax = 2048;
+
+    private byte[]? _rented;
+
+    public ReadOnlySpan<byte> Bytes { get; private set; }
+
+    public readonly bool IsChanged => _rented is not null;
+
+    /// <summary>False when neither method would change the line.</summary>
+    public static bool MayDiffer(ReadOnlySpan<byte> line) => IndexOfEscape(line) >= 0;
+
+    /// <summary>Removes ANSI sequences, also those whose ESC was escaped by a JSON encoder or by rsyslog.</summary>
+    public static PlainText StripColours(ReadOnlySpan<byte> line) => Rewrite(line, stripsColours: true);
+
+    /// <summary>Decodes JSON's escapes, and rsyslog's for tabs and line breaks.</summary>
+    public static PlainText Unescape(ReadOnlySpan<byte> line) => Rewrite(line, stripsColours: false);
+
+    public readonly void Dispose()
+    {
+        if (_rented is not null) ArrayPool<byte>.Shared.Return(_rented);
+    }
+
+    private static int IndexOfEscape(ReadOnlySpan<byte> text) => text.IndexOfAny(Escape, (byte)'\\', (byte)'#');
+
+    private static PlainText Rewrite(ReadOnlySpan<byte> line, bool stripsColours)
+    {
+        byte[]? rented = null;
+        var (written, copied) = (0, 0);
+        for (var at = 0; IndexOfEscape(line[at..]) is >= 0 and var skipped;)
+        {
+            at += skipped;
+            var (length, code) = stripsColours ? (MeasureSequence(line[at..]), 0) : ReadEscape(line[at..]);
+            if (length == 0)
+            {
+                at += line[at..].StartsWith(@"\\"u8) ? 2 : 1;
+                continue;
+            }
+
+            rented ??= ArrayPool<byte>.Shared.Rent(line.Length); // no replacement is longer than its escape
+            line[copied..at].CopyTo(rented.AsSpan(written));
+            written += at - copied;
+            if (!stripsColours) written += new Rune(code).EncodeToUtf8(rented.AsSpan(written));
+            copied = at += length;
+        }
+
+        if (rented is null) return new PlainText { Bytes = line };
+        line[copied..].CopyTo(rented.AsSpan(written));
+        return new PlainText { _rented = rented, Bytes = rented.AsSpan(0, written + line.Length - copied) };
+    }
+
+    /// <returns>The length of the ANSI sequence that starts the text; 0 when there is none.</returns>
+    private static int MeasureSequence(ReadOnlySpan<byte> text)
+    {
+        var start = text[0] == Escape ? 1
+            : text.StartsWith(@"\u001b"u8) || text.StartsWith(@"\u001B"u8) ? 6
+            : text.StartsWith("#033"u8) || text.StartsWith(@"\x1b"u8) ? 4 : 0;
+        if (start == 0) return 0;
+        switch (text[start..])
+        {
+            case [(byte)'[', .. var rest]:
+                var final = rest.IndexOfAnyExceptInRange((byte)'0', (byte)'?');
+                return final >= 0 && char.IsAsciiLetter((char)rest[final]) ? start + final + 2 : 0;
+            case [(byte)']', .. var rest] when start == 1:
+                var end = rest[..Math.Min(rest.Length, CommandBytesMax)].IndexOfAny((byte)'\a', Escape);
+                return end < 0 ? 0 : rest[end] == '\a' ? end + 3 : rest[end..].StartsWith("\e\\"u8) ? end + 4 : 0;
+            case [(byte)'(', (byte)'B', ..]: return start + 2; // part of `tput sgr0`
+            default: return 0;
+        }
+    }
+
+    /// <returns>A length of 0 when the text does not start with an escape.</returns>
+    private static (int Length, int Code) ReadEscape(ReadOnlySpan<byte> text)
+    {
+        if (text is [(byte)'\\', var letter, ..] && "nrtbf\"\\/"u8.IndexOf(letter) is >= 0 and var index)
+            return (2, "\n\r\t\b\f\"\\/"u8[index]);
+        if (text.StartsWith("#011"u8)) return (4, '\t');
+        if (text.StartsWith("#012"u8)) return (4, '\n');
+        if (ReadCodeUnit(text) is not { } first) return default;
+        if (!char.IsSurrogate(first)) return (6, first);
+        return ReadCodeUnit(text[6..]) is { } second && Rune.TryCreate(first, second, out var rune)
+            ? (12, rune.Value) : default;
+    }
+
+    private static char? ReadCodeUnit(ReadOnlySpan<byte> text) => text.Length >= 6 && text.StartsWith(@"\u"u8)
+        && ushort.TryParse(text[2..6], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
+            ? (char)unit : null;
+}
