@@ -27,6 +27,7 @@ internal static class CommandLine
         CancellationToken cancel = default)
     {
         var command = root.Parse(arguments, Parsing).CommandResult;
+        if (TakesFilter(command)) arguments = [.. arguments.Select(FilterArgument.KeepAsTerm)];
         var parsed = root.Parse(
             ForeignFlags.WithTwoDashes(arguments, NamesOf(command)), TakesFilter(command) ? ParsingFilters : Parsing);
         if (parsed.Action is HelpAction || AsksForVersion(parsed) || FindMistake(parsed) is not { } mistake)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
@@ -7,6 +8,21 @@ namespace Weir.Node.Terminal;
 /// <summary>A filter, in one argument or in many. A word with one dash before it is a term, not an option.</summary>
 internal sealed class FilterArgument : Argument<string[]>
 {
+    private readonly Option<bool> _contains = new("--contains")
+    {
+        Description = "Match words inside longer words too, as grep does.", Arity = ArgumentArity.Zero,
+    };
+
+    private readonly Option<bool> _invert = new("-v")
+    {
+        Description = "Exclude lines that match the next term.", Arity = ArgumentArity.Zero,
+    };
+
+    private readonly Option<bool> _ignoreCase = new("-i")
+    {
+        Description = "Ignore case. Words and phrases always do.", Arity = ArgumentArity.Zero,
+    };
+
     /// <param name="what">Begins its description.</param>
     /// <param name="terms">What it may have.</param>
     public FilterArgument(string what, string terms = "words, '\"a phrase\"', -word, service=api, or LogQL")
@@ -16,9 +32,55 @@ internal sealed class FilterArgument : Argument<string[]>
         Arity = ArgumentArity.ZeroOrMore;
     }
 
+    /// <summary>Hides exclusions such as <c>-n=5</c> and <c>-timezone</c> from the parser of options. The filter
+    /// ignores the leading space.</summary>
+    public static string KeepAsTerm(string argument) =>
+        argument is ['-', 'v' or 'i' or 'f' or 'n' or 'C', '=' or ':', ..]
+        || argument.Split('=')[0] is "-contains" or "-timezone" ? $" {argument}" : argument;
+
+    /// <summary>Adds the filter to a command, with the options that change its meaning.</summary>
+    public void AddTo(Command command)
+    {
+        command.Add(this);
+        command.Add(_contains);
+        command.Add(_invert);
+        command.Add(_ignoreCase);
+    }
+
     /// <returns>For none <c>{}</c>, which older nodes understand too.</returns>
-    public string TextOf(ParseResult parsed) =>
-        parsed.GetValue(this) is [_, ..] terms ? string.Join(' ', terms) : "{}";
+    /// <exception cref="LogQlException">An option cannot be applied to the filter.</exception>
+    public string TextOf(ParseResult parsed)
+    {
+        var tokens = parsed.GetResult(this)?.Tokens ?? [];
+        var (terms, inverts) = (new List<string>(), false);
+        foreach (var token in parsed.Tokens)
+        {
+            inverts |= token.Type == TokenType.Option && token.Value == _invert.Name;
+            if (!tokens.Any(term => ReferenceEquals(term, token))) continue;
+            terms.Add(inverts ? Invert(token.Value) : token.Value);
+            inverts = false;
+        }
+
+        // As in grep, the option may also follow its term.
+        if (inverts && terms.Count == 0) throw new LogQlException("", 0, "-v needs a term to exclude");
+        if (inverts) terms[^1] = Invert(terms[^1]);
+        var text = terms.Count > 0 ? string.Join(' ', terms) : "{}";
+        if (parsed.GetValue(_ignoreCase) && LogFilter.Parse(text).Query is { Stages.Count: > 0 })
+            throw new LogQlException(text, 0, "-i does not apply to LogQL: use |~ \"(?i)text\"");
+        return parsed.GetValue(_contains) ? LogFilter.ToContains(text) : text;
+    }
+
+    /// <summary>For a command that otherwise leaves checking the filter to the node.</summary>
+    public string? FindOptionMistake(ParseResult parsed) =>
+        parsed.GetValue(_contains) || parsed.GetValue(_invert) || parsed.GetValue(_ignoreCase)
+            ? FindMistake(parsed) : null;
+
+    private static string Invert(string term) => term.Trim() switch
+    {
+        ['{', ..] => throw new LogQlException(term, 0, "-v does not apply to LogQL: use != or !~"),
+        [.., not ('"' or '`')] and var text when text.Any(char.IsWhiteSpace) => $"-{LogFilter.Quote(text)}",
+        var text => $"-{text}",
+    };
 
     /// <returns>Null when it can be understood.</returns>
     public string? FindMistake(ParseResult parsed)

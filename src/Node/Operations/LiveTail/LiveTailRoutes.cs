@@ -31,6 +31,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var query = context.Request.Query["selector"].ToString();
         try
         {
+            if (context.Request.Query["contains"] is ["true" or "1"]) query = LogFilter.ToContains(query);
             _ = LogFilter.Parse(query);
         }
         catch (LogQlException malformed)
@@ -121,6 +122,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         json.WriteEndObject();
         var stream = _labelSets.Of([.. labels]);
         json.WriteString("service", ServiceName.Of(stream));
+        json.WriteString("source", StreamOrigin.GetSource(stream));
         json.WriteString("level", line.Level.Length > 0
             ? line.Level : LineLevels.NameOf(LineLevels.OfStream(stream) ?? LineLevels.OfText(line.Line.Span)));
         // Not the bytes themselves: a line may be no UTF-8.

@@ -13,15 +13,18 @@ internal static class TailCommand
         var options = new AdminClient.Options();
         var filter = new FilterArgument("Which lines");
         var json = new Option<bool>("--json") { Description = "Print JSON, an object a line." };
-        var command = new Command("tail", "Follow lines of all nodes as they are read.") { filter, json };
+        var command = new Command("tail", "Follow lines of all nodes as they are read.") { json };
+        filter.AddTo(command);
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
+            if (filter.FindOptionMistake(parsed) is { } mistake) throw new AdminRefusalException(mistake);
             await using var tail = await TailEvents.OpenAsync(client, filter.TextOf(parsed), token);
+            using var stop = OutputPipe.CancelWhenClosed(client.Output, token);
             try
             {
                 await TailEvents.ReadAsync(client, tail, (line, _) =>
-                    client.Output.WriteLine(parsed.GetValue(json) ? line.GetRawText() : TextOf(line)), token);
+                    client.Output.WriteLine(parsed.GetValue(json) ? line.GetRawText() : TextOf(line)), stop.Token);
                 return 1;
             }
             catch (OperationCanceledException)

@@ -20,6 +20,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(50);
 
     private readonly NodeNames _names = cluster.Members.Names;
+    private readonly NodeAttribution _attribution = new(cluster.Members.All, nodes);
 
     public async Task<LinesAnswer> FindAsync(SearchLines order, CancellationToken cancel)
     {
@@ -31,7 +32,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
             var found = (part.Lines ?? [])
                 .Select((line, i) => line?.TryRead(origin, order.IsForward ? i : -i, labelSets)).ToList();
             if (found.Contains(null)) return false;
-            foreach (var line in found) lines.Add(line!);
+            foreach (var line in found) lines.Add(_attribution.Attribute(line!, node));
             if (part.HasMore && found.Count > 0) lines.EndAt(found[^1]!.Timestamp);
             return true;
         }, cancel);
@@ -41,11 +42,13 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
 
     public async Task<CountsAnswer> CountAsync(SearchLines order, CancellationToken cancel)
     {
-        var (counts, ofNodes) = (new LineCounts(order.BucketsFrom, order.Step, order.Buckets), new List<NodeCount>());
+        var counts = new LineCounts(order.BucketsFrom, order.Step, order.Buckets);
+        var ofNodes = new Dictionary<string, long>(StringComparer.Ordinal);
         var reach = await AskAllAsync(order, (node, part) =>
         {
             var (levels, labels) = (part.Levels ?? [], part.Labels ?? []);
             if (levels.Any(level => level?.Length != order.Buckets)
+                || part.Hosts?.Any(host => host?.Name is null) == true
                 || labels.Any(label => label is not { Name: not null, Value: not null })) return false;
             var lines = 0L;
             for (var level = 0; level < Math.Min(levels.Count, LineLevels.Count); level++)
@@ -56,45 +59,58 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
 
             foreach (var one in labels)
                 counts.Add(new Label(one.Name, one.Value), new LineTally(one.Lines, one.Errors));
-            if (lines > 0) ofNodes.Add(new NodeCount(node.Id, _names.Of(node.Id), lines));
+            foreach (var host in part.Hosts ?? []) Add(_attribution.FindOrigin(host.Name, node).Id, host.Lines);
+            Add(node.Id, lines - Sum(part.Hosts?.Select(host => host.Lines) ?? []));
             return true;
         }, cancel);
         return new CountsAnswer(
             order.BucketsFrom / UnixNanoseconds.PerMillisecond, order.Step / UnixNanoseconds.PerMillisecond,
-            order.Buckets, Sum(ofNodes.Select(node => node.Lines)),
+            order.Buckets, Sum(ofNodes.Values),
             Enum.GetValues<LineLevel>().Where(level => counts.Of(level).ContainsAnyExcept(0L))
                 .ToDictionary(LineLevels.NameOf, level => counts.Of(level).ToArray()),
             LabelCount.ListOf(counts),
-            [.. ofNodes.OrderByDescending(node => node.Lines).Take(SearchLimits.LabelsMax)], reach);
+            [.. ofNodes.Where(node => node.Value > 0).OrderByDescending(node => node.Value).Take(SearchLimits.LabelsMax)
+                .Select(node => new NodeCount(node.Key, _names.Of(node.Key), node.Value))], reach);
+
+        void Add(string node, long lines) => ofNodes[node] = ofNodes.GetValueOrDefault(node) + lines;
     }
 
     /// <summary>Does not throw, whatever numbers a node has sent.</summary>
     private static long Sum(IEnumerable<long> numbers) => numbers.Aggregate(0L, (sum, one) => unchecked(sum + one));
 
     /// <param name="take">Called for one node at a time; false when the part is malformed.</param>
-    private async Task<SearchReach> AskAllAsync(
+    public async Task<SearchReach> AskAllAsync(
         SearchLines order, Func<Member, SearchPart, bool> take, CancellationToken cancel)
     {
         var (gate, missing, answered, stores) = (new Lock(), new List<string>(), 0, 0);
+        var (silentWriters, ownStores) = (new List<string>(), 0);
+        var hasOperators = LogFilter.Parse(order.Filter).HasOperators;
         using var timeUp = new CancellationTokenSource(SearchLimits.FleetTimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, cancel);
         var atOnce = new ParallelOptions
         {
             MaxDegreeOfParallelism = SearchLimits.NodesAtOnceMax, CancellationToken = cancel,
         };
-        await Parallel.ForEachAsync(nodes, atOnce, async (node, _) =>
+        await Parallel.ForEachAsync(nodes.Concat(_attribution.OtherWriters), atOnce, async (node, _) =>
         {
             var (part, error) = await AskAsync(node, order, late.Token);
+            var isSelected = _attribution.IsSelected(node);
+            if (!isSelected && part is { HasStore: false, HasOperators: false }) return;
+            if (part is { HasOperators: false } && (hasOperators || !isSelected))
+                (part, error) = (null, $"node {_names.Of(node.Id)} is too old for this filter: upgrade it");
             lock (gate)
             {
                 if (part is not null && take(node, part))
                 {
-                    (answered, stores) = (answered + 1, stores + (part.HasStore ? 1 : 0));
+                    if (isSelected || part.HasStore) answered++;
+                    if (part.HasStore) (stores, ownStores) = (stores + 1, ownStores + (isSelected ? 1 : 0));
                     if (part.Problem is { Length: > 0 }) missing.Add($"node {_names.Of(node.Id)} {part.Problem}");
                 }
-                else missing.Add(error);
+                else (isSelected ? missing : silentWriters).Add(error);
             }
         });
+        // A node with a store of its own does not depend on a writer for its delivered lines.
+        if (ownStores < nodes.Count) missing.AddRange(silentWriters);
         missing.Sort(StringComparer.Ordinal);
         return new SearchReach(
             answered, stores, cluster.Members.AreLinked && !cluster.Self.Roles.Contains(NodeSelf.Writer),
@@ -106,7 +122,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     private async Task<(SearchPart? Part, string Error)> AskAsync(
         Member node, SearchLines wanted, CancellationToken late)
     {
-        var (name, order) = (_names.Of(node.Id), wanted.Clone());
+        var (name, order) = (_names.Of(node.Id), _attribution.CreateRequest(wanted, node));
         if (!node.IsLive) return (null, $"node {name} is not there: its lines are not searched");
         var malformed = $"node {name} gives an answer that cannot be read";
         order.Search = (ulong)Random.Shared.NextInt64();

@@ -18,18 +18,27 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
 
     private readonly SeenLines _seen = new();
 
+    /// <summary>Print new lines only, as <c>-n 0</c> asks.</summary>
+    public bool SkipsStored { get; init; }
+
     /// <param name="search">The path that answers with the last lines.</param>
     /// <returns>The exit code.</returns>
     public async Task<int> FollowAsync(string search, string filter, CancellationToken cancel)
     {
+        using var stop = OutputPipe.CancelWhenClosed(client.Output, cancel);
+        cancel = stop.Token;
         try
         {
             await using var tail = await TailEvents.OpenAsync(client, filter, cancel);
             var last = await client.GetAsync<LinesAnswer>(search, cancel);
-            foreach (var line in last.Lines.Reverse()) Print(line);
             printer.PrintNotes(last, isFollowed: true);
-            await Task.Delay(StoredAfter, TimeProvider.System, cancel);
-            foreach (var line in (await client.GetAsync<LinesAnswer>(search, cancel)).Lines.Reverse()) Print(line);
+            if (!SkipsStored)
+            {
+                foreach (var line in last.Lines.Reverse()) Print(line);
+                await Task.Delay(StoredAfter, TimeProvider.System, cancel);
+                foreach (var line in (await client.GetAsync<LinesAnswer>(search, cancel)).Lines.Reverse()) Print(line);
+            }
+
             await TailEvents.ReadAsync(client, tail, Take, cancel);
             return ExitCodes.Undecided;
         }

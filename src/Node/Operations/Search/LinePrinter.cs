@@ -6,11 +6,14 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
 /// <summary>Prints found lines, a line each: time, node, service, what is not delivered yet, and the text.</summary>
-internal sealed class LinePrinter(AdminClient client, bool isJson)
+/// <remarks>A terminal also gets the file or container, and the text without ANSI sequences.</remarks>
+/// <param name="zone">Null: UTC.</param>
+internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo? zone)
 {
     public void Print(LineAnswer line)
     {
@@ -24,8 +27,10 @@ internal sealed class LinePrinter(AdminClient client, bool isJson)
         }
 
         var screen = client.Screen;
-        var time = UnixNanoseconds.ToTime(line.ReadTime())
-            .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+        var time = TimeZoneInfo.ConvertTime(UnixNanoseconds.ToTime(line.ReadTime()), zone ?? TimeZoneInfo.Utc)
+            .ToString($"yyyy-MM-dd'T'HH:mm:ss.fff{(zone is null ? "'Z'" : "zzz")}", CultureInfo.InvariantCulture);
+        var isTerminal = screen.Width is not null;
+        var source = isTerminal && line.Source is [_, ..] && line.Source != line.Service ? $" {line.Source}" : "";
         var tone = line.IsContext ? Tone.Plain : line.Level switch
         {
             "error" or "critical" or "fatal" => Tone.Bad,
@@ -33,9 +38,9 @@ internal sealed class LinePrinter(AdminClient client, bool isJson)
             _ => Tone.Heading,
         };
         client.Output.WriteLine(
-            screen.Paint(Readable.Line($"{time} {line.NodeName} {line.Service}"), tone)
+            screen.Paint(Readable.Line($"{time} {line.NodeName} {line.Service}{source}"), tone)
             + (line.State is "waiting" or "refused" ? screen.Paint($" [{line.State}]", Tone.Warning) : "")
-            + $"{(line.IsContext ? '-' : ':')} {Readable.Line(line.Line)}"
+            + $"{(line.IsContext ? '-' : ':')} {Readable.Line(isTerminal ? StripColours(line.Line) : line.Line)}"
             + (line.CutBytes > 0 ? $" [{line.CutBytes} more bytes]" : ""));
     }
 
@@ -57,10 +62,16 @@ internal sealed class LinePrinter(AdminClient client, bool isJson)
         if (answer.HasMore) Say($"these are the newest {answer.Lines.Count} lines: --limit and --until show more");
         if (answer.Lines.Count == 0 && reach.Stores < reach.Nodes)
         {
-            Say($"{reach.Nodes - reach.Stores} of {reach.Nodes} nodes keep no line after its delivery: "
-                + "`weir run --store.copy 3d` does");
+            Say($"{reach.Nodes - reach.Stores} of {reach.Nodes} nodes keep no copy of delivered lines. "
+                + "To keep one, start them with --store.copy 3d.");
         }
     }
 
-    private void Say(string note) => client.Errors.WriteLine(Readable.Line($"weir: {note}"));
+    public void Say(string note) => client.Errors.WriteLine(Readable.Line($"weir: {note}"));
+
+    private static string StripColours(string line)
+    {
+        using var plain = PlainText.StripColours(Encoding.UTF8.GetBytes(line));
+        return Encoding.UTF8.GetString(plain.Bytes);
+    }
 }

@@ -2,39 +2,50 @@ using System.CommandLine;
 using System.Globalization;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
+using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;
 
 /// <summary><c>weir logs timeout --since 1h</c>: finds lines on all nodes. Its exit codes are grep's.</summary>
 internal sealed class LogsCommand
 {
+    private const string WholeWords = "only whole words are matched. To match parts of words, add --contains.";
+
+    /// <summary>How long a terminal waits to learn whether --contains would find more.</summary>
+    private static readonly TimeSpan HintTimeMax = TimeSpan.FromSeconds(2);
+
     private readonly AdminClient.Options _asking = new();
 
     private readonly FilterArgument _filter = new("Which lines");
 
     private readonly Option<string?> _since = new("--since")
     {
-        Description = "From when on: 15m, 2d, or a time such as 2026-01-31T08:00:00Z. Without it, all that is kept.",
+        Description = "Start of the time range: 15m, now-1h, today, 2026-01-31T08:00:00Z or a Unix timestamp.",
     };
 
     private readonly Option<string?> _until = new("--until") { Description = "Up to when, written as --since." };
 
-    private readonly Option<string?> _node = new("--node") { Description = "Search this node alone: its name or id." };
+    private readonly Option<string?> _timezone = new("--timezone")
+    {
+        Description = "Read and print times in this zone instead of UTC: local, Europe/Berlin or +02:00.",
+    };
+
+    private readonly Option<string?> _node = new("--node") { Description = "Only lines from this node (name or id)." };
 
     private readonly Option<string?> _tenant = new("--tenant") { Description = "Only the lines of this tenant." };
 
-    private readonly Option<int> _limit = new("--limit")
+    private readonly Option<int> _limit = new("--limit", "-n")
     {
         Description = $"Print the newest so many lines, {SearchLimits.LinesMax} at most.",
         DefaultValueFactory = _ => SearchLimits.LinesDefault,
     };
 
-    private readonly Option<int> _context = new("--context")
+    private readonly Option<int> _context = new("--context", "-C")
     {
         Description = "Also print so many lines of the same source before and after each one.",
     };
 
-    private readonly Option<bool> _follow = new("--follow")
+    private readonly Option<bool> _follow = new("--follow", "-f")
     {
         Description = "Then print new lines as they are read, until Ctrl-C.",
     };
@@ -48,8 +59,9 @@ internal sealed class LogsCommand
         var command = new Command(
             "logs", "Find lines on all nodes, also those that still wait. Exit code 1: none; 2: not all was searched.")
         {
-            _filter, _since, _until, _node, _tenant, _limit, _context, _follow, _json,
+            _since, _until, _timezone, _node, _tenant, _limit, _context, _follow, _json,
         };
+        _filter.AddTo(command);
         _asking.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -70,27 +82,75 @@ internal sealed class LogsCommand
             ? $"--context takes a number from 0 to {SearchLimits.ContextMax}"
         : parsed.GetValue(_follow) && (parsed.GetValue(_until) is not null || parsed.GetValue(_context) > 0)
             ? "--follow goes with neither --until nor --context: leave one out"
+        : parsed.GetValue(_timezone) is { } zone && SearchTime.FindZone(zone) is null
+            ? Readable.Line($"--timezone {zone} is unknown: expected local, a name such as Europe/Berlin, or +02:00")
         : null);
 
     private async Task<int> RunAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
     {
         var (filter, node, tenant) = (_filter.TextOf(parsed), parsed.GetValue(_node), parsed.GetValue(_tenant));
-        var path = SearchRoutes.Path + QueryString.Create(new Dictionary<string, string?>
+        var zone = parsed.GetValue(_timezone) is { } name ? SearchTime.FindZone(name) : null;
+        var (since, until) = (parsed.GetValue(_since), parsed.GetValue(_until));
+        var skipsStored = parsed.GetValue(_follow) && parsed.GetValue(_limit) == 0;
+        string PathOf(string text) => SearchRoutes.Path + QueryString.Create(new Dictionary<string, string?>
         {
-            ["filter"] = filter, ["since"] = parsed.GetValue(_since), ["until"] = parsed.GetValue(_until),
-            ["node"] = node, ["tenant"] = tenant,
-            ["limit"] = parsed.GetValue(_limit).ToString(CultureInfo.InvariantCulture),
+            ["filter"] = text, ["since"] = Resolve(since, zone), ["until"] = Resolve(until, zone),
+            ["node"] = node, ["tenant"] = tenant, ["limit"] = Readable.Count(skipsStored ? 1 : parsed.GetValue(_limit)),
         }.Where(parameter => parameter.Value is not null));
-        var printer = new LinePrinter(client, parsed.GetValue(_json));
+        var printer = new LinePrinter(client, parsed.GetValue(_json), zone);
+        var showsHints = client.Errors == Console.Error && !Console.IsErrorRedirected;
+        if (showsHints && zone is null && Array.Find([since, until], LacksZone) is { } time)
+            printer.Say($"{time} is read as UTC. For local time, add --timezone local.");
         if (parsed.GetValue(_follow))
-            return await new LineFollower(client, printer, node, tenant).FollowAsync(path, filter, cancel);
+        {
+            if (showsHints && LogFilter.ToContains(filter) != filter) printer.Say(WholeWords);
+            return await new LineFollower(client, printer, node, tenant) { SkipsStored = skipsStored }
+                .FollowAsync(PathOf(filter), filter, cancel);
+        }
 
-        var answer = await client.GetAsync<LinesAnswer>(path, cancel);
+        var answer = await client.GetAsync<LinesAnswer>(PathOf(filter), cancel);
         var missing = answer.Searched.Missing.ToList();
         if (parsed.GetValue(_context) is > 0 and var around)
             missing.AddRange(await new ContextPrinter(client, printer, around).PrintAsync(answer.Lines, cancel));
         else foreach (var line in answer.Lines.Reverse()) printer.Print(line);
         printer.PrintNotes(answer with { Searched = answer.Searched with { Missing = [.. missing.Distinct()] } });
+        if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
+            printer.Say("a writer's stored lines belong to a node only if their label host has the node's name.");
+        if (showsHints && LogFilter.ToContains(filter) is var wider && wider != filter
+            && await FindContainsHintAsync(client, PathOf(wider), answer, cancel) is { } hint) printer.Say(hint);
         return missing.Count > 0 ? ExitCodes.Undecided : answer.Lines.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
+    }
+
+    private static SearchTime? Parse(string? time, TimeZoneInfo? zone) =>
+        time is null ? null : SearchTime.Parse(time, TimeProvider.System.GetUtcNow(), zone ?? TimeZoneInfo.Utc);
+
+    private static bool LacksZone(string? time) => Parse(time, null)?.Kind == SearchTimeKind.WallClock;
+
+    /// <summary>A relative time is left to the node's clock. Others are sent as nanoseconds.</summary>
+    private static string? Resolve(string? time, TimeZoneInfo? zone) =>
+        Parse(time, zone) is { Kind: not SearchTimeKind.Relative } known
+            ? known.Nanoseconds.ToString("D19", CultureInfo.InvariantCulture) : time;
+
+    /// <param name="path">The same search with --contains.</param>
+    /// <returns>Null when that search finds no other lines.</returns>
+    private static async Task<string?> FindContainsHintAsync(
+        AdminClient client, string path, LinesAnswer shown, CancellationToken cancel)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(HintTimeMax);
+        try
+        {
+            var wider = await client.GetAsync<LinesAnswer>(path, timeout.Token);
+            var more = wider.Lines.ExceptBy(shown.Lines.Select(KeyOf), KeyOf).Count();
+            return more == 0 ? wider.HasMore ? WholeWords : null
+                : $"only whole words were matched. --contains finds {(wider.HasMore ? "at least " : "")}{more} more.";
+        }
+        catch (Exception failure)
+            when (failure is OperationCanceledException or AdminRefusalException or HttpRequestException)
+        {
+            return WholeWords;
+        }
+
+        static (string, string, string) KeyOf(LineAnswer line) => (line.Timestamp, line.Node, line.Line);
     }
 }

@@ -13,6 +13,9 @@ namespace Weir.Node.Operations.Search;
 /// <param name="isCopy">The store has the lines that wait, too.</param>
 internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore? store, bool isCopy, TimeProvider time)
 {
+    /// <summary>Hosts in the counts of one node.</summary>
+    private const int HostsMax = 5000;
+
     private static readonly string Late =
         $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: ask for a shorter time, or fewer streams";
 
@@ -59,7 +62,9 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         return new SearchPart(
             true, store is not null, problem,
             Levels: [.. Enum.GetValues<LineLevel>().Select(level => counts.Of(level).ToArray())],
-            Labels: LabelCount.ListOf(counts));
+            Labels: LabelCount.ListOf(counts),
+            Hosts: [.. counts.GetHosts().OrderByDescending(host => host.Value).Take(HostsMax)
+                .Select(host => new NodeCount("", host.Key, host.Value))]);
     }
 
     /// <returns>Why not all was read; "" when it was.</returns>

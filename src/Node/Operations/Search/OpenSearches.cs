@@ -44,7 +44,7 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         if (!open.Result.IsCompleted) return new NodeAnswer("", JsonText.ToBytes(new SearchPart(IsDone: false)));
         lock (_gate) _open.Remove(order.Search);
         open.Unasked.Cancel();
-        return new NodeAnswer("", JsonText.ToBytes(await open.Result));
+        return new NodeAnswer("", JsonText.ToBytes((await open.Result) with { HasOperators = true }));
     }
 
     /// <summary>Ends them all: they read the spool and the store, which close next.</summary>
@@ -69,8 +69,12 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
 
     private Open Start(SearchLines order)
     {
-        var query = new LineQuery(
-            LogFilter.Parse(order.Filter), order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null);
+        var filter = LogFilter.Parse(order.Filter) with
+        {
+            AcceptsHost = order.Hosts.Count == 0 ? null
+                : host => order.Hosts.Any(name => StreamOrigin.IsSameHost(name, host)) != order.ExcludesHosts,
+        };
+        var query = new LineQuery(filter, order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null);
         var unasked = new CancellationTokenSource(SearchLimits.UnaskedMax, time);
         var open = new Open(Task.Run(() => RunAsync(query, order, unasked.Token)), unasked);
         unasked.Token.Register(() => _ = ForgetAsync(order.Search, open));

@@ -11,11 +11,12 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Node">Its id.</param>
 /// <param name="State">delivered, waiting or refused; read for one that comes from a tail.</param>
 /// <param name="Fields">Structured metadata, and what stages have extracted.</param>
+/// <param name="Source">Its container, file or systemd unit; "" when no label names one.</param>
 /// <param name="IsContext">It is shown because it stands near a line that matches.</param>
 internal sealed record LineAnswer(
     string Timestamp, string Line, IReadOnlyDictionary<string, string> Labels, string Node, string NodeName = "",
     string Tenant = "", string State = "read", string Level = "", string Service = "",
-    IReadOnlyDictionary<string, string>? Fields = null, int CutBytes = 0,
+    IReadOnlyDictionary<string, string>? Fields = null, int CutBytes = 0, string Source = "",
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsContext = false)
 {
     private static readonly string[] States = ["delivered", "waiting", "refused"];
@@ -23,7 +24,7 @@ internal sealed record LineAnswer(
     public static LineAnswer Of(FoundLine line, string nodeName = "") => new(
         line.Timestamp.ToString(CultureInfo.InvariantCulture), line.Text, MapOf(line.Stream.Labels), line.Origin.Node,
         nodeName, line.Origin.Tenant, States[(int)line.Origin.State], LineLevels.NameOf(line.Level),
-        ServiceName.Of(line.Stream), MapOf([.. line.Fields]), line.CutBytes);
+        ServiceName.Of(line.Stream), MapOf([.. line.Fields]), line.CutBytes, StreamOrigin.GetSource(line.Stream));
 
     /// <returns>-1 when it is no time.</returns>
     public long ReadTime() =>
@@ -72,9 +73,13 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="IsDone">False: it is still at work, ask again.</param>
 /// <param name="Problem">Why it has not searched all; "" when it has.</param>
 /// <param name="Levels">Lines by <see cref="LineLevel"/> and bucket.</param>
+/// <param name="Hosts">Lines by the host that their labels name.</param>
+/// <param name="HasOperators">False from an older node, which knows neither <see cref="LogFilter.HasOperators"/> nor
+/// the hosts of a request.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
-    bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null);
+    bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
+    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>

@@ -11,9 +11,6 @@ namespace Weir.Node.Operations.Search;
 /// <remarks>A mistake is an <see cref="InvalidDataException"/>, whose message is for who asked.</remarks>
 internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset now)
 {
-    /// <summary>Nanoseconds since the epoch end in the year 2262.</summary>
-    private static readonly DateTimeOffset TimeMax = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     public long Now => UnixNanoseconds.Of(now);
 
     public string this[string name] => query[name].ToString();
@@ -28,6 +25,7 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         };
         try
         {
+            if (ReadContains()) order.Filter = LogFilter.ToContains(order.Filter);
             _ = LogFilter.Parse(order.Filter);
         }
         catch (LogQlException malformed)
@@ -39,23 +37,17 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
     }
 
     /// <returns>Nanoseconds since the epoch; null when it is not given.</returns>
-    public long? ReadTime(string name)
-    {
-        const int digitsOfSeconds = 10;
-        var text = this[name];
-        if (text.Length == 0) return null;
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-        {
-            if (text.Length > digitsOfSeconds) return Math.Min(number, UnixNanoseconds.Of(TimeMax));
-        }
-        else if (LogQlQuantity.TryDuration(text, out var ago)) return Math.Max(0, Now - UnixNanoseconds.Of(ago));
-        else if (DateTimeOffset.TryParse(
-            text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at))
-            return at < DateTimeOffset.UnixEpoch ? 0 : UnixNanoseconds.Of(at < TimeMax ? at : TimeMax);
+    public long? ReadTime(string name) => this[name] is { Length: > 0 } text
+        ? SearchTime.Parse(text, now, TimeZoneInfo.Utc)?.Nanoseconds
+            ?? throw new InvalidDataException($"{name}={text} {SearchTime.Expected}")
+        : null;
 
-        throw new InvalidDataException(
-            $"{name}={text} is neither a duration such as 15m or 2d nor a time such as 2026-01-31T08:00:00Z");
-    }
+    private bool ReadContains() => this["contains"] switch
+    {
+        "" or "false" or "0" => false,
+        "true" or "1" => true,
+        var text => throw new InvalidDataException($"contains={text}: expected true or false"),
+    };
 
     public int ReadNumber(string name, int standard, int most) => this[name] switch
     {

@@ -6,6 +6,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.Search;
 
@@ -36,7 +37,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             var fleet = new FleetSearch(cluster, asked.ReadNodes(cluster.Members), time);
             await AdminServer.JsonAsync(context, await search(asked, fleet, context.RequestAborted));
         }
-        catch (InvalidDataException mistake)
+        catch (Exception mistake) when (mistake is InvalidDataException or LogQlException)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
         }

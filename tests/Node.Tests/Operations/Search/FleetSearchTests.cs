@@ -31,6 +31,26 @@ public sealed class FleetSearchTests : SearchTrial
     }
 
     [Fact]
+    public async Task Lines_in_a_writers_store_belong_to_the_host_that_their_labels_name()
+    {
+        var store = OpenStore();
+        Push(store, """{"job":"j","host":"web-1.example.org","filename":"/a.log"}""", (1, "one"), (2, "two"));
+        Push(store, """{"job":"j","host":"web-10"}""", (3, "three"));
+        await using var writer = await JoinAsync("w", new StoreSearch(store, Labels));
+        await using var host = await ClusterRig.StartAsync("web-1", LinksOf("web-1"));
+        await writer.UntilAsync("/api/v1/nodes", nodes => nodes.GetArrayLength() == 2);
+
+        Assert.Equal("web-1 j: one | web-1 j: two | w j: three", await LogsAsync(writer, 0));
+        Assert.Equal("web-1 j: one | web-1 j: two", await LogsAsync(writer, 0, "--node", "web-1"));
+        Assert.Equal("w j: three", await LogsAsync(writer, 0, "--node", "w"));
+        Assert.Equal("web-1 j: one | web-1 j- two", await LogsAsync(writer, 0, "one", "-C", "1"));
+        var counts = (await writer.GetAsync("/api/v1/logs/counts")).GetProperty("nodes").EnumerateArray();
+        Assert.Equal(["web-1 2", "w 1"], counts.Select(one => $"{one.GetProperty("name")} {one.GetProperty("lines")}"));
+        var found = await writer.GetAsync("/api/v1/logs?filter=tw&contains=true");
+        Assert.Equal("/a.log", found.GetProperty("lines")[0].GetProperty("source").GetString());
+    }
+
+    [Fact]
     public async Task A_slow_search_holds_up_no_other_request_and_ends_when_its_caller_leaves()
     {
         var store = new StuckStore();

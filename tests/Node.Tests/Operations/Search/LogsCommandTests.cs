@@ -17,6 +17,15 @@ public sealed class LogsCommandTests : SearchTrial
     [InlineData("cart --context 1", "web- start | web: GET /cart Timeout | web- failed")]
     [InlineData("{service_name=\"web\"}|~\"start|last\" --context 1",
         "web: start | web- GET /cart Timeout | -- | web- GET /health | web: last")]
+    [InlineData("fail --contains", "web: failed")]
+    [InlineData("-v health -i get", "web: GET /cart Timeout")]
+    [InlineData("get health -v", "web: GET /cart Timeout")]
+    [InlineData("-v health -v cart -v start -v last app=web", "web: failed")]
+    [InlineData("get -n 1", "web: GET /health")]
+    [InlineData("cart -C 1", "web- start | web: GET /cart Timeout | web- failed")]
+    [InlineData("failed -info -n=5 -v=2 -timezone -contains", "web: failed")]
+    [InlineData("--since 1699999992 --until 1699999993000", "web: GET /cart Timeout")]
+    [InlineData("get --until 2023-11-14T17:13:13 --timezone -05:00", "web: GET /cart Timeout")]
     public async Task Lines_of_the_store_and_of_the_spool_are_found_oldest_first(string arguments, string expected)
     {
         await using var rig = await StartAsync();
@@ -33,12 +42,29 @@ public sealed class LogsCommandTests : SearchTrial
     [InlineData(2, "--node nobody", "no node nobody is known")]
     [InlineData(2, "--sinse 1h", "did you mean --since?")]
     [InlineData(2, "--follow --until 1h", "--follow goes with neither")]
+    [InlineData(1, "fail", "")]
+    [InlineData(2, "-f -C 1", "--follow goes with neither")]
+    [InlineData(2, "-v", "-v needs a term")]
+    [InlineData(2, "-v {}", "-v does not apply to LogQL")]
+    [InlineData(2, "--timezone Mars", "--timezone Mars is unknown")]
     public async Task Exit_codes_are_those_of_grep(int code, string arguments, string error)
     {
         await using var rig = await StartAsync();
 
         Assert.Empty(await LogsAsync(rig, code, arguments.Split(' ')));
         Assert.Contains(error, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task After_two_dashes_the_short_options_are_exclusions()
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        await SendAsync(rig, 503, "acme", "line v", "line f", "line n", "line kept");
+
+        await Root().Parse(["logs", "--addr", Address(rig), "--", "-v", "line", "-f", "-n"])
+            .InvokeAsync(new InvocationConfiguration { Output = Output, Error = Errors });
+
+        Assert.EndsWith("line kept", Assert.Single(Output.ToString().Trim().Split('\n')), StringComparison.Ordinal);
     }
 
     [Fact]

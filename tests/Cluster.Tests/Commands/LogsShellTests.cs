@@ -1,0 +1,27 @@
+using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
+using Weir.Support;
+
+namespace Weir.Cluster.Tests.Commands;
+
+/// <summary><c>weir logs</c> with a real terminal and a real pipe.</summary>
+public sealed class LogsShellTests : SinkTrial
+{
+    [Fact]
+    public async Task Only_a_terminal_gets_hints_and_follow_ends_with_its_pipe()
+    {
+        await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), ["may fail", "has failed"]);
+        await using var weir = Start(ConfigureFiles("", Sink), "--store.copy", "1d");
+        var address = (await weir.AddressAsync()).Authority;
+        var logs = $"'{WeirProcess.Binary}' logs fail --since 2024-01-01 --addr {address}";
+
+        var piped = await Eventually.SeeAsync(
+            "the line", () => Machine.RunAsync("sh", "-c", logs), result => result.Output.Contains("may fail"));
+        var terminal = await Machine.RunAsync("sh", "-c", $"TERM=dumb script -qec \"{logs}\" /dev/null < /dev/null");
+        var followed = await Machine.RunAsync("bash", "-o", "pipefail", "-c", $"timeout 60 {logs} -f | head -1");
+
+        Assert.Empty(piped.Errors);
+        terminal.Expect(0, "app.log", "--contains finds 1 more", "2024-01-01 is read as UTC");
+        followed.Expect(0, "may fail");
+    }
+}
