@@ -74,6 +74,9 @@ public sealed class LogsTests : SinkTrial
 
         await Expect(_page.Locator(".found .active")).ToContainTextAsync("n=20000 ");
         Assert.InRange(await Rows.CountAsync(), 1, 100);
+        var download = await _page.RunAndWaitForDownloadAsync(() => Button("Download CSV").ClickAsync());
+        var rows = await File.ReadAllLinesAsync(await download.PathAsync());
+        Assert.Equal((30_001, 30_001), (rows.Length, rows.Distinct().Count()));
         await Filter.FillAsync("fresh");
         await Filter.PressAsync("Enter");
         await Expect(_page.Locator(".empty")).ToContainTextAsync("--store.copy");
@@ -103,6 +106,45 @@ public sealed class LogsTests : SinkTrial
         await _page.GetByRole(AriaRole.Link, new() { Name = "20 %" }).ClickAsync();
 
         await Expect(Rows.Locator("code")).ToHaveTextAsync(["lvl=fatal no disk"]);
+    }
+
+    [Theory]
+    [InlineData(1400, 900)]
+    [InlineData(390, 844)]
+    public async Task Long_coloured_and_multiline_entries_are_readable(int width, int height)
+    {
+        await using var weir = Start(ConfigureFiles("", Sink), "--store.enabled");
+        await using var browser = await Chromium.StartAsync();
+        await PushAsync(
+            await weir.AddressAsync(), $"\e[31mERROR\e[0m {Hostile} code=7", "crashed code=7", "\tat a.B.c(B.java:1)",
+            "\tat a.B.d(B.java:2)", $"{new string('x', 3000)} an IOException code=8");
+        await OpenAsync(browser, weir, "logs");
+        await _page.SetViewportSizeAsync(width, height);
+
+        await Expect(Rows).ToHaveCountAsync(3);
+        await Expect(Rows.Locator(".ansi-red")).ToHaveTextAsync("ERROR");
+        await Rows.GetByText("3 lines").ClickAsync();
+        await Expect(Rows.Nth(1)).ToContainTextAsync("crashed code=7 at a.B.c(B.java:1) at a.B.d(B.java:2)");
+        await AssertAccessibleAsync();
+        var download = await _page.RunAndWaitForDownloadAsync(() => Button("Download CSV").ClickAsync());
+        var csv = await File.ReadAllBytesAsync(await download.PathAsync());
+        Assert.Equal([0xef, 0xbb, 0xbf], csv[..3]);
+        Assert.DoesNotContain((byte)0x1b, csv);
+
+        await _page.Locator(".facets summary", new() { HasText = "code" }).ClickAsync();
+        await _page.GetByTitle("7", new() { Exact = true }).ClickAsync();
+        await Expect(Rows).ToHaveCountAsync(2);
+        await Filter.FillAsync("exception");
+        await Filter.PressAsync("Enter");
+        await Expect(Rows.Locator("mark", new() { HasText = "Exception" })).ToBeInViewportAsync();
+        await Button("Whole words").ClickAsync();
+        await Expect(_page.Locator(".empty")).ToContainTextAsync("Whole words");
+
+        await _page.GetByLabel("Time", new() { Exact = true }).SelectOptionAsync("other");
+        await _page.GetByLabel("From").FillAsync("2024-01-15 12:00");
+        await _page.GetByLabel("From").PressAsync("Enter");
+        await Expect(_page).ToHaveURLAsync(new Regex("since=2024-01-1.T.*Z"));
+        Assert.Empty(_complaints);
     }
 
     private async Task NarrowAndDownloadAsync()

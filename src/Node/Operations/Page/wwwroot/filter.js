@@ -1,13 +1,14 @@
 // The filter language, as far as the page needs it: to add a term, and to mark what was found. The node judges it.
 
-const terms = /(-?)(?:([A-Za-z_]\w*)(!=|!~|=~|=))?("(?:[^"\\]|\\.)*"|`[^`]*`|\S+)/g;
+const terms = /(-?)(?:([A-Za-z_@][\w.-]*)(!=|!~|=~|=|[<>]=?(?=[\d-])))?("(?:[^"\\]|\\.)*"|`[^`]*`|\S+)/g;
 const lineFilters = /\|=\s*("(?:[^"\\]|\\.)*"|`[^`]*`)/g;
-const ofWord = String.raw`[\p{L}\p{Nd}_]`;
+// Scripts without spaces between words have a word boundary at every character, as in TextPattern.cs.
+const ofWord = String.raw`(?![\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u2e80-\u9fff\uac00-\ufaff])[\p{L}\p{Nd}_]`;
 
-export const examples = 'timeout  "a phrase"  -health  service=api  level=error';
+export const examples = 'timeout  "a phrase"  -health  service=api  error|fatal  status>=500';
 
 /** @param {string} filter */
-const isLogQl = filter => filter.trimStart().startsWith('{');
+export const isLogQl = filter => filter.trimStart().startsWith('{');
 
 /** @param {string} text */
 const unquote = text => (text.startsWith('"') ? text.slice(1, -1).replace(/\\(["\\])/g, '$1')
@@ -22,7 +23,7 @@ const escape = text => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
  * @returns {string} the term that asks for a label, or for a level
  */
 export const termOf = (name, value) =>
-  `${name}=${/^[^\s"`~]+$/.test(value) ? value : `"${value.replace(/["\\]/g, '\\$&')}"`}`;
+  `${name}=${/^[^\s"`~*|]+$/.test(value) ? value : `"${value.replace(/["\\]/g, '\\$&')}"`}`;
 
 /**
  * @param {string} filter
@@ -31,7 +32,7 @@ export const termOf = (name, value) =>
  */
 function partOf(filter, name, value) {
   if (!isLogQl(filter)) return termOf(name, value);
-  return `| ${name === 'level' ? 'detected_level' : name}=${JSON.stringify(value)}`;
+  return `| ${name === 'level' ? 'detected_level' : name.replace(/\W/g, '_')}=${JSON.stringify(value)}`;
 }
 
 /** @param {string} filter */
@@ -58,16 +59,25 @@ export function toggleLabel(filter, name, value) {
 
 /**
  * @param {string} filter
- * @returns {RegExp | null} what to mark in lines, as its only group
+ * @param {boolean} contains words also match inside longer words
+ * @returns {RegExp | null} the text to highlight in lines, as its only group
  */
-export function marksOf(filter) {
+export function marksOf(filter, contains) {
   /** @param {string} text */
-  const whole = text => (new RegExp(`^${ofWord}`, 'u').test(text) ? `(?<!${ofWord})` : '') + escape(text)
+  const whole = text => (new RegExp(`^${ofWord}`, 'u').test(text) ? `(?<!${ofWord}(?<!\\\\[nrt]))` : '') + escape(text)
     + (new RegExp(`${ofWord}$`, 'u').test(text) ? `(?!${ofWord})` : '');
+  /** @param {string} word */
+  const ofAlternative = word => (contains || word.includes('*') ? word.split('*').map(escape) : whole(word));
+  /** @param {string[]} term */
+  const ofTerm = ([, not, name, sign, text]) => {
+    if (not || sign?.startsWith('!') || name === 'level') return [];
+    if (!name) return unquote(text) === text ? text.split('|').flatMap(ofAlternative) : escape(unquote(text));
+    const value = sign === '=' && !/[*|]/.test(text) ? escape(unquote(text)) : String.raw`[^\s",}]+`;
+    return `${whole(name.split('.').at(-1))}(?:=|": ?)"?${value}`;
+  };
   const sought = isLogQl(filter)
     ? [...filter.matchAll(lineFilters)].map(([, text]) => escape(unquote(text)))
-    : [...filter.matchAll(terms)].filter(([, not, name]) => !not && !name)
-      .map(([text]) => (unquote(text) === text ? whole(text) : escape(unquote(text))));
+    : [...filter.matchAll(terms)].flatMap(ofTerm);
   const pattern = sought.filter(Boolean).sort((one, other) => other.length - one.length).join('|');
   return pattern ? new RegExp(`(${pattern})`, isLogQl(filter) ? 'u' : 'iu') : null;
 }

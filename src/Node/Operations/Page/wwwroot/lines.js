@@ -1,35 +1,14 @@
 // Log lines as they come from the live tail, and what can be read off them.
 import { follow } from './api.js';
-import { isNested, objectOf, textOf } from './json.js';
-import { html, useEffect, useRef, useState } from './preact.js';
+import { useEffect, useRef, useState } from './preact.js';
+
+export { Message } from './message.js';
 
 const copiesWithin = 200; // lines among which another destination's copy is looked for
 
 const refreshEvery = 250; // milliseconds: as often as an eye follows
 
 const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late' };
-
-// What stands beside the message already, unless it is an object.
-const told = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
-
-const shownMax = 2000; // characters of a line in one row
-
-/**
- * @param {string} text
- * @param {RegExp | null} marks its only group is what a search has found
- */
-export const marked = (text, marks) =>
-  (marks ? text.split(marks).map((part, index) => (index % 2 === 1 ? html`<mark>${part}</mark>` : part)) : text);
-
-/** What a reader looks for first: the message, where the line has one, and then its other fields. */
-export function Message({ line, object = objectOf(line.line), marks = null }) {
-  const show = text => marked(text.slice(0, shownMax), marks);
-  const key = ['msg', 'message'].find(name => typeof object?.[name] === 'string');
-  if (!key) return html`<code>${show(line.line)}</code>`;
-  const others = Object.entries(object).filter(([name, value]) => name !== key && (!told.has(name) || isNested(value)))
-    .map(([name, value]) => `${name}=${textOf(value)}`);
-  return html`<code>${show(object[key])} <span class="soft">${show(others.join(' '))}</span></code>`;
-}
 
 export const moodOfLevel = level => levels[level] ?? 'plain';
 
@@ -76,9 +55,10 @@ export const tailOf = (selector, perSecond) =>
  * Follows a selector while `isOn` and somebody looks.
  * @param perSecond lines of each node at most
  * @param got takes all lines since the last call, oldest first
+ * @param contains words also match inside longer words
  * @returns { lost, refused, failure }
  */
-export function useTail(selector, perSecond, isOn, got) {
+export function useTail(selector, perSecond, isOn, got, contains = false) {
   const [state, setState] = useState({ lost: 0, refused: [], failure: null });
   const take = useRef();
   const isVisible = useVisible();
@@ -95,7 +75,7 @@ export function useTail(selector, perSecond, isOn, got) {
       if (lost > 0) setState(before => ({ ...before, lost: before.lost + lost }));
       lost = 0;
     }, refreshEvery);
-    follow(tailOf(selector, perSecond), (name, data) => {
+    follow(`${tailOf(selector, perSecond)}${contains ? '&contains=true' : ''}`, (name, data) => {
       if (name === 'line') waiting.push(data);
       else if (name === 'lost') lost += data.lines;
       else if (name === 'refused') setState(before => ({ ...before, refused: [...before.refused, data.reason] }));
@@ -106,6 +86,6 @@ export function useTail(selector, perSecond, isOn, got) {
       stop.abort();
       clearInterval(timer);
     };
-  }, [selector, isOn, isVisible]);
+  }, [selector, isOn, isVisible, contains]);
   return state;
 }

@@ -1,7 +1,8 @@
 // The levels, labels and nodes of the lines that match, with their numbers. A press narrows the search to one.
-import { hasLabel, toggleLabel } from '../filter.js';
-import { count } from '../format.js';
-import { html, useState } from '../preact.js';
+import { hasLabel, isLogQl, toggleLabel } from '../filter.js';
+import { count, many } from '../format.js';
+import { html, useMemo, useState } from '../preact.js';
+import { sampleMax, topValues } from './logs-fields.js';
 import { levels } from './logs-histogram.js';
 
 /** @typedef {{ text: string, lines: number, isOn: boolean, press: () => void, level?: string }} Choice */
@@ -27,7 +28,8 @@ function Group({ title, choices, isOpen }) {
       <summary>${title}</summary>
       ${shown.map(({ text, lines, isOn, press, level }) => html`
         <button type="button" key=${text} aria-pressed=${isOn} title=${text} onClick=${press}>
-          ${level && html`<i class=${level}></i>`}<span>${text}</span><small>${count(lines)}</small></button>`)}
+          ${level && html`<i class=${level}></i>`}<span class=${text.startsWith('/') ? 'path' : ''}>
+            <bdi>${text}</bdi></span><small>${count(lines)}</small></button>`)}
       ${shown.length < choices.length && html`
         <button type="button" class="soft" onClick=${() => setWhole(true)}>
           ${choices.length - shown.length} more</button>`}
@@ -36,9 +38,10 @@ function Group({ title, choices, isOpen }) {
 
 /**
  * @param {{ counts: import('./logs-model.js').Counts, wanted: import('./logs-model.js').Wanted,
- *   go: (change: Record<string, string>) => void }} props
+ *   loaded: import('./logs-model.js').Line[], go: (change: Record<string, string>) => void }} props
  */
-export function LabelGroups({ counts, wanted: { filter, node }, go }) {
+export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
+  const fields = useMemo(() => topValues(loaded, !isLogQl(filter)), [loaded]);
   /**
    * @param {string} name
    * @param {string} text
@@ -66,5 +69,10 @@ export function LabelGroups({ counts, wanted: { filter, node }, go }) {
       <${Group} title="Node" choices=${ofNodes} isOpen />
       ${others.map(({ name, choices }, index) => html`
         <${Group} key=${name} title=${name} choices=${choices} isOpen=${index < groupsOpen && choices.length > 1} />`)}
+      ${fields.length > 0 && html`
+        <h2>Fields <small>in the newest ${many(Math.min(loaded.length, sampleMax), 'line')}</small></h2>`}
+      ${fields.map(({ name, values }) => html`
+        <${Group} key=${`field ${name}`} title=${name}
+          choices=${values.map(([value, lines]) => choiceOf(name, value, lines))} />`)}
     </section>`;
 }

@@ -2,7 +2,7 @@
 import { useAnswer } from '../api.js';
 import { hasLabel, toggleLabel } from '../filter.js';
 import { count, exactly, nanoseconds } from '../format.js';
-import { marked } from '../lines.js';
+import { marked } from '../message.js';
 import { Failure, Waiting } from '../parts.js';
 import { html, useEffect, useRef } from '../preact.js';
 import { Cells } from './logs-list.js';
@@ -52,12 +52,17 @@ export function OpenLine({ query, listed, marks, go, close }) {
     const own = list.current?.querySelector('.active');
     if (own) list.current.scrollTop = own.offsetTop - list.current.clientHeight / 2;
   }, [data]);
+  const text = useRef();
+  useEffect(() => {
+    const match = text.current?.querySelector('mark');
+    if (match) text.current.scrollTop = match.offsetTop - text.current.clientHeight / 2;
+  }, [line?.line]);
   const labels = { ...line?.labels, ...listed?.fields, ...line?.fields };
   return html`
     <section class="opened" aria-label="The line">
       <header>
         <p>${line && html`<b>${exactly(nanoseconds(line.timestamp))}</b> <span class="soft">${[
-          line.node_name, line.tenant && `tenant ${line.tenant}`, states[line.state],
+          line.node_name, line.source, line.tenant && `tenant ${line.tenant}`, states[line.state],
         ].filter(Boolean).join(' · ')}</span>`}</p>
         ${(data?.has_more || shown.length < near.length) && index >= 0 && around < aroundMax && html`
           <button type="button" onClick=${() => go({ around: `${Math.min(around * 5, aroundMax)}` })}>
@@ -65,7 +70,7 @@ export function OpenLine({ query, listed, marks, go, close }) {
         <button type="button" onClick=${close}>Close</button>
       </header>
       ${line && html`
-        <pre tabindex="0">${marked(line.line, marks)}</pre>
+        <pre ref=${text} tabindex="0">${marked(line.line, marks)}</pre>
         ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
         <p class="labels">${Object.entries(labels).map(([name, value]) => html`
           <button type="button" key=${name} aria-pressed=${hasLabel(filter, name, value)}

@@ -1,71 +1,71 @@
 // The lines that were found. Only the rows that can be seen are drawn, so many thousands cost no more than a few.
 import { nanoseconds } from '../format.js';
-import { objectOf } from '../json.js';
-import { Message, moodOfLevel, nameOf } from '../lines.js';
-import { html, useEffect, useRef, useState } from '../preact.js';
+import { moodOfLevel, nameOf } from '../lines.js';
+import { Message, singleRow } from '../message.js';
+import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { idOf, indexOf } from './logs-model.js';
+import { groupTraces, useWindow } from './logs-rows.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
-const rowHeight = 26; // pixels, as in page.css
-const rowsBeside = 15; // drawn above and below those that are seen
+const rowsPerPage = 10; // for Page Up and Page Down
 const rowsBeforeEnd = 100; // then older lines are asked for
 
 const clock = new Intl.DateTimeFormat(
   'en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 });
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 
-/** @param {{ line: Line, marks: RegExp | null }} props */
-export function Cells({ line, marks }) {
+/** About five lines of wrapped text. */
+const wrappedRoom = () => (innerWidth > 800 ? { lead: 180, length: 480 } : { lead: 80, length: 220 });
+
+/** @param {{ line: Line, showsNode?: boolean } & Parameters<typeof Message>[0]} props */
+export function Cells({ line, showsNode, ...message }) {
   const time = nanoseconds(line.timestamp);
   const isToday = time.toDateString() === new Date().toDateString();
+  const name = nameOf(line);
+  const node = showsNode && (line.node_name ?? line.labels.host);
+  const details = [line.source?.split('/').at(-1), node].filter(detail => detail && detail !== name);
   return html`
-    <time>${!isToday && `${day.format(time)} `}${clock.format(time)}</time><b>${nameOf(line)}</b>
+    <time>${!isToday && `${day.format(time)} `}${clock.format(time)}</time>
+    <span class="origin" title=${[name, line.source, line.node_name].filter(Boolean).join(' · ')}>
+      <b>${name}</b>${details.map(detail => html`<span>${detail}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
-    <${Message} line=${line} object=${objectOf(line.line)} marks=${marks} />
+    <${Message} line=${line} ...${message} />
     ${['waiting', 'refused'].includes(line.state) && html`<em class=${line.state}>${line.state}</em>`}`;
 }
 
 /**
  * @param {{ lines: Line[], marks: RegExp | null, opened: string, open: (line: Line | null) => void,
- *   older: () => void }} props `opened` is the id of the line that is shown below
+ *   older: () => void, wraps: boolean, showsNode: boolean }} props `opened` is the id of the line shown below
  */
-export function LineList({ lines, marks, opened, open, older }) {
+export function LineList({ lines: all, marks, opened, open, older, wraps, showsNode }) {
   const box = useRef();
-  const newest = useRef(lines[0]);
-  const [top, setTop] = useState(0);
+  const rows = useMemo(() => groupTraces(all, marks), [all]);
+  const lines = useMemo(() => rows.map(row => row.line), [rows]);
   const [moved, setMoved] = useState(''); // the id of the row that the keys are on
+  const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
+  const { first, end, padding, show, onScroll } = useWindow(box, rows, Boolean(opened));
   const active = indexOf(lines, moved || opened);
   const activeNow = useRef();
   activeNow.current = active;
-  const first = Math.max(0, Math.floor(top / rowHeight) - rowsBeside);
-  const end = Math.min(lines.length, Math.ceil((top + innerHeight) / rowHeight) + rowsBeside);
-  /** @param {number} index */
-  const show = index => {
-    const { scrollTop, clientHeight } = box.current;
-    box.current.scrollTop = Math.min(index * rowHeight, Math.max(scrollTop, (index + 1) * rowHeight - clientHeight));
-  };
-  useEffect(() => {
-    // New lines do not push away what somebody reads.
-    const added = lines.indexOf(newest.current);
-    if (added > 0 && (box.current.scrollTop > 0 || opened)) box.current.scrollTop += added * rowHeight;
-    newest.current = lines[0];
-  }, [lines]);
+  /** @type {(line: Line, isOn: boolean) => void} */
+  const expand = (line, isOn) => setExpanded(isOn ? [...expanded, line] : expanded.filter(one => one !== line));
   useEffect(() => {
     // It is called at once, and again when the line that opens below takes room from the list.
-    const sizes = new ResizeObserver(() => activeNow.current >= 0 && show(activeNow.current));
+    const sizes = new ResizeObserver(() => show(activeNow.current));
     sizes.observe(box.current);
     return () => sizes.disconnect();
   }, [moved, opened]);
   useEffect(() => {
     if (end + rowsBeforeEnd >= lines.length) older();
-  }, [end, lines.length]);
+  }, [end, all.length]);
   /** @param {KeyboardEvent} event */
   const onKey = event => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const page = Math.floor(box.current.clientHeight / rowHeight);
+    if (active >= 0 && /^Arrow(Left|Right)$/.test(event.key)) expand(lines[active], event.key === 'ArrowRight');
     const step = {
-      ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: page, PageUp: -page, End: lines.length, Home: -lines.length,
+      ArrowDown: 1, j: 1, ArrowUp: -1, k: -1, PageDown: rowsPerPage, PageUp: -rowsPerPage, End: lines.length,
+      Home: -lines.length,
     }[event.key];
     if (step === undefined && event.key !== 'Enter') return;
     event.preventDefault();
@@ -82,13 +82,15 @@ export function LineList({ lines, marks, opened, open, older }) {
   return html`
     <div class="found" ref=${box} role="listbox" tabindex="0" aria-label="Lines, newest first" onKeyDown=${onKey}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
-      onScroll=${() => setTop(box.current.scrollTop)}>
-      <div style=${{ height: `${lines.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}>
-        ${lines.slice(first, end).map((line, offset) => html`
+      onScroll=${onScroll}>
+      <div class=${wraps ? 'wrapped' : ''} style=${{ padding }}>
+        ${rows.slice(first, end).map(({ line, frames }, offset) => html`
           <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
-            aria-posinset=${first + offset + 1} aria-setsize=${lines.length}>
-            <${Cells} line=${line} marks=${marks} />
+            aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
+            <${Cells} line=${line} frames=${frames} marks=${marks} showsNode=${showsNode}
+              room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
+              toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}
       </div>
     </div>`;

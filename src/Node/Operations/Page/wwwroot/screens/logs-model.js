@@ -6,13 +6,13 @@ import { useEffect, useRef, useState } from '../preact.js';
 /**
  * @typedef {{ timestamp: string, line: string, labels: Record<string, string>, fields?: Record<string, string>,
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
- *   cut_bytes?: number }} Line
+ *   cut_bytes?: number, source?: string }} Line
  * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[] }} Reach
  * @typedef {{ lines: Line[], has_more: boolean, searched: Reach }} Lines
  * @typedef {{ from_ms: number, step_ms: number, buckets: number, lines: number, levels: Record<string, number[]>,
  *   labels: { name: string, value: string, lines: number, errors: number }[],
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
- * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string }} Wanted
+ * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean }} Held
  */
 
@@ -31,6 +31,16 @@ const nothing = { lines: [], hasMore: false, searched: null, failure: null, isBu
  */
 export const parametersOf = values =>
   new URLSearchParams(Object.entries(values).filter(([, value]) => value).map(([name, value]) => [name, `${value}`]));
+
+/**
+ * @param {URLSearchParams} query of the screen's URL
+ * @returns {Wanted}
+ */
+export function wantedOf(query) {
+  const [filter, since, until, node, tenant] =
+    ['filter', 'since', 'until', 'node', 'tenant'].map(name => query.get(name) ?? '');
+  return { filter, since, until, node, tenant, contains: query.has('whole') ? '' : 'true' };
+}
 
 /**
  * By its beginning: a tail cuts a long line sooner than a search does.
@@ -114,7 +124,7 @@ export function useLines(wanted, isFollowing, turn) {
     const mine = fresh.filter(line =>
       (!wanted.node || line.node === wanted.node) && (!wanted.tenant || line.tenant === wanted.tenant));
     setHeld(before => ({ ...before, lines: merge(before.lines, mine.reverse(), true) }));
-  });
+  }, Boolean(wanted.contains));
   const older = async () => {
     if (held.isBusy || held.failure || !held.hasMore || held.lines.length >= linesMax) return;
     // The last instant may have more lines, so it is asked for again.
@@ -129,29 +139,4 @@ export function useLines(wanted, isFollowing, turn) {
       });
   };
   return { ...held, older, lost: isFollowing ? lost : 0, refused: isFollowing ? refused : [] };
-}
-
-/**
- * A spreadsheet runs a cell that begins as a formula does. Some part cells at a semicolon or a tab.
- * @param {string} text
- */
-const cellOf = text => `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@])/g, "$1'").replaceAll('"', '""')}"`;
-
-/**
- * @param {Line[]} lines newest first; the file has the oldest first
- * @param {'csv' | 'jsonl'} kind
- */
-export function download(lines, kind) {
-  /** @param {Line} line */
-  const rowOf = line => [
-    new Date(Number(line.timestamp.slice(0, -6))).toISOString(), line.node_name ?? line.node, line.service, line.level,
-    line.state ?? 'read', line.line,
-  ].map(cellOf).join(',');
-  const rows = kind === 'csv' ? ['time,node,service,level,state,line', ...lines.toReversed().map(rowOf)]
-    : lines.toReversed().map(line => JSON.stringify(line));
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([`${rows.join('\n')}\n`], { type: 'application/octet-stream' }));
-  link.download = `logs.${kind}`;
-  link.click();
-  URL.revokeObjectURL(link.href);
 }

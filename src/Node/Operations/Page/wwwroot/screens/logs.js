@@ -1,40 +1,35 @@
 // Finds lines on all nodes. All that is shown follows from the address, so it can be reloaded and sent to others.
 import { useAnswer } from '../api.js';
 import { examples, marksOf } from '../filter.js';
-import { count, many, moment } from '../format.js';
+import { count, many } from '../format.js';
 import { Empty, Failure, Title, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
+import { Downloads } from './logs-download.js';
 import { Histogram } from './logs-histogram.js';
 import { LabelGroups } from './logs-labels.js';
 import { OpenLine, placeOf } from './logs-line.js';
 import { LineList } from './logs-list.js';
-import { download, idOf, indexOf, linesMax, parametersOf, useLines } from './logs-model.js';
+import { idOf, indexOf, linesMax, parametersOf, useLines, wantedOf } from './logs-model.js';
+import { useRange } from './logs-range.js';
 
 /** @typedef {import('./logs-model.js').Wanted} Wanted */
 
-const ranges = [
-  ['', 'All that is kept'], ['5m', 'Last 5 minutes'], ['15m', 'Last 15 minutes'], ['1h', 'Last hour'],
-  ['6h', 'Last 6 hours'], ['24h', 'Last 24 hours'], ['7d', 'Last 7 days'],
-];
-
 const countFollowedEvery = 10; // seconds
 const day = 86_400;
-
-/** @param {string} text a time, or how long ago */
-const whenOf = text => (/^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text)) ? moment(text) : `${text} ago`);
 
 /**
  * @param {{ wanted: Wanted, isFollowing: boolean, go: (change: Record<string, string>) => void,
  *   again: () => void }} props
  */
-function Ask({ wanted: { filter, since, until }, isFollowing, go, again }) {
+export function Ask({ wanted: { filter, since, until, contains }, isFollowing, go, again }) {
+  const { range, select, inputs } = useRange(since, until, go);
   const [draft, setDraft] = useState(filter);
   const input = useRef();
   useEffect(() => setDraft(filter), [filter]);
   useEffect(() => {
     /** @param {KeyboardEvent} event */
     const focus = event => {
-      if (event.key !== '/' || event.target === input.current) return;
+      if (event.key !== '/' || event.target instanceof HTMLInputElement) return;
       event.preventDefault();
       input.current.focus();
       input.current.select();
@@ -45,38 +40,37 @@ function Ask({ wanted: { filter, since, until }, isFollowing, go, again }) {
   /** @param {SubmitEvent} event */
   const submit = event => {
     event.preventDefault();
-    if (draft.trim() === filter) again();
-    else go({ filter: draft.trim(), line: '', ...placeOf(null) });
+    if (draft.trim() === filter && (range.since ?? since) === since && (range.until ?? until) === until) again();
+    else go({ filter: draft.trim(), ...range, line: '', ...placeOf(null) });
   };
-  const isOther = Boolean(until) || !ranges.some(([value]) => value === since);
   return html`
     <form class="tools" role="search" onSubmit=${submit}>
       <input class="text grow" ref=${input} value=${draft} aria-label="Filter" aria-keyshortcuts="/" spellcheck="false"
         placeholder=${examples} onInput=${event => setDraft(event.target.value)} />
-      <select aria-label="Time" value=${isOther ? 'other' : since}
-        onChange=${event => go({ since: event.target.value, until: '' })}>
-        ${isOther && html`<option value="other">${since && whenOf(since)} to ${until ? whenOf(until) : 'now'}</option>`}
-        ${ranges.map(([value, text]) => html`<option key=${value} value=${value}>${text}</option>`)}
-      </select>
+      <button type="button" aria-pressed=${!contains} onClick=${() => go({ whole: contains ? 'on' : '' })}>
+        Whole words</button>
+      ${select}
       <button class="primary">Search</button>
       <button type="button" aria-pressed=${isFollowing}
         onClick=${() => go({ follow: isFollowing ? '' : 'on', until: '' })}>Follow</button>
+      ${inputs}
     </form>`;
 }
 
 /** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted }} props */
 const NoLines = ({ searched: { nodes, stores }, wanted }) => html`
-  <${Empty} title=${`${parametersOf(wanted)}` ? 'No line matches' : 'No line is kept yet'}>
-    ${wanted.filter && html`A word matches whole words; <code>"between quotes"</code> it matches a part of one. `}
+  <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No line is kept yet'}>
+    ${wanted.filter && !wanted.contains && 'Turn off "Whole words" to also match parts of words. '}
     ${stores < nodes && html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores} of ${nodes} nodes keep`} a line only until it is
       ${' '}delivered. With <code>--store.copy 3d</code> a node keeps it for three days.`}<//>`;
 
 /** @param {{ query: URLSearchParams }} props */
 export function Logs({ query }) {
-  const [filter, since, until, node, tenant, opened] =
-    ['filter', 'since', 'until', 'node', 'tenant', 'line'].map(name => query.get(name) ?? '');
-  const wanted = { filter, since, until, node, tenant };
+  const wanted = wantedOf(query);
+  const { filter, until, node, tenant } = wanted;
+  const opened = query.get('line') ?? '';
+  const wraps = !query.has('nowrap');
   const isFollowing = query.has('follow') && !until;
   const [turn, setTurn] = useState(0);
   const found = useLines(wanted, isFollowing, turn);
@@ -93,7 +87,7 @@ export function Logs({ query }) {
     /** @type {HTMLElement} */ (document.querySelector('.found'))?.focus();
   };
   const { lines, searched } = found;
-  const marks = marksOf(filter);
+  const marks = marksOf(filter, Boolean(wanted.contains));
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
   return html`
     <div class="logs" onKeyDown=${event => event.key === 'Escape' && opened && close()}>
@@ -107,7 +101,7 @@ export function Logs({ query }) {
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}
       <div class="results">
-        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} go=${go} />`
+        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${lines} go=${go} />`
           : !counts && !failure && html`<div class="facets"></div>`}
         <div class="listed">
           <div class="summary">
@@ -119,11 +113,14 @@ export function Logs({ query }) {
             ${tenant && html`
               <button type="button" class="link" onClick=${() => go({ tenant: '' })}>All tenants</button>`}
             ${lines.length > 0 && html`
-              <button type="button" class="link" onClick=${() => download(lines, 'jsonl')}>Download JSON</button>
-              <button type="button" class="link" onClick=${() => download(lines, 'csv')}>Download CSV</button>`}
+              <label><input type="checkbox" checked=${wraps} onChange=${() => go({ nowrap: wraps ? 'on' : '' })} />
+                Wrap</label>
+              <${Downloads} wanted=${wanted}
+                followed=${isFollowing && !searched?.stores && !found.hasMore ? lines : null} />`}
           </div>
           ${lines.length > 0
-            ? html`<${LineList} lines=${lines} marks=${marks} opened=${opened} open=${open} older=${found.older} />`
+            ? html`<${LineList} lines=${lines} marks=${marks} opened=${opened} open=${open} older=${found.older}
+              wraps=${wraps} showsNode=${searched?.nodes > 1} />`
             : searched && html`<${NoLines} searched=${searched} wanted=${wanted} />`}
           ${opened && html`
             <${OpenLine} query=${query} listed=${lines[indexOf(lines, opened)]} marks=${marks} go=${go}

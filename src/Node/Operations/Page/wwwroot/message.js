@@ -1,0 +1,107 @@
+// The text of a log line: coloured, with matches highlighted, and shortened so that the first match stays in view.
+import { joinRuns, runsOf } from './ansi.js';
+import { many } from './format.js';
+import { isNested, objectOf, textOf } from './json.js';
+import { html, useMemo } from './preact.js';
+
+/**
+ * @typedef {import('./ansi.js').Run} Run
+ * @typedef {[start: number, end: number]} Span
+ * @typedef {{ lead: number, length: number }} Room in characters: before a match, and in all
+ */
+
+// These fields already have a column.
+const columns = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
+
+/** @type {Room} */
+export const singleRow = { lead: 16, length: 2000 };
+
+/**
+ * A JSON line is shown as its message followed by its other fields, unless that would hide the match.
+ * @param {string} text
+ * @param {RegExp | null} marks
+ * @returns {Run[]}
+ */
+function readableRuns(text, marks) {
+  const object = objectOf(text);
+  const key = ['msg', 'message'].find(name => typeof object?.[name] === 'string');
+  if (!key && !(object && /\\[nu]/.test(text))) return runsOf(text);
+  const others = Object.entries(object).map(([name, value]) => ({ name, value, pair: `${name}=${textOf(value)}` }))
+    .filter(({ name, value, pair }) => name !== key && (!columns.has(name) || isNested(value) || marks?.test(pair)))
+    .map(({ pair }) => pair).sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));
+  const rest = runsOf(others.join(' '));
+  const runs = key
+    ? [...runsOf(`${object[key]} `), ...rest.map(run => ({ ...run, style: run.style || 'soft' }))] : rest;
+  return marks?.test(text) && !marks.test(joinRuns(runs)) ? runsOf(text) : runs;
+}
+
+/**
+ * @param {Run[]} runs
+ * @param {RegExp | null} marks
+ * @param {Span} span
+ */
+function paint(runs, marks, [start, end]) {
+  let [index, offset] = [0, 0]; // the current run, and where it starts
+  /** @param {number} until */
+  const take = until => {
+    const taken = [];
+    while (start < until) {
+      while (offset + runs[index].text.length <= start) offset += runs[index++].text.length;
+      const text = runs[index].text.slice(start - offset, until - offset);
+      taken.push(runs[index].style ? html`<span class=${runs[index].style}>${text}</span>` : text);
+      start += text.length;
+    }
+    return taken;
+  };
+  const text = joinRuns(runs).slice(start, end);
+  return (marks ? text.split(marks) : [text]).map((part, at) =>
+    (at % 2 === 1 ? html`<mark>${take(start + part.length)}</mark>` : take(start + part.length)));
+}
+
+/**
+ * The start of the first line, and the text around the first match if that comes later.
+ * @param {string} text
+ * @param {RegExp | null} marks
+ * @param {Room} room
+ * @returns {Span[]}
+ */
+function excerpt(text, marks, { lead, length }) {
+  /** @type {(from: number, most: number) => number} */
+  const lineEnd = (from, most) => Math.min(`${text}\n`.indexOf('\n', from), from + most);
+  const first = Math.max(0, text.search(/[^\n]/));
+  const match = marks ? text.search(marks) : -1;
+  if (match < lineEnd(first, 2.4 * lead)) return [[first, lineEnd(first, length)]];
+  const start = Math.max(text.lastIndexOf('\n', match) + 1, match - lead);
+  return [[first, lineEnd(first, lead)], [start, lineEnd(start, length - lead)]];
+}
+
+/**
+ * @param {string} text
+ * @param {RegExp | null} marks its only group is the match
+ */
+export const marked = (text, marks) => paint(runsOf(text), marks, [0, Infinity]);
+
+/**
+ * @param {{ line: { line: string }, frames?: { line: string }[], marks?: RegExp | null, room?: Room,
+ *   isExpanded?: boolean, toggle?: () => void }} props `frames` are the following lines of a stack trace
+ */
+export function Message({ line, frames = [], marks = null, room = singleRow, isExpanded = false, toggle }) {
+  const runs = useMemo(
+    () => [...readableRuns(line.line, marks), ...frames.flatMap(frame => runsOf(`\n${frame.line}`))],
+    [line, frames.length, `${marks}`]);
+  const text = joinRuns(runs).trimEnd();
+  const spans = excerpt(toggle ? text : text.replaceAll('\n', ' '), marks, room);
+  const hidden = spans.reduce((left, [start, end]) => left - (end - start), text.length);
+  const lines = text.split('\n').length;
+  /** @param {MouseEvent} event */
+  const press = event => {
+    event.stopPropagation();
+    toggle();
+  };
+  return html`
+    <code>${isExpanded ? paint(runs, marks, [0, text.length])
+      : spans.map((span, at) => [at > 0 && html`<span class="soft"> … </span>`, paint(runs, marks, span)])}</code>
+    ${toggle && hidden > 0 && html`
+      <span class="fold" onClick=${press}>${
+        isExpanded ? '▾ Fold' : lines > 1 ? `▸ ${many(lines, 'line')}` : '▸ More'}</span>`}`;
+}
