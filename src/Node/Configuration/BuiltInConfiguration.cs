@@ -13,14 +13,19 @@ internal static class BuiltInConfiguration
     /// <param name="environment">Reads <c>WEIR_LOKI_URL</c>, <c>DOCKER_HOST</c>; null where unset.</param>
     /// <param name="store">Push URL of the node's own store; null on a host, whose writers have the endpoints.</param>
     /// <param name="token">What the store asks for; null: nothing.</param>
+    /// <param name="systemLog">From <see cref="SystemLogChoice"/>; null: none is collected.</param>
     public static string Compose(
-        Func<string, string?> environment, Func<string, bool> exists, string? store, string? token)
+        Func<string, string?> environment, Func<string, bool> exists, string? store, string? token,
+        string? systemLog = null)
     {
         var text = new StringBuilder();
         var docker = environment("DOCKER_HOST") is { Length: > 0 } host ? host
             : exists(DockerSocket) ? $"unix://{DockerSocket}" : null;
         if (docker is not null) text.Append(Docker.Replace("DOCKER_HOST", docker, StringComparison.Ordinal));
-        text.Append(Files).Append(OwnLog);
+        if (store is null || environment("WEIR_LOKI_URL") is { Length: > 0 }) systemLog = null;
+        var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
+        text.Append(Files.Replace("EXCLUDED", excluded, StringComparison.Ordinal)).Append(OwnLog);
+        if (systemLog is not null) text.Append(SystemLog.Replace("SYSTEM_LOG", systemLog, StringComparison.Ordinal));
         if (store is null) return text.Append("loki.write \"default\" { }\n").ToString();
         text.Append(environment("WEIR_LOKI_URL") is { Length: > 0 }
             ? Loki(environment) : Store
@@ -101,13 +106,37 @@ internal static class BuiltInConfiguration
         	path_targets = [{
         		__path__ = "/var/log/**/*.log",
         		job      = "files",
-        		host     = constants.hostname,
+        		host     = constants.hostname,EXCLUDED
         	}]
         }
 
         loki.source.file "logs" {
         	targets    = local.file_match.logs.targets
         	forward_to = [loki.write.default.receiver]
+        }
+
+
+        """;
+
+    /// <summary>On Debian and Ubuntu, rsyslog writes the lines of these files to /var/log/syslog too.</summary>
+    private const string CopiesOfSyslog =
+        "\n\n\t\t__path_exclude__ = \"/var/log/{cron,daemon,kern,lpr,mail,user}.log\",";
+
+    private const string SystemLog =
+        """
+        loki.source.file "syslog" {
+        	targets    = [{__path__ = "SYSTEM_LOG", job = "syslog", host = constants.hostname}]
+        	forward_to = [loki.process.syslog.receiver]
+        }
+
+        loki.process "syslog" {
+        	forward_to = [loki.write.default.receiver]
+
+        	// systemd forwards Weir's own log to syslog, and the logging block already collects it.
+        	stage.drop {
+        		expression          = `^[^\[]* weir\[\d+\]: ts=`
+        		drop_counter_reason = "own_log"
+        	}
         }
 
 

@@ -32,6 +32,9 @@ internal static partial class StorageFolder
     /// <summary>The last good configurations of <c>remotecfg</c>.</summary>
     public const string Served = "remotecfg";
 
+    /// <summary>Names the system log that the built-in configuration collects.</summary>
+    public const string SystemLog = "system-log";
+
     private const string VolumesOwn = "lost+found"; // at the root of a volume
 
     private const string Spool = "spool";
@@ -39,7 +42,7 @@ internal static partial class StorageFolder
     private static readonly string[] Kept =
     [
         Spool, "store.db", "store.db-wal", "store.db-shm", "store.db-index", "store.db-index-wal",
-        "store.db-index-shm", CopyOfRemote, CopyOfRemote + ".before", Served,
+        "store.db-index-shm", CopyOfRemote, CopyOfRemote + ".before", Served, SystemLog,
         Cluster.Enrolment.Membership.FolderName,
     ];
 
