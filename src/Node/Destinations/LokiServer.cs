@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -39,7 +40,7 @@ internal sealed class LokiServer : IDisposable
     /// <summary>What has happened when <see cref="StartTimeout"/> has come to its end.</summary>
     public string TimedOut => $"no answer within {_options.Timeout.TotalSeconds} s";
 
-    public static bool IsTenant(string tenant) => TenantIds.IsSendable(tenant);
+    public static bool IsTenant(string tenant) => TenantChoice.IsSendable(tenant);
 
     /// <summary>Begins now; the caller's.</summary>
     public CancellationTokenSource StartTimeout() => new(_options.Timeout, _time);

@@ -99,7 +99,7 @@ internal sealed class BacklogLimiter(
             if (lane is not { IsEmpty: false, Key.Endpoint: not LaneKey.Decision }
                 || route.GetRule(key.Tenant) == TenantRule.Skip) continue;
             var status = runners.GetStatus(lane);
-            var (isStalled, drops) = (IsStalled(status), MayDrop(route, status));
+            var (isStalled, drops) = (IsStalled(status), MayDrop(route, lane));
             var isAtLimit = _excess.ContainsKey((key.Destination, route.Name))
                 && (isStalled || status.BacklogBytes > route.Limit.BytesMax / FlowingShare);
             var isAtReserve = free <= 0 && (isStalled || status.BacklogBytes > room.Margin || free < -room.Margin);
@@ -111,11 +111,8 @@ internal sealed class BacklogLimiter(
         return found;
     }
 
-    /// <remarks>A host without a link does not know whether an operator has paused the lane.</remarks>
-    private bool MayDrop(EndpointRoute route, LaneStatus lane) =>
-        route.Limit.DropsOldest && route.GetRule(lane.Lane.Tenant) == TenantRule.Send
-        && lane.State is not (LaneState.Paused or LaneState.Orphaned)
-        && !context.Pauses.IsPaused(LanePauses.IdOf(lane.Lane)) && context.Cluster?.IsLinked != false;
+    private bool MayDrop(EndpointRoute route, Lane lane) => route.Limit.DropsOldest
+        && route.GetRule(lane.Key.Tenant) == TenantRule.Send && runners.Find(lane.Key) is { MayBePaused: false };
 
     /// <summary>Measures the endpoints that have a limit, and chooses the largest lane that has to shrink.</summary>
     private (Lane Lane, long Bytes)? FindDrop()
@@ -136,7 +133,7 @@ internal sealed class BacklogLimiter(
                     limitMin = Math.Min(limitMin, limit);
                     if (above > 0) excess[(id, route.Name)] = above;
                     else if (room.Free >= room.Margin) continue;
-                    drops.AddRange(own.Where(lane => lane.CanDrop && MayDrop(route, runners.GetStatus(lane))
+                    drops.AddRange(own.Where(lane => lane.CanDrop && MayDrop(route, lane)
                         && (above > 0 || WouldFreeRoom(lane, destination, room)))
                         .Select(lane => (lane, above > 0 ? above : room.Margin - room.Free)));
                 }
@@ -155,7 +152,7 @@ internal sealed class BacklogLimiter(
         var status = runners.GetStatus(lane);
         return (IsStalled(status) || status.BacklogBytes > room.Reserve) && !destination.Routes.Any(route =>
             lanes.GetValueOrDefault(lane.Key with { Endpoint = route.Name }) is { } other
-            && other.Backlog().Bytes >= status.BacklogBytes && !MayDrop(route, runners.GetStatus(other)));
+            && other.Backlog().Bytes >= status.BacklogBytes && !MayDrop(route, other));
     }
 
     private async ValueTask<bool> TryDropAsync(CancellationToken cancel)

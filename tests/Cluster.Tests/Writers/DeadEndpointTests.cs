@@ -53,6 +53,26 @@ public sealed class DeadEndpointTests(ITestOutputHelper output)
             Assert.Equal((Lines + Shared, Lines + 2 * Shared), await host.Process.BalanceAsync());
         });
 
+    [Fact]
+    public Task A_paused_lane_drops_nothing_across_a_restart_of_its_host() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await using var unrelated = await LokiSink.StartAsync();
+        var (host, writer, _) = await StartAsync(fleet, isFleet: true, "drop_oldest", unrelated);
+        await WriteAsync(fleet, "shared", 1);
+        var lane = $"{(await writer.ShowsAsync("lanes", "state", "retrying", "backlog_fragments", "1"))["id"]}";
+        (await writer.AskAsync("lanes", "pause", lane)).Expect(0);
+        await host.ShowsAsync("lanes", "state", "paused");
+        await WriteAsync(fleet, "shared", Lines / 10);
+        await SaysAsync(host, "blocks loki.source.file.shared");
+
+        await host.Process.KillAsync();
+        await host.StartAsync();
+
+        await host.ShowsAsync("lanes", "state", "paused");
+        await SaysAsync(host, "blocks loki.source.file.shared");
+        Assert.DoesNotContain("backlog_full", (await host.GetAsync("/api/v1/ledger")).Text);
+    });
+
     internal static async Task<string> SaysAsync(FleetNode node, string text) => await Eventually.SeeAsync(
         text, async () => (await node.GetAsync("/api/v1/overview")).Text, said => said.Contains(text));
 

@@ -86,6 +86,16 @@ public sealed class BacklogRoutingTests : BacklogRig
     }
 
     [Fact]
+    public async Task A_tenant_id_that_cannot_be_sent_becomes_dead_letters_instead_of_waiting_unrouted()
+    {
+        await RouteAsync(Takes, Skips);
+
+        await SendAsync("1", "büro");
+
+        Assert.Equal(2, (await SettleAsync()).DeadLetters.Lines);
+    }
+
+    [Fact]
     public async Task Changing_hold_to_skip_releases_a_copy_unless_it_is_the_last_one()
     {
         Down = ["b"];

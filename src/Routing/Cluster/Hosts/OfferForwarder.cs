@@ -30,6 +30,7 @@ internal sealed class OfferForwarder : LaneRunner
     private string? _owner; // its address
     private TimeSpan _delay; // before the next attempt
     private int _proposalBytes; // held in the uplink until the writer answers
+    private volatile bool _mayBePaused = true; // until a writer has said otherwise
     private int _attempts; // in a row, that finished no fragment
 
     /// <param name="offeredAs">The lane under the names that the writers know.</param>
@@ -51,6 +52,8 @@ internal sealed class OfferForwarder : LaneRunner
         }
     }
 
+    public override bool MayBePaused => _mayBePaused || _route.LinkTrouble() is not null || base.MayBePaused;
+
     /// <summary>Updates the lane's status from any message of a writer.</summary>
     public void NoteMessage(WriterMessage said, string address)
     {
@@ -58,10 +61,12 @@ internal sealed class OfferForwarder : LaneRunner
         _route.Addresses.NoteWorking(address);
         if (said.Waits || said.Heartbeat) _lane.Release();
         if (said.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(said.PushTimeoutMs));
+        if (said.Demands) _mayBePaused = false;
         if (said.Trouble is not { } trouble) return;
         var state = Enum.TryParse<LaneState>(trouble.State, ignoreCase: true, out var known)
             ? known : LaneState.Retrying;
-        if (state == LaneState.Paused) Progress.Paused();
+        _mayBePaused = state == LaneState.Paused;
+        if (_mayBePaused) Progress.Paused();
         else Progress.Troubled(state, trouble.Text, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }
 

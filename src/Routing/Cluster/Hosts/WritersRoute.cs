@@ -41,8 +41,6 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
 
     internal override string Placeholder => LaneKey.Writers;
 
-    internal override bool IsLinked => LinkTrouble() is null;
-
     /// <summary>Puts names in force. Call it through <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>
     public void Adopt(IReadOnlyList<DirectoryEntry> endpoints)
     {

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Routing.Delivery.Destinations;
 
@@ -76,7 +77,7 @@ public sealed record TenantOptions : IValidated
 
     internal static void CheckId(string argument, string id, OptionProblems problems)
     {
-        if (id.AsSpan().ContainsAnyExceptInRange(' ', '~') || id != id.Trim())
+        if (!TenantChoice.IsSendable(id) || id != id.Trim())
             problems.Add(argument, "must be printable ASCII, without leading or trailing spaces");
     }
 

@@ -5,8 +5,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>What a spool knows of an endpoint: from the node's configuration, or from the writers of its
 /// fleet.</summary>
 /// <param name="Name">As in the keys of its lanes.</param>
-/// <param name="GetRule">By tenant.</param>
-internal sealed record EndpointRoute(string Name, Func<string, TenantRule> GetRule, BacklogLimit Limit)
+/// <param name="Rules">By tenant.</param>
+internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules, BacklogLimit Limit)
 {
     /// <summary>Endpoints whose backlog it inherits.</summary>
     public IReadOnlyList<string> Predecessors { get; init; } = [];
@@ -16,6 +16,9 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> GetRu
 
     /// <summary>Set for the endpoints of writers only.</summary>
     public bool HasTenantEntries { get; init; }
+
+    /// <summary>An id that no entry can have goes to its lane, which makes dead letters of it.</summary>
+    public TenantRule GetRule(string tenant) => TenantChoice.IsSendable(tenant) ? Rules(tenant) : TenantRule.Send;
 
     public bool Inherits(string endpoint, string tenant) =>
         Predecessors.Contains(endpoint) || IsMovedHere?.Invoke(endpoint, tenant) == true;

@@ -13,6 +13,9 @@ internal sealed record TenantChoice(string Label, string Id)
 
     public static TenantChoice None { get; } = new("", "");
 
+    /// <summary>Whether an HTTP header can carry the id.</summary>
+    public static bool IsSendable(string tenant) => !tenant.AsSpan().ContainsAnyExceptInRange(' ', '~');
+
     public string Choose(LabelSet labels) =>
         Label.Length > 0 && labels.TryGet(Label, out var tenant) && tenant.Length > 0 ? tenant : Id;
 }

@@ -12,9 +12,6 @@ public abstract record FragmentRoute
     /// <summary>Whose such fragments are when they are stored; empty: they stay the placeholder's.</summary>
     internal virtual IReadOnlyList<EndpointRoute> GetRoutes(string destination) => [];
 
-    /// <summary>Whether the node hears of pauses and of changes to the routes.</summary>
-    internal virtual bool IsLinked => true;
-
     /// <summary>Notes a destination of the node's own configuration.</summary>
     internal virtual void Declare(string destination, DestinationSettings settings)
     {

@@ -27,6 +27,9 @@ internal abstract class LaneRunner(
     /// <summary>Whether fragments wait and it makes progress. A stop may wait for such a lane.</summary>
     public virtual bool IsDraining => !lane.IsEmpty && Progress.State is LaneState.Idle or LaneState.Sending;
 
+    /// <summary>False only if it is known that no operator has paused the lane.</summary>
+    public virtual bool MayBePaused => context.Pauses.IsPaused(_id);
+
     protected LaneProgress Progress { get; } = new(lane.Key, context.LaneEvents, context.Time);
 
     /// <summary>How much it takes the next time; 0: one fragment.</summary>

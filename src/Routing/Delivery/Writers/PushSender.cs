@@ -78,7 +78,7 @@ internal sealed class PushSender
     /// <summary>When a part of the push is found stored, only the rest is sent again.</summary>
     public async ValueTask<Settlement> SettleAsync(PushBody push, Patience patience, CancellationToken cancel)
     {
-        if (!TenantIds.IsSendable(_lane.Tenant)) return new Settlement(TenantIds.Invalid, 0, TenantIds.NotSendable);
+        if (!TenantChoice.IsSendable(_lane.Tenant)) return new Settlement(TenantIds.Invalid, 0, TenantIds.NotSendable);
         var attempts = new Attempts(push, patience, _time);
         if (push.IsInDoubt && CanLookUp) await Task.Delay(_reconciliation.SettleTime, _time, cancel);
         while (true)

@@ -9,6 +9,4 @@ internal static class TenantIds
 
     /// <summary>The id cannot be sent, or the endpoint rejects its syntax.</summary>
     public static readonly Decision Invalid = new(Verdict.Refused, DropReason.TenantRefused);
-
-    public static bool IsSendable(string tenant) => !tenant.AsSpan().ContainsAnyExceptInRange(' ', '~');
 }
