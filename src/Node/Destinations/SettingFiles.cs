@@ -6,7 +6,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Destinations;
 
 /// <summary>Reads settings from the local file system, and watches them with inotify.</summary>
-internal sealed class SettingFiles(FileWatches watches) : ISettingFiles
+/// <param name="watches">Null: files are only read.</param>
+internal sealed class SettingFiles(FileWatches? watches) : ISettingFiles
 {
     public async ValueTask<(string? Text, string Problem)> ReadAsync(string path, CancellationToken cancel)
     {
@@ -20,8 +21,9 @@ internal sealed class SettingFiles(FileWatches watches) : ISettingFiles
         }
     }
 
-    public IDisposable Watch(IReadOnlyCollection<string> paths, Action changed)
+    public IDisposable? Watch(IReadOnlyCollection<string> paths, Action changed)
     {
+        if (watches is null) return null;
         var watch = new PathWatch(watches, changed);
         watch.Follow(paths, paths.Select(path => Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/"));
         return watch;

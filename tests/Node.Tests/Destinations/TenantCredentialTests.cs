@@ -219,6 +219,25 @@ public sealed class TenantCredentialTests
         Assert.Contains(expected, errors);
     }
 
+    [Fact]
+    public async Task Skipping_is_rejected_for_endpoints_that_get_different_samples()
+    {
+        await using var graph = new ConfiguredGraph();
+
+        var errors = await graph.TryLoadAsync("""
+            prometheus.remote_write "w" {
+              endpoint { url = "http://127.0.0.1:1/a" }
+              endpoint {
+                url            = "http://127.0.0.1:1/b"
+                send_exemplars = false
+                other_tenants  = "skip"
+              }
+            }
+            """);
+
+        Assert.Contains("requires that all endpoints get the same samples", errors);
+    }
+
     private static X509Certificate2 CreateCertificate(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -1,3 +1,5 @@
+using Weir.Node.Checking.Trials;
+using Weir.Node.Tests.Wiring;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Support;
 
@@ -41,6 +43,26 @@ public sealed class TenantsFileTests
         Assert.Null(TenantsFile.Parse(text, out var problem));
         Assert.Contains(expected, problem);
         Assert.DoesNotContain("hunter2", problem);
+    }
+
+    [Theory]
+    [InlineData("- id: a", "")]
+    [InlineData("- name: a", "tenants-file")]
+    public async Task Validation_warns_only_about_an_invalid_file(string text, string codes)
+    {
+        await using var graph = new ConfiguredGraph();
+        graph.Write("t.yaml", text);
+
+        var read = await ComponentTrial.RunAsync(graph.Read("""
+            loki.write "w" {
+              endpoint {
+                url          = "http://127.0.0.1:1/loki/api/v1/push"
+                tenants_file = "FOLDER/t.yaml"
+              }
+            }
+            """), default);
+
+        Assert.Equal(codes, string.Join(' ', read.Findings.Select(finding => finding.Code)));
     }
 
     [Fact]

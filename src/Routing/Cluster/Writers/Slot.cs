@@ -73,8 +73,8 @@ internal sealed class Slot
 
     /// <summary>Whether an offer of several pushes would harm nobody: others still find a pusher and memory, and what
     /// a crash leaves in doubt can be looked up.</summary>
-    public bool HasRoom =>
-        Endpoint.Lookup is { IsOn: true } && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
+    public bool HasRoom => Endpoint.GetLookup(Key.Tenant) is { IsOn: true }
+        && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
 
     public TimeSpan IdleFor
     {
@@ -111,7 +111,8 @@ internal sealed class Slot
                 return StatusOf(status.State) with
                 {
                     InFlightFragments = _inHand.Sum(offer => offer.Fragments.Count), LastError = status.LastError,
-                    NextAttemptAt = status.NextAttemptAt, LookupsOffFor = Endpoint.Lookup?.OffFor ?? TimeSpan.Zero,
+                    NextAttemptAt = status.NextAttemptAt,
+                    LookupsOffFor = Endpoint.GetLookup(Key.Tenant)?.OffFor ?? TimeSpan.Zero,
                 };
             }
         }

@@ -17,7 +17,7 @@ internal sealed class LaneEvents(NodeEvents node)
 
     private readonly MetricFamily _tenantsRefused = node.Metrics.Counter(
         "weir_write_refused_tenant_entries_total",
-        "Entries of tenants beyond max_tenants, sent under the endpoint's own tenant.", "component_id");
+        "Entries of tenants beyond max_tenants, sent as the default tenant or dead-lettered.", "component_id");
 
     public void EntriesDropped(string component, string host, string tenant, string reason, int entries, long bytes)
     {
