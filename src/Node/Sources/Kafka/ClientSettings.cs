@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Pipeline.Components;
@@ -6,15 +7,21 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Kafka;
 
 /// <summary>What librdkafka is told, and the times of a member.</summary>
-internal sealed class ClientSettings(KafkaSourceOptions options)
+internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, string?> environment)
 {
     /// <summary>Most bytes of one answer, and of the messages that wait in the library. One larger batch of a producer
     /// is still read.</summary>
     private const int FetchBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>A member that cannot hand on its lines for so long leaves its partitions to the others. It is also the
-    /// longest that it holds up a rebalance.</summary>
-    private static readonly TimeSpan BlockedMax = TimeSpan.FromMinutes(1);
+    // Where the Debian and Red Hat families keep trusted certificates.
+    private const string RootFolders = "/etc/ssl/certs:/etc/pki/tls/certs";
+    private const string RootFiles = "/etc/ssl/certs/ca-certificates.crt:/etc/pki/tls/certs/ca-bundle.crt";
+
+    /// <summary>The longest that a member waits for metadata, or for its pipeline in a rebalance.</summary>
+    public static readonly TimeSpan BlockedMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>A member that does not poll for so long leaves its partitions to the others.</summary>
+    private static readonly TimeSpan PollIntervalMax = 2 * BlockedMax;
 
     /// <summary>How long the loop, and a broker, wait for a message; and how often offsets are committed.</summary>
     public TimeSpan Turn { get; } = TimeSpan.FromSeconds(Math.Min(1, options.SessionTimeout.TotalSeconds / 10));
@@ -36,7 +43,8 @@ internal sealed class ClientSettings(KafkaSourceOptions options)
                 options.Assignor switch { "" => "range", "sticky" => "cooperative-sticky", var other => other },
             ["session.timeout.ms"] = Text(options.SessionTimeout),
             ["heartbeat.interval.ms"] = Text(Heartbeat),
-            ["max.poll.interval.ms"] = Text(options.SessionTimeout > BlockedMax ? options.SessionTimeout : BlockedMax),
+            ["max.poll.interval.ms"] =
+                Text(options.SessionTimeout > PollIntervalMax ? options.SessionTimeout : PollIntervalMax),
             // The library commits only what it is given, and it is given only what the spool has.
             ["enable.auto.offset.store"] = "false",
             ["enable.auto.commit"] = commits ? "true" : "false",
@@ -63,11 +71,12 @@ internal sealed class ClientSettings(KafkaSourceOptions options)
         return properties;
     }
 
-    private static void AddTls(TlsOptions tls, Dictionary<string, string> properties)
+    private void AddTls(TlsOptions tls, Dictionary<string, string> properties)
     {
         _ = new TlsMaterial(tls); // says what is wrong with a file better than OpenSSL does
         Add("ssl.ca.location", tls.CaFile);
         Add("ssl.ca.pem", tls.CaPem);
+        if (string.IsNullOrEmpty(tls.CaFile) && string.IsNullOrEmpty(tls.CaPem)) Add("ssl.ca.pem", ReadSystemRoots());
         Add("ssl.certificate.location", tls.CertificateFile);
         Add("ssl.certificate.pem", tls.CertificatePem);
         Add("ssl.key.location", tls.KeyFile);
@@ -80,6 +89,35 @@ internal sealed class ClientSettings(KafkaSourceOptions options)
         void Add(string name, string? value)
         {
             if (!string.IsNullOrEmpty(value)) properties[name] = value;
+        }
+    }
+
+    /// <summary>The library's built-in OpenSSL ignores <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c>. As in Go, each
+    /// replaces only its own default, and a file that cannot be read is skipped.</summary>
+    /// <returns>Certificates as PEM; null if neither variable is set.</returns>
+    private string? ReadSystemRoots()
+    {
+        var (file, folders) = (environment("SSL_CERT_FILE") ?? "", environment("SSL_CERT_DIR") ?? "");
+        if (file.Length == 0 && folders.Length == 0) return null;
+        var files = (folders.Length > 0 ? folders : RootFolders).Split(':').Where(Directory.Exists)
+            .SelectMany(folder => Directory.EnumerateFiles(folder, "*", new EnumerationOptions()))
+            .Concat(file.Length > 0 ? [file] : RootFiles.Split(':'));
+        return string.Join('\n', files.SelectMany(ReadCertificates).Distinct());
+    }
+
+    private static List<string> ReadCertificates(string file)
+    {
+        var found = new List<string>();
+        try
+        {
+            var text = File.ReadAllText(file).AsSpan();
+            for (; PemEncoding.TryFind(text, out var pem); text = text[pem.Location.End..])
+                if (text[pem.Label] is "CERTIFICATE") found.Add(text[pem.Location].ToString());
+            return found;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return [];
         }
     }
 

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Weir.Node.Platform.Http;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
@@ -10,9 +11,6 @@ namespace Weir.Node.Sources.Kafka;
 /// </remarks>
 internal sealed class GroupMember : IDisposable
 {
-    /// <summary>After so many the loop looks after its other work.</summary>
-    private const int TurnMessagesMax = 4096;
-
     private readonly KafkaContext _context;
     private readonly CancellationToken _cancel;
     private readonly ClientSettings _settings;
@@ -22,14 +20,18 @@ internal sealed class GroupMember : IDisposable
     private readonly HandOverTime _handOver;
     private readonly OwnedPartitions _partitions;
     private readonly IConsumer<int, int> _consumer;
+    private readonly HashSet<TopicPartition> _paused = [];
+
+    /// <summary>Bytes of the messages that this turn has read.</summary>
+    private long _turnBytes;
 
     /// <exception cref="ComponentException">The options cannot work.</exception>
     public GroupMember(KafkaContext context, KafkaSourceOptions options, CancellationToken cancel)
     {
         (_context, _cancel) = (context, cancel);
-        _settings = new ClientSettings(options);
+        _settings = new ClientSettings(options, context.Environment);
         _health = new KafkaHealth(context, options);
-        _topics = new TopicChoice(options, _health, context.Host.Time);
+        _topics = new TopicChoice(options, _health, context.Host.Time, _settings.Heartbeat);
         _certificates = options.Authentication.UsedTls is { } tls ? TlsMaterial.Watch(tls) : null;
         var lines = new MessageLines(context);
         _consumer = CreateConsumer(lines, options.Authentication.UsedSasl);
@@ -98,10 +100,17 @@ internal sealed class GroupMember : IDisposable
     {
         var time = _context.Host.Time;
         var tendedAt = time.GetTimestamp();
+        var window = new ReadWindow(_settings.Turn);
         for (var wait = TimeSpan.Zero; !_cancel.IsCancellationRequested; wait = _settings.Turn)
         {
-            for (var read = 0; read < TurnMessagesMax && TryRead(read == 0 ? wait : TimeSpan.Zero);) read++;
+            var read = 0;
+            _turnBytes = 0;
+            while (read < window.Messages && _turnBytes < LogBatch.ArenaDefault
+                && TryRead(read == 0 ? wait : TimeSpan.Zero)) read++;
             _partitions.Send();
+            var sentAt = time.GetTimestamp();
+            WaitForPipeline();
+            window.Adjust(read, time.GetElapsedTime(sentAt));
             if (time.GetElapsedTime(tendedAt) >= _settings.Turn / 2)
             {
                 _partitions.Tend(_consumer);
@@ -111,8 +120,32 @@ internal sealed class GroupMember : IDisposable
             if (!_topics.IsDue || _cancel.IsCancellationRequested) continue;
             // The library reads certificates once. Open connections need no new ones.
             if (_health.DoubtsBrokers && _certificates?.HaveChanged() == true) return;
-            if (_topics.FindChange(_consumer, _settings.Heartbeat) is { } topics) Subscribe(topics);
+            if (_topics.FindChange(_consumer) is { } topics) Subscribe(topics);
         }
+    }
+
+    /// <summary>Keeps polling under backpressure, so that the member stays in its group, commits and takes part in
+    /// rebalances. A short wait pauses nothing, because a pause discards what the library has fetched.</summary>
+    private void WaitForPipeline()
+    {
+        for (var wait = _settings.Heartbeat; !_partitions.WaitForSends(wait); wait = _settings.Turn)
+        {
+            if (_cancel.IsCancellationRequested) return;
+            while (TryRead(TimeSpan.Zero, pauses: true)) { }
+            _partitions.Offer(_consumer);
+        }
+
+        if (_paused.Count == 0) return;
+        try
+        {
+            _consumer.Resume(_paused);
+        }
+        catch (TopicPartitionException)
+        {
+            // A partition was deleted meanwhile. The others are resumed.
+        }
+
+        _paused.Clear();
     }
 
     private void Subscribe(List<TopicMetadata> topics)
@@ -128,14 +161,26 @@ internal sealed class GroupMember : IDisposable
         else _consumer.Unsubscribe();
     }
 
+    /// <param name="pauses">Pauses the partition of a message, which itself goes into the next batch.</param>
     /// <returns>False: nothing came.</returns>
-    private bool TryRead(TimeSpan wait)
+    private bool TryRead(TimeSpan wait, bool pauses = false)
     {
         try
         {
             if (_consumer.Consume(wait) is not { } message) return false;
             _health.SeeTopic(message.Topic);
-            if (!message.IsPartitionEOF) _partitions.Open(message.Topic, message.Partition)?.Add(message);
+            if (_partitions.Open(message.Topic, message.Partition) is not { } reader) return true;
+            if (message.IsPartitionEOF)
+            {
+                reader.SeeEnd(_consumer, message.Offset);
+                return true;
+            }
+
+            reader.Add(message);
+            _turnBytes += message.Message.Value;
+            if (!pauses) return true;
+            _paused.Add(reader.Partition);
+            _consumer.Pause([reader.Partition]);
         }
         catch (ConsumeException failed) when (!failed.Error.IsFatal)
         {

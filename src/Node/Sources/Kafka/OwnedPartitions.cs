@@ -13,13 +13,18 @@ internal sealed class OwnedPartitions(
     /// <summary>Given up, and their last offset is on its way to the group.</summary>
     private readonly Dictionary<TopicPartition, PartitionReader> _leaving = [];
 
+    /// <summary>The library remembers its commits across rebalances.</summary>
+    private readonly Dictionary<TopicPartition, long> _autoCommitFloors = [];
+
     private volatile PartitionReader[] _shown = [];
 
-    /// <summary>The one that got the last message. No other has lines that are not handed on.</summary>
+    /// <summary>The one that got the last message.</summary>
     private PartitionReader? _open;
 
     /// <summary>Any thread can read it.</summary>
     public IReadOnlyList<KafkaPartitionStatus> Status => Array.ConvertAll(_shown, reader => reader.Status);
+
+    private bool MayCommit => !context.IsTrial && !health.IsCutOff;
 
     /// <returns>Where reading begins in each.</returns>
     /// <exception cref="KafkaException">The group does not tell its offsets.</exception>
@@ -31,6 +36,7 @@ internal sealed class OwnedPartitions(
         {
             var key = PartitionPlace.KeyOf(context.Host.Id, options.Group, one.Topic, one.Partition);
             var reader = new PartitionReader(context, lines, one.TopicPartition, key, handOver);
+            if (_autoCommitFloors.Remove(one.TopicPartition, out var floor)) reader.AutoCommitFloor = floor;
             _leaving.Remove(one.TopicPartition);
             _owned[one.TopicPartition] = reader;
             return reader.Begin(one.Offset, member);
@@ -47,12 +53,13 @@ internal sealed class OwnedPartitions(
         var readers = partitions.Select(_owned.GetValueOrDefault).OfType<PartitionReader>().ToList();
         try
         {
-            Send();
-            foreach (var reader in readers) reader.Release(ending: true);
+            _open = null;
+            foreach (var reader in readers) reader.AbandonAfter(ClientSettings.BlockedMax);
+            foreach (var reader in readers) reader.Flush();
             foreach (var reader in readers)
             {
                 reader.Resume();
-                reader.Offer(consumer);
+                reader.Offer(consumer, MayCommit);
                 if (!reader.TryForget()) _leaving[reader.Partition] = reader;
             }
         }
@@ -61,6 +68,7 @@ internal sealed class OwnedPartitions(
             foreach (var reader in readers)
             {
                 _owned.Remove(reader.Partition);
+                _autoCommitFloors[reader.Partition] = reader.AutoCommitFloor;
                 health.SeeTopic(reader.Partition.Topic);
                 reader.Dispose();
             }
@@ -96,26 +104,37 @@ internal sealed class OwnedPartitions(
     public PartitionReader? Open(string topic, Partition partition)
     {
         if (_open is { } open && open.Partition.Partition == partition && open.Partition.Topic == topic) return open;
-        Send();
         return _open = _owned.GetValueOrDefault(new TopicPartition(topic, partition));
     }
 
     /// <inheritdoc cref="PartitionReader.Send"/>
     public void Send()
     {
-        var open = _open;
-        _open = null;
-        open?.Send();
+        foreach (var reader in _shown) reader.Send();
+    }
+
+    /// <summary>Waits until the pipeline has accepted all batches, and throws the fault of a send.</summary>
+    /// <returns>False if the timeout came first.</returns>
+    public bool WaitForSends(TimeSpan timeout)
+    {
+        if (Array.TrueForAll(_shown, reader => reader.Sending.IsCompletedSuccessfully)) return true;
+        var all = Task.WhenAll(_shown.Select(reader => reader.Sending));
+        if (Task.WaitAny([all], timeout) < 0) return false;
+        all.GetAwaiter().GetResult();
+        return true;
     }
 
     /// <summary>Lets go of held lines whose wait is over, and offers what the spool has to the group.</summary>
     public void Tend(IConsumer<int, int> consumer)
     {
-        foreach (var reader in _shown)
-        {
-            reader.Release(ending: false);
-            reader.Offer(consumer);
-        }
+        foreach (var reader in _shown) reader.Release(ending: false);
+        Offer(consumer);
+    }
+
+    /// <summary>Offers what the spool has to the group.</summary>
+    public void Offer(IConsumer<int, int> consumer)
+    {
+        foreach (var reader in _shown) reader.Offer(consumer, MayCommit);
     }
 
     public void Dispose()

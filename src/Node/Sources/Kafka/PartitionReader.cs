@@ -7,13 +7,14 @@ namespace Weir.Node.Sources.Kafka;
 
 /// <summary>One partition while this member owns it: its way into the pipeline, and how far its lines have come.
 /// </summary>
-/// <remarks>Only the thread of the member uses it, and blocks where others would await.</remarks>
+/// <remarks>Only the thread of the member uses it. One send at a time runs in the background.</remarks>
 /// <param name="handOver">Cancelled some time after a stop.</param>
 internal sealed class PartitionReader(
     KafkaContext context, MessageLines lines, TopicPartition partition, SourceKey key, CancellationToken handOver)
     : IDisposable
 {
     private readonly FanOut _inlet = new(() => context.Options().ForwardTo);
+    private readonly CancellationTokenSource _abandon = CancellationTokenSource.CreateLinkedTokenSource(handOver);
     private MessageLabels? _labels;
     private LogBatch? _batch;
     private string _member = "";
@@ -25,7 +26,24 @@ internal sealed class PartitionReader(
     private long _offered;
     private long _committed;
 
+    // See PartitionPlace. The first is the group's offset in the last position that was handed on.
+    private long _recorded;
+    private long _timestampMax = PartitionPlace.None;
+    private long _obsolete = PartitionPlace.None;
+
+    /// <summary>The spool has a position and the group has none, as after a kill before the first commit or for a
+    /// recreated topic. Messages before the position are skipped unless they are newer than all that were read.
+    /// </summary>
+    private bool _isVerifying;
+    private bool _hasSkipped;
+
     public TopicPartition Partition => partition;
+
+    /// <summary>Completes when the pipeline has accepted the last batch.</summary>
+    public Task Sending { get; private set; } = Task.CompletedTask;
+
+    /// <summary>The last offset that the library saw committed. It commits only higher ones by itself.</summary>
+    public long AutoCommitFloor { get; set; } = PartitionPlace.None;
 
     /// <summary>Any thread can read it.</summary>
     public KafkaPartitionStatus Status =>
@@ -36,19 +54,49 @@ internal sealed class PartitionReader(
     public TopicPartitionOffset Begin(Offset committed, string member)
     {
         _member = member;
-        _next = _offered = _committed = Math.Max(committed, PartitionPlace.None);
+        _next = _committed = Math.Max(committed, PartitionPlace.None);
+        AutoCommitFloor = Math.Max(AutoCommitFloor, _committed);
         if (Resume() is { } stored)
         {
-            if (PartitionPlace.IsAhead(stored, _committed)) _next = stored.Offset;
+            if (PartitionPlace.FindAhead(stored, _committed) is { } place)
+            {
+                (_committed, _timestampMax, _obsolete) = place;
+                _next = stored.Offset;
+                _isVerifying = _committed == PartitionPlace.None && _timestampMax > 0;
+            }
             else context.Positions.Forget(key);
         }
 
-        _sent = _next;
-        return new(partition, _next == PartitionPlace.None ? Offset.Beginning : _next);
+        (_sent, _offered, _recorded) = (_next, _committed, _committed);
+        return new(partition, _next == PartitionPlace.None || _isVerifying ? Offset.Beginning : _next);
+    }
+
+    /// <summary>The library has reached the end of the partition.</summary>
+    public void SeeEnd(IConsumer<int, int> consumer, long end)
+    {
+        if (end < _next)
+        {
+            // The messages that were skipped are those of another, shorter topic.
+            if (_isVerifying) consumer.Seek(new TopicPartitionOffset(partition, Offset.Beginning));
+            Rewind(_isVerifying ? 0 : end);
+        }
+        else if (_isVerifying) CheckOldest(end);
+
+        _isVerifying = false;
     }
 
     public void Add(ConsumeResult<int, int> message)
     {
+        var timestamp = message.Message.Timestamp.UnixTimestampMs;
+        if (message.Offset.Value < _next)
+        {
+            _hasSkipped = _isVerifying && timestamp <= _timestampMax;
+            if (_hasSkipped) return;
+            Rewind(message.Offset);
+        }
+        else if (_isVerifying) CheckOldest(message.Offset);
+
+        (_isVerifying, _timestampMax) = (false, Math.Max(_timestampMax, timestamp));
         if (_batch is null)
         {
             var options = context.Options();
@@ -59,7 +107,6 @@ internal sealed class PartitionReader(
 
         lines.Add(message, _labels!, _batch);
         _next = message.Offset.Value + 1;
-        if (_batch.BytesUsed >= LogBatch.ArenaDefault) Send();
     }
 
     /// <summary>A batch of a producer cannot be read. It may have been damaged on its way, so it is fetched again. If
@@ -79,39 +126,56 @@ internal sealed class PartitionReader(
         }
 
         _damagedAt = first;
-        Send();
         return new(partition, _next);
     }
 
-    /// <summary>Hands on what was read. Waits while what follows is full.</summary>
+    /// <summary>Starts to hand on what was read, or a position with the group's new offset.</summary>
     public void Send()
     {
-        if (_batch is null && _next == _sent) return;
+        if (!Sending.IsCompletedSuccessfully || (_batch is null && _next == _sent && _recorded == _committed)) return;
         lines.Count();
         _batch ??= lines.CreateBatch();
-        _batch.Checkpoint = context.Positions.Begin(PartitionPlace.Create(key, _next, _committed));
+        _batch.Checkpoint = context.Positions.Begin(
+            new PartitionPlace(_committed, _timestampMax, _obsolete).ToPosition(key, _next));
         var batch = _batch;
-        (_batch, _sent) = (null, _next);
-        Wait(_inlet.SendAsync(batch, handOver));
+        (_batch, _sent, _recorded) = (null, _next, _committed);
+        Sending = _inlet.SendAsync(batch, _abandon.Token).AsTask();
     }
 
-    /// <summary>Has stages let go of lines whose wait is over, or of all.</summary>
+    /// <summary>Starts to release the held lines whose wait is over, or all.</summary>
     public void Release(bool ending)
     {
-        if (_inlet.HoldsLines) Wait(_inlet.ReleaseAsync(ending, handOver));
+        if (Sending.IsCompletedSuccessfully && _batch is null && _inlet.HoldsLines)
+            Sending = _inlet.ReleaseAsync(ending, _abandon.Token).AsTask();
+    }
+
+    /// <summary>Lines that the pipeline has not accepted by then are left to the partition's next owner.</summary>
+    public void AbandonAfter(TimeSpan delay) => _abandon.CancelAfter(delay);
+
+    /// <summary>Hands on all that was read or is held, and waits until the pipeline has accepted it.</summary>
+    public void Flush()
+    {
+        WaitForSend();
+        Send();
+        WaitForSend();
+        Release(ending: true);
+        WaitForSend();
     }
 
     /// <summary>Waits until the spool has all that was handed on.</summary>
     public SourcePosition? Resume() => context.Positions.ResumeAsync(key, handOver).AsTask().GetAwaiter().GetResult();
 
     /// <summary>Gives the library the offset up to which the spool has the lines. It commits that soon.</summary>
-    public void Offer(IConsumer<int, int> consumer)
+    /// <param name="mayCommit">False in a trial, and while no broker answers.</param>
+    public void Offer(IConsumer<int, int> consumer, bool mayCommit)
     {
-        if (_offered == _sent || context.Positions.Find(key) is not { } stored || stored.Offset == _offered) return;
+        if (_offered == _sent || _isVerifying || context.Positions.Find(key) is not { } stored
+            || stored.Offset == _offered || stored.Offset > _sent) return;
         try
         {
-            consumer.StoreOffset(new TopicPartitionOffset(partition, stored.Offset));
-            _offered = stored.Offset;
+            var offset = new TopicPartitionOffset(partition, stored.Offset);
+            consumer.StoreOffset(offset);
+            if (stored.Offset > AutoCommitFloor || (mayCommit && TryCommit(consumer, offset))) _offered = stored.Offset;
         }
         catch (KafkaException refused) when (refused.Error.Code == ErrorCode.Local_State)
         {
@@ -120,7 +184,12 @@ internal sealed class PartitionReader(
     }
 
     /// <summary>The group has taken an offset.</summary>
-    public void Confirm(long committed) => _committed = committed;
+    public void Confirm(long committed)
+    {
+        AutoCommitFloor = committed;
+        if (committed <= _next) _committed = committed;
+        else _obsolete = committed; // it was under way when the offsets went back
+    }
 
     /// <summary>Removes the position of a partition that is given up, if the group knows as much. Then an operator can
     /// set the group's offset to any place.</summary>
@@ -135,10 +204,48 @@ internal sealed class PartitionReader(
 
     public void Dispose()
     {
+        _abandon.Cancel();
+        WaitForSend();
         _batch?.Dispose(); // it has no checkpoint yet
         _batch = null;
         _inlet.Dispose();
+        _abandon.Dispose();
     }
 
-    private static void Wait(ValueTask task) => task.AsTask().GetAwaiter().GetResult();
+    /// <summary>The offsets went back, because the topic was recreated or truncated.</summary>
+    private void Rewind(long next)
+    {
+        if (_committed != PartitionPlace.None) _obsolete = _committed;
+        _committed = _offered = _sent = PartitionPlace.None;
+        _next = next;
+    }
+
+    /// <summary>Verification starts at the oldest message, so the library reports no offset that is out of range.
+    /// </summary>
+    private void CheckOldest(long offset)
+    {
+        if (_hasSkipped || offset <= _next) return;
+        context.Metrics.CountError("offset_reset");
+        context.Warn($"{partition}: Kafka removed the offsets {_next} to {offset - 1} before they were read; "
+            + "raise retention.ms or retention.bytes of the topic");
+    }
+
+    private bool TryCommit(IConsumer<int, int> consumer, TopicPartitionOffset offset)
+    {
+        try
+        {
+            consumer.Commit([offset]);
+            Confirm(offset.Offset);
+            return true;
+        }
+        catch (KafkaException refused) when (!refused.Error.IsFatal)
+        {
+            context.Warn($"cannot commit {offset} after an offset reset, and will retry: {refused.Error.Reason}");
+            return false;
+        }
+    }
+
+    /// <remarks>A send that fails abandons its checkpoint, so its lines are read again.</remarks>
+    private void WaitForSend() =>
+        Sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
 }

@@ -6,8 +6,13 @@ namespace Weir.Node.Sources.Kafka;
 /// <summary>Asks the brokers which topics there are, and chooses those that the options name.</summary>
 /// <remarks>The library could match patterns itself, but not in Go's syntax. An answer also shows that the brokers are
 /// back after a failure.</remarks>
-internal sealed class TopicChoice(KafkaSourceOptions options, KafkaHealth health, TimeProvider time)
+/// <param name="timeoutMin">A request blocks the member, and a stop. So the timeout grows only for a broker that is
+/// connected and slow.</param>
+internal sealed class TopicChoice(
+    KafkaSourceOptions options, KafkaHealth health, TimeProvider time, TimeSpan timeoutMin)
 {
+    private const int TimeoutGrowth = 4;
+
     /// <summary>As in Alloy.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
@@ -17,6 +22,7 @@ internal sealed class TopicChoice(KafkaSourceOptions options, KafkaHealth health
     ];
 
     private string[] _topics = [];
+    private TimeSpan? _longerTimeout;
     private long? _lookedAt;
     private bool _mayChange = true;
 
@@ -28,9 +34,9 @@ internal sealed class TopicChoice(KafkaSourceOptions options, KafkaHealth health
     public void Doubt() => _lookedAt = null;
 
     /// <returns>The topics to read; null: the same as before, or no broker answers.</returns>
-    public List<TopicMetadata>? FindChange(IClient client, TimeSpan timeout)
+    public List<TopicMetadata>? FindChange(IClient client)
     {
-        if (ListTopics(client, timeout) is not { } existing) return null;
+        if (ListTopics(client) is not { } existing) return null;
         _lookedAt = time.GetTimestamp();
         var found = existing.FindAll(topic => _wanted.Any(one => Fits(one, topic.Topic)));
         string[] topics = [.. found.Select(topic => topic.Topic).Order(StringComparer.Ordinal)];
@@ -47,8 +53,9 @@ internal sealed class TopicChoice(KafkaSourceOptions options, KafkaHealth health
         wanted.Pattern?.IsMatch(topic) ?? wanted.Text == topic;
 
     /// <returns>Null: no broker answers.</returns>
-    private List<TopicMetadata>? ListTopics(IClient client, TimeSpan timeout)
+    private List<TopicMetadata>? ListTopics(IClient client)
     {
+        var timeout = _longerTimeout ?? timeoutMin;
         // Not kept: it has a thread that wakes ten times a second.
         using var admin = new DependentAdminClientBuilder(client.Handle).Build();
         try
@@ -57,7 +64,10 @@ internal sealed class TopicChoice(KafkaSourceOptions options, KafkaHealth health
         }
         catch (KafkaException silent)
         {
-            health.MissBrokers(silent.Error);
+            var isSlow = silent.Error.Code == ErrorCode.Local_TimedOut;
+            if (!isSlow || _longerTimeout is not null || health.DoubtsBrokers) health.MissBrokers(silent.Error);
+            _longerTimeout = isSlow
+                ? TimeSpan.FromTicks(Math.Min(timeout.Ticks * TimeoutGrowth, ClientSettings.BlockedMax.Ticks)) : null;
             return null;
         }
     }

@@ -11,6 +11,7 @@ namespace Weir.Node.Tests.Sources.Kafka;
 /// <summary>Stands before a mock broker, and adds what that lacks: TLS, SASL, and damage.</summary>
 internal sealed class BrokerDoor : IAsyncDisposable
 {
+    private const short Metadata = 3;
     private const short ApiVersions = 18;
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -38,6 +39,9 @@ internal sealed class BrokerDoor : IAsyncDisposable
 
     /// <summary>May change each answer of the broker.</summary>
     public Action<byte[]>? Damage { get; set; }
+
+    /// <summary>How long the broker takes for metadata that includes the topic <c>unread</c>.</summary>
+    public TimeSpan MetadataDelay { get; set; }
 
     /// <summary>The requests to join a group.</summary>
     public ConcurrentQueue<byte[]> Joins { get; } = new();
@@ -97,6 +101,8 @@ internal sealed class BrokerDoor : IAsyncDisposable
 
             await WriteAsync(broker, request);
             var answer = await ReadAsync(broker);
+            if (kind == Metadata && answer.AsSpan().IndexOf("unread"u8) >= 0)
+                await Task.Delay(MetadataDelay, _stop.Token);
             Damage?.Invoke(answer);
             await WriteAsync(client, kind == ApiVersions ? SaslLogin.AddVersions(answer) : answer);
         }

@@ -72,6 +72,23 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
         Assert.Empty(Graph.Receiver.Lines);
     }
 
+    [Theory]
+    [InlineData("SSL_CERT_FILE")]
+    [InlineData("SSL_CERT_DIR")]
+    public async Task The_environment_names_trusted_certificates(string variable)
+    {
+        var folder = Directory.CreateTempSubdirectory("weir-roots-");
+        var file = Path.Combine(folder.FullName, "root.pem");
+        await File.WriteAllTextAsync(file, _own.Certificate.ExportCertificatePem());
+        Variables[variable] = variable == "SSL_CERT_FILE" ? file : $"/missing:{folder.FullName}";
+        OpenTls(_own);
+
+        await LoadTlsAsync(_own, "");
+
+        Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
+        folder.Delete(recursive: true);
+    }
+
     [Fact]
     public async Task A_file_that_is_missing_or_wrong_is_read_again()
     {

@@ -157,6 +157,10 @@ public sealed class KafkaSourceTests : KafkaTrial
     [InlineData(2, "1", 4, "4")] // another member has read on
     [InlineData(4, "3", 1, "1")] // an operator has set the group back
     [InlineData(4, "3", -1, "0")] // the topic is a new one
+    [InlineData(3, "-1 99999999999999 -1", -1, "3")] // no commit yet, and the messages are those that were read
+    [InlineData(3, "-1 5000 -1", -1, "0")] // they are newer: the topic was recreated
+    [InlineData(9, "-1 99999999999999 -1", -1, "0")] // it was recreated with old timestamps, and is shorter
+    [InlineData(3, "-1 99999999999999 1000", 1000, "3")] // killed between an offset reset and its commit
     public async Task Reading_begins_at_the_stored_position_where_the_group_only_lags(
         long stored, string known, long committed, string first)
     {
@@ -174,7 +178,7 @@ public sealed class KafkaSourceTests : KafkaTrial
     public async Task A_group_that_lags_gets_the_stored_position_although_no_message_comes()
     {
         Produce("logs", "0", "1");
-        Positions.Put(PartitionPlace.Create(Key, 2, PartitionPlace.None));
+        Positions.Put(new PartitionPlace(PartitionPlace.None, long.MaxValue).ToPosition(Key, 2));
 
         await LoadAsync();
 

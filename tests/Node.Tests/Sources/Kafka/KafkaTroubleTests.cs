@@ -52,11 +52,15 @@ public sealed class KafkaTroubleTests : KafkaTrial
         Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
     }
 
-    [Fact]
-    public async Task Messages_that_Kafka_removed_before_they_were_read_are_reported()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Messages_that_Kafka_removed_before_they_were_read_are_reported(bool isCommitted)
     {
         foreach (var line in new[] { "0", "1", "2" }) Produce("logs", line);
-        using (var group = OpenGroup()) group.Commit([new TopicPartitionOffset("logs", 0, 1)]);
+        using var group = OpenGroup();
+        if (isCommitted) group.Commit([new TopicPartitionOffset("logs", 0, 1)]);
+        else Positions.Put(new PartitionPlace(PartitionPlace.None, 1).ToPosition(new(Id, $"{Group}/logs/0"), 1));
         Kafka.RemoveBefore("logs", 2);
 
         await LoadAsync();
