@@ -12,6 +12,29 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     private const string Labels = "\tstage.json {\n\t\texpressions = { level = \"\", app = \"\" }\n\t}\n"
         + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n";
 
+    private const string JavaLine =
+        @"^(?P<ts>\S+ \S+)\s+(?P<level>\w+)\s+\[(?P<thread>THREAD)\]\s+(?P<logger>\S+)\s+- (?P<message>(?s:.*))$";
+
+    private const string Java = $$$"""
+        stage.multiline {
+            firstline     = `^\d{4}-\d{2}-\d{2} \d{2}:\d{2}:\d{2}`
+            max_wait_time = "1s"
+        }
+        stage.regex { expression = `{{{JavaLine}}}` }
+        stage.template {
+            source   = "level"
+            template = "{{ ToLower .Value }}"
+        }
+        stage.labels { values = { level = "" } }
+        stage.replace {
+            expression = `(?i)(?:password|token|secret)=(\S+)`
+            replace    = "****"
+        }
+        """;
+
+    /// <summary>Whether the pipeline joins the line with this number to the one before it.</summary>
+    public Func<long, bool> IsJoined { get; init; } = _ => false;
+
     public static IReadOnlyList<Case> All { get; } =
     [
         new("raw", (lines, number) => lines.Next(number), ""),
@@ -29,7 +52,19 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
             + "\tstage.labels {\n\t\tvalues = { id = \"\" }\n\t}\n"),
         new("docker", DockerLine, "\tstage.docker { }\n" + Labels),
         new("cri", (lines, number) => $"{TimeOf(number)} stdout F {lines.Next(number)}", "\tstage.cri { }\n" + Labels),
+        CreateJava("java", @"[^\]]+"),
+        // The next character does not decide where this group ends, so the pattern needs backtracking.
+        CreateJava("java-lazy", ".*?"),
     ];
+
+    /// <summary>The entries that so many lines become.</summary>
+    public long CountEntries(long lines)
+    {
+        var entries = 0L;
+        for (var number = 0L; number < lines; number++)
+            if (!IsJoined(number)) entries++;
+        return entries;
+    }
 
     public string Configuration(string file, Uri sink) => Source(file) + Destination(sink);
 
@@ -48,6 +83,12 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     /// <param name="sink">Null where writers know it.</param>
     public static string Destination(Uri? sink) => sink is null ? "loki.write \"bench\" { }\n"
         : $"loki.write \"bench\" {{\n\tendpoint {{\n\t\turl = \"{sink}\"\n\t}}\n}}\n";
+
+    private static Case CreateJava(string name, string thread) =>
+        new(name, (lines, number) => lines.NextJava(number), Java.Replace("THREAD", thread, StringComparison.Ordinal))
+        {
+            IsJoined = LogLines.IsStackTrace,
+        };
 
     private static string DockerLine(LogLines lines, long number)
     {

@@ -39,6 +39,25 @@ internal sealed class LogLines(int lineBytes, int seed)
         return _line.Append("\"}").ToString();
     }
 
+    /// <summary>The next line of a Java service's log. Of 50 lines, 10 are a stack trace and one has a password.
+    /// </summary>
+    public string NextJava(long number)
+    {
+        if (number % 50 == 20) return $"java.lang.IllegalStateException: no order {_random.Next()}";
+        if (IsStackTrace(number))
+            return $"\tat com.example.shop.orders.OrderService.process(OrderService.java:{_random.Next(900)})";
+        _line.Clear();
+        Append($"{DateTime.UnixEpoch.AddYears(56).AddMilliseconds(number):yyyy-MM-dd HH:mm:ss.fff} ");
+        Append($"{Pick(Levels).ToUpperInvariant(),-5} [http-nio-8080-exec-{_random.Next(200)}] ");
+        Append($"com.example.shop.orders.OrderController - {Pick(Methods)} {Pick(Paths)} ");
+        Append($"id={_random.NextInt64():x16} {(number % 50 == 7 ? "password" : "user")}={_random.Next()} ");
+        while (_line.Length < lineBytes) _line.Append(Message[_line.Length % Message.Length]);
+        return _line.ToString();
+    }
+
+    /// <summary>Whether a line of <see cref="NextJava"/> continues the entry before it.</summary>
+    public static bool IsStackTrace(long number) => number % 50 is >= 20 and < 30;
+
     /// <summary>When a line was written, as it says itself.</summary>
     public static DateTime TimeOf(ReadOnlySpan<byte> line) =>
         Utf8Parser.TryParse(line[TimeName.Length..], out DateTime time, out _, 'O')

@@ -78,7 +78,8 @@ async Task InFolderAsync(Func<string, Task> measure)
 
 async Task<double[]> MeasureAsync(string program, Case @case, string file, string folder)
 {
-    await using var sink = new Sink(lines);
+    var entries = @case.CountEntries(lines);
+    await using var sink = new Sink(entries);
     var configuration = @case.Configuration(file, await sink.StartAsync());
     var started = Stopwatch.GetTimestamp();
     using var run = new WeirRun(Path.GetFullPath(program), folder, "weir", configuration);
@@ -86,7 +87,7 @@ async Task<double[]> MeasureAsync(string program, Case @case, string file, strin
     var elapsed = Stopwatch.GetElapsedTime(started);
     var cost = run.Cost;
     await run.StopAsync();
-    Check(sink, lines);
+    Check(sink, entries);
     return
     [
         lines / elapsed.TotalSeconds, PerMillion(cost), cost.PeakMebibytes, cost.PrivateMebibytes, sink.Bytes / 1e6,

@@ -1,9 +1,11 @@
+using System.Numerics;
+
 namespace Weir.Routing.Expressions.Patterns;
 
 /// <summary>
 /// Finds a match and its groups by trying choices in order, no (instruction, place) twice: linear in both.
 /// </summary>
-/// <remarks>For short texts: what it has visited takes a bit for each instruction at each place.</remarks>
+/// <remarks>For short texts: what it has visited takes a bit for each fork and join at each place.</remarks>
 internal sealed class BacktrackMatcher(PatternProgram program)
 {
     /// <summary>Bits of the visited table: 32 KiB, the first-level cache of most processors.</summary>
@@ -12,12 +14,15 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     private const int Restore = -1; // marks a job that puts a group's bound back
 
     private readonly Instruction[] _instructions = program.Instructions;
+    private readonly (int[] ByInstruction, int Count) _rows = AssignRows(program);
+    private readonly AsciiRun?[] _loops = new AsciiRun?[program.Instructions.Length];
     private ulong[] _visited = new ulong[16];
+
+    // Old is the former bound to restore, or else the number of places before At that are tried after it.
     private (int Instruction, int At, int Old)[] _jobs = new (int, int, int)[64];
     private int _jobCount;
 
-    public static bool Suits(PatternProgram program, int length) =>
-        (long)program.Instructions.Length * (length + 1) <= VisitedMax;
+    public bool Suits(int length) => (long)_rows.Count * (length + 1) <= VisitedMax;
 
     /// <summary>
     /// Finds the match that begins at <paramref name="start"/> and does not go past <paramref name="end"/>.
@@ -28,7 +33,7 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     /// <param name="bounds">Start and end of the match and of each group; -1 where a group took no part.</param>
     public bool TryMatch(ReadOnlySpan<byte> text, int start, int end, Span<int> bounds)
     {
-        var words = (_instructions.Length * (end - start + 1) + 63) / 64;
+        var words = (_rows.Count * (end - start + 1) + 63) / 64;
         if (_visited.Length < words) _visited = new ulong[words];
         else _visited.AsSpan(0, words).Clear();
         bounds.Fill(-1);
@@ -38,6 +43,7 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         while (_jobCount > 0)
         {
             var (instruction, at, old) = _jobs[--_jobCount];
+            if (at != Restore && old > 0) Push(instruction, at - 1, old - 1);
             if (at == Restore) bounds[instruction] = old;
             else if (TryRun(instruction, at, text, start, end, bounds)) return true;
         }
@@ -50,9 +56,14 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         var alphabet = program.Alphabet;
         while (true)
         {
-            var bit = index * (end - start + 1) + (at - start);
-            if ((_visited[bit >> 6] >> (bit & 63) & 1) != 0) return false;
-            _visited[bit >> 6] |= 1UL << (bit & 63);
+            var row = _rows.ByInstruction[index];
+            var bit = row * (end - start + 1) + (at - start);
+            if (row >= 0)
+            {
+                if ((_visited[bit >> 6] >> (bit & 63) & 1) != 0) return false;
+                _visited[bit >> 6] |= 1UL << (bit & 63);
+            }
+
             ref readonly var instruction = ref _instructions[index];
             switch (instruction.Operation)
             {
@@ -68,7 +79,11 @@ internal sealed class BacktrackMatcher(PatternProgram program)
                     at += length;
                     break;
                 case PatternOperation.Split:
-                    Push(instruction.Other, at, 0);
+                    ref readonly var body = ref _instructions[instruction.Next];
+                    var run = body.Next == index && body.Operation == PatternOperation.Consume
+                        ? VisitRun(_loops[index] ??= CreateRun(body.Other), text[at..end], bit + 1) : 0;
+                    at += run;
+                    Push(instruction.Other, at, run);
                     break;
                 case PatternOperation.Save:
                     if (instruction.Other < bounds.Length)
@@ -90,6 +105,46 @@ internal sealed class BacktrackMatcher(PatternProgram program)
 
             index = instruction.Next;
         }
+    }
+
+    /// <summary>Takes the turns of a greedy loop over one set at once, up to a place that it has visited.</summary>
+    /// <param name="firstBit">Of the loop, at the place after the first character.</param>
+    /// <returns>The bytes consumed.</returns>
+    private int VisitRun(AsciiRun loop, ReadOnlySpan<byte> text, int firstBit)
+    {
+        var run = 0;
+        while (run < text.Length)
+        {
+            ref var word = ref _visited[(firstBit + run) >> 6];
+            var shift = (firstBit + run) & 63;
+            var unvisited = Math.Min(BitOperations.TrailingZeroCount(word >> shift), 64 - shift);
+            var taken = loop.Measure(text.Slice(run, Math.Min(unvisited, text.Length - run)));
+            if (taken > 0) word |= ulong.MaxValue >> (64 - taken) << shift;
+            run += taken;
+            if (taken < 64 - shift) break;
+        }
+
+        return run;
+    }
+
+    private AsciiRun CreateRun(int set) => new(rune => program.Alphabet.ContainsAscii(set, rune));
+
+    /// <summary>Gives forks and joins a row of the visited table, and other instructions -1: with one way in, they are
+    /// reached no more often than their predecessor.</summary>
+    private static (int[], int) AssignRows(PatternProgram program)
+    {
+        var ways = new int[program.Instructions.Length];
+        ways[program.Start]++;
+        foreach (var (operation, next, other) in program.Instructions)
+        {
+            if (operation is not (PatternOperation.Match or PatternOperation.Fail)) ways[next]++;
+            if (operation == PatternOperation.Split) ways[other]++;
+        }
+
+        var (rows, count) = (new int[ways.Length], 0);
+        for (var i = 0; i < rows.Length; i++)
+            rows[i] = ways[i] > 1 || program.Instructions[i].Operation == PatternOperation.Split ? count++ : -1;
+        return (rows, count);
     }
 
     private void Push(int instruction, int at, int old)

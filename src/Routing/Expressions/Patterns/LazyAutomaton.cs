@@ -32,6 +32,9 @@ internal sealed class LazyAutomaton
     private readonly int[] _seen;
     private readonly int[] _listed;
     private readonly List<int> _seeds = [];
+    private readonly int[] _starts = new int[4]; // by the kind of the character before; Dead until it is built
+    private readonly bool _seesLines;
+    private readonly bool _seesWords;
     private int[] _next;
     private int _generation;
     private int _cells;
@@ -50,6 +53,13 @@ internal sealed class LazyAutomaton
         _pending = new int[program.Instructions.Length * 2 + 2];
         _seen = new int[program.Instructions.Length];
         _listed = new int[program.Instructions.Length];
+        foreach (var instruction in program.Instructions)
+        {
+            if (instruction.Operation != PatternOperation.Assert) continue;
+            _seesLines |= (Look)instruction.Other == Look.LineStart;
+            _seesWords |= (Look)instruction.Other is Look.WordBoundary or Look.NoWordBoundary;
+        }
+
         Reset();
     }
 
@@ -74,6 +84,7 @@ internal sealed class LazyAutomaton
                 ? ascii[lead] : _program.Alphabet.ClassOf(PatternText.RuneAt(text, at, out length));
             var step = _next[state * _stride + runeClass];
             if (step == 0) step = Build(ref state, runeClass);
+            if (step >> 1 == state + 1 && lead < 0x80) at += CountRepeats(text[(at + 1)..], state, step);
             if ((step & 1) != 0)
             {
                 found = at;
@@ -117,6 +128,21 @@ internal sealed class LazyAutomaton
         return (lastStep & 1) != 0 ? from : found;
     }
 
+    /// <summary>Counts the ASCII characters that take the same step from a state back to itself. No look-up here
+    /// depends on the one before, so the processor overlaps them.</summary>
+    private int CountRepeats(ReadOnlySpan<byte> text, int state, int step)
+    {
+        var row = _next.AsSpan(state * _stride, _stride);
+        var ascii = _program.Alphabet.Ascii;
+        for (var at = 0; at < text.Length; at++)
+        {
+            int lead = text[at];
+            if ((uint)lead >= (uint)ascii.Length || row[ascii[lead]] != step) return at;
+        }
+
+        return text.Length;
+    }
+
     private int EndStep(ref int state)
     {
         var step = _next[state * _stride + _stride - 1];
@@ -128,16 +154,19 @@ internal sealed class LazyAutomaton
         _ids.Clear();
         _states.Clear();
         Array.Clear(_next);
+        Array.Clear(_starts);
         _cells = 0;
         Intern([-1]); // the dead state
     }
 
     private int StartAfter(int rune)
     {
+        var header = Header(rune, isSearching: _isUnanchored);
+        if (_starts[header >> 1] != Dead) return _starts[header >> 1];
         _seeds.Clear();
-        _seeds.Add(Header(rune, isSearching: _isUnanchored));
+        _seeds.Add(header);
         if (!_isUnanchored) _seeds.Add(_program.Start);
-        return InternSeeds();
+        return _starts[header >> 1] = InternSeeds();
     }
 
     /// <summary>
@@ -149,8 +178,8 @@ internal sealed class LazyAutomaton
         {
             _ when !_program.HasAssertions => 0,
             PatternText.None => 0,
-            '\n' => 1,
-            _ => PatternText.IsWord(before) ? 2 : 3,
+            '\n' when _seesLines => 1,
+            _ => _seesWords && PatternText.IsWord(before) ? 2 : 3,
         };
         return kind << 1 | (isSearching ? 1 : 0);
     }

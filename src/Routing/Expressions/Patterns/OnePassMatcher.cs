@@ -6,7 +6,7 @@ namespace Weir.Routing.Expressions.Patterns;
 /// <summary>
 /// Finds groups in one pass, for patterns in which the next character always decides: most of those for log lines.
 /// </summary>
-/// <remarks>Immutable once made; any number of users.</remarks>
+/// <remarks>Any number of users. Two of them may create the same loop, and either result is right.</remarks>
 internal sealed class OnePassMatcher
 {
     /// <summary>Table cells of a pattern, 12 bytes each; larger ones are matched in another way.</summary>
@@ -16,6 +16,7 @@ internal sealed class OnePassMatcher
     private const int SaveShift = 7;
     private const ulong MatchWins = 1UL << 6;
     private const ulong Assertions = (1UL << 6) - 1;
+    private const ulong AtTextEnd = 1UL << (int)Look.TextEnd; // never holds before a character
     private const ulong NoMatch = 1UL << 63;
     private const int BoundsMax = 56;
 
@@ -26,6 +27,7 @@ internal sealed class OnePassMatcher
     private int[] _next = []; // (next node + 1), negative where the step has an action or a match to record; 0: none
     private ulong[] _actions = [];
     private ulong[] _matches = [];
+    private AsciiRun?[] _loops = []; // by node: the characters that lead back to it, with nothing to do
 
     private OnePassMatcher(PatternProgram program)
     {
@@ -65,8 +67,9 @@ internal sealed class OnePassMatcher
                 next = _next[cell];
                 if (next > 0)
                 {
-                    node = next - 1;
                     at += length;
+                    if (node == next - 1 && lead < 0x80) at += (_loops[node] ??= FindLoop(node)).Measure(text[at..end]);
+                    node = next - 1;
                     continue;
                 }
             }
@@ -84,6 +87,9 @@ internal sealed class OnePassMatcher
             at += length;
         }
     }
+
+    private AsciiRun FindLoop(int node) =>
+        new(rune => _next[node * _classCount + _program.Alphabet.Ascii[rune]] == node + 1);
 
     private static bool TryRecord(ulong action, ReadOnlySpan<byte> text, int at, Span<int> open, Span<int> bounds)
     {
@@ -128,6 +134,7 @@ internal sealed class OnePassMatcher
 
         for (var cell = 0; cell < _nodes.Count * _classCount; cell++)
             if (_next[cell] > 0 && !IsPlain(cell)) _next[cell] = -_next[cell];
+        _loops = new AsciiRun?[_nodes.Count];
         return true;
     }
 
@@ -135,7 +142,7 @@ internal sealed class OnePassMatcher
     /// Nothing to do but go on: also where a match ends here and the next place certainly ends a better one.
     /// </summary>
     private bool IsPlain(int cell) => _actions[cell] == 0
-        && ((_matches[cell / _classCount] & NoMatch) != 0
+        && ((_matches[cell / _classCount] & (NoMatch | AtTextEnd)) != 0
             || (_matches[_next[cell] - 1] & (NoMatch | Assertions)) == 0);
 
     private int NodeOf(int instruction)

@@ -74,6 +74,7 @@ internal sealed class PatternPlan
 /// <summary>What matching needs for one user at a time: the automata as far as built, and work space.</summary>
 internal sealed class PatternScratch(PatternPlan plan)
 {
+    private StartFilter? _filter;
     private LazyAutomaton? _ends;
     private LazyAutomaton? _starts;
     private BacktrackMatcher? _backtrack;
@@ -93,9 +94,11 @@ internal sealed class PatternScratch(PatternPlan plan)
             if (from > 0) return false;
             if (bounds.Length > 0 && plan.OnePass != null) return plan.OnePass.TryMatch(text, 0, text.Length, bounds);
         }
-        else if (plan.Prefix.Length > 0)
+        else
         {
-            var at = text[from..].IndexOf(plan.Prefix);
+            var at = text[from..].IndexOf(plan.Required);
+            if (at >= 0 && plan.Prefix.Length == 0)
+                at = (_filter ??= new StartFilter(plan.Forward)).FindCandidate(text[from..]);
             if (at < 0) return false;
             from += at;
         }
@@ -114,8 +117,8 @@ internal sealed class PatternScratch(PatternPlan plan)
         bounds[1] = end;
         if (bounds.Length == 2) return true;
         if (plan.OnePass != null) return plan.OnePass.TryMatch(text, start, end, bounds);
-        if (BacktrackMatcher.Suits(plan.Forward, end - start))
-            return (_backtrack ??= new BacktrackMatcher(plan.Forward)).TryMatch(text, start, end, bounds);
+        _backtrack ??= new BacktrackMatcher(plan.Forward);
+        if (_backtrack.Suits(end - start)) return _backtrack.TryMatch(text, start, end, bounds);
         return (_threads ??= new ThreadMatcher(plan.Forward, plan.BoundsEach)).TryMatch(text, start, end, bounds);
     }
 }

@@ -48,6 +48,35 @@ public sealed class GoRegexFuzzTests
             $"{pattern}: {string.Join(',', bounds)} {string.Join(',', one)} {string.Join(',', other)}");
     });
 
+    /// <summary><see cref="ThreadMatcher"/> skips nothing, so it is the reference for the filter and the loops.
+    /// </summary>
+    [Fact]
+    public void Skipping_long_runs_changes_no_match() => Fuzz.Run(2000, random =>
+    {
+        string[] pieces =
+        [
+            "(.*)", "(.*?)", "((?s).*)", @"(\S+)", @"\s+", "([^b]*)", "(a+|b)*", "(a*)+", "(?i:k|ab)", "[ab]{17}", "é",
+            "b", " ", "^", "$", "(?m:^)", "(?m:$)", @"\b", Pattern(random, 2, mayBeEmpty: true),
+        ];
+        var pattern = string.Concat(random.GetItems(pieces, random.Next(1, 6)));
+        var plan = new PatternPlan(PatternParser.Parse(pattern, PatternFlags.None, out var names), names.Count * 2);
+        var (scratch, reference) = (new PatternScratch(plan), new ThreadMatcher(plan.Forward, plan.BoundsEach));
+        var (bounds, expected) = (new int[plan.BoundsEach], new int[plan.BoundsEach]);
+        for (var round = 0; round < 4; round++)
+        {
+            var text = string.Concat(random.GetItems<char>("aab c\né\u212a", random.Next(8))
+                .Select(letter => new string(letter, random.Next(4) == 0 ? random.Next(140) : 1)));
+            var bytes = Encoding.UTF8.GetBytes(text);
+
+            var isMatch = scratch.TryMatch(bytes, 0, bounds);
+
+            var isExpected = Enumerable.Range(0, bytes.Length + 1)
+                .Where(at => at == bytes.Length || (bytes[at] & 0xC0) != 0x80)
+                .Any(at => reference.TryMatch(bytes, at, bytes.Length, expected));
+            Assert.True(isMatch == isExpected && (!isMatch || bounds.SequenceEqual(expected)), $"{pattern} on {text}");
+        }
+    });
+
     [Fact]
     public void Any_text_is_a_pattern_or_refused() => Fuzz.Run(4000, random =>
     {

@@ -1,0 +1,14 @@
+using System.Buffers;
+
+namespace Weir.Routing.Expressions.Patterns;
+
+/// <summary>The ASCII characters that keep a matcher in a loop such as <c>.*</c>, for a vectorised scan.</summary>
+internal sealed class AsciiRun(Func<int, bool> contains)
+{
+    private readonly SearchValues<byte> _members =
+        SearchValues.Create(Enumerable.Range(0, 128).Where(contains).Select(rune => (byte)rune).ToArray());
+
+    /// <returns>How many bytes at the start of the text are members.</returns>
+    public int Measure(ReadOnlySpan<byte> text) =>
+        text.IndexOfAnyExcept(_members) is >= 0 and var length ? length : text.Length;
+}
