@@ -61,6 +61,8 @@ public sealed class LedgerPositions : ISourcePositions, ICheckpointLedger
         lock (_lock) return [.. _durable.Values.Where(position => position.Source.Component == component)];
     }
 
+    public IReadOnlyList<string> ListComponents() => [.. Durable.Select(one => one.Source.Component).Distinct()];
+
     public Checkpoint Begin(SourcePosition position)
     {
         lock (_lock)

@@ -26,6 +26,12 @@ public sealed class SourceHost(string id) : IComponentHost
 
     public object? Exports { get; private set; }
 
+    /// <summary>The ids of the configured components.</summary>
+    public HashSet<string> Components { get; } = [id];
+
+    public Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) =>
+        Task.FromResult<IReadOnlySet<string>?>(Components);
+
     public void Export(object exports)
     {
         lock (_lock) Exports = exports;

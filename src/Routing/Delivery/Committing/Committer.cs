@@ -113,6 +113,8 @@ internal sealed class Committer : ISourcePositions
 
     public IReadOnlyList<SourcePosition> List(string component) => Positions.List(component);
 
+    public IReadOnlyList<string> ListComponents() => Positions.ListComponents();
+
     public Checkpoint Begin(SourcePosition position) => Positions.Begin(position);
 
     public void Notify(SourceKey source, Action committed) => Positions.Notify(source, committed);

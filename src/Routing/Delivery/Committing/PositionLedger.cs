@@ -159,6 +159,11 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
         }
     }
 
+    public IReadOnlyList<string> ListComponents()
+    {
+        lock (_gate) return [.. _progress.Keys.Select(key => key.Component).Distinct()];
+    }
+
     private SourceProgress ProgressOf(SourceKey source)
     {
         if (!_progress.TryGetValue(source, out var progress)) _progress[source] = progress = new SourceProgress();

@@ -21,6 +21,9 @@ public interface ISourcePositions
     /// <summary>All committed positions of a component.</summary>
     IReadOnlyList<SourcePosition> List(string component);
 
+    /// <summary>The ids of all components that have positions, including components that no longer exist.</summary>
+    IReadOnlyList<string> ListComponents() => [];
+
     /// <summary>Creates the checkpoint for a batch. Its position is committed with, or after, the last
     /// line of the batch.</summary>
     /// <exception cref="PositionLostException">Earlier lines were given up. This run has to end, and the next one

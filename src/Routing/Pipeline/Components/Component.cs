@@ -57,6 +57,12 @@ public interface IComponentHost
         return Task.FromResult<IReadOnlyList<string>>([]);
     }
 
+    /// <summary>The ids of all configured components. Waits for a reload in progress, so that removed components have
+    /// stopped. Must not be called from <see cref="IComponent.ApplyAsync"/>.</summary>
+    /// <returns>Null if the host has no graph.</returns>
+    Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) =>
+        Task.FromResult<IReadOnlySet<string>?>(null);
+
     /// <summary>Reports the state of the component. The message of an unhealthy one says what to do.</summary>
     void Report(HealthState state, string message);
 }

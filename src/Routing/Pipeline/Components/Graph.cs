@@ -117,6 +117,14 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _gate.Dispose();
     }
 
+    private async Task<IReadOnlySet<string>?> ListIdsAsync(CancellationToken cancel)
+    {
+        await _gate.WaitAsync(cancel);
+        var ids = _byId.Keys.Concat(_delayed.Select(state => state.Id)).ToHashSet(StringComparer.Ordinal);
+        _gate.Release();
+        return ids;
+    }
+
     /// <summary>Tries exports of a component that say which components there are.</summary>
     private async Task<IReadOnlyList<string>> ReshapeAsync(GraphNode node, object exports, CancellationToken cancel)
     {
@@ -210,7 +218,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
 
         var made = new GraphNode(plan, labels, Supervisor, time, events,
-            id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync);
+            id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync) { ListGraph = ListIdsAsync };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
         change.Next.Add(plan.Id, isMade ? made : null);

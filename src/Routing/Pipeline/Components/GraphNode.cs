@@ -40,6 +40,8 @@ internal sealed class GraphNode(
 
     public ComponentPlan Plan { get; set; } = plan;
 
+    public required Func<CancellationToken, Task<IReadOnlySet<string>?>> ListGraph { get; init; }
+
     public object? Options { get; private set; }
 
     public object? Exports => Volatile.Read(ref _exports);
@@ -61,6 +63,8 @@ internal sealed class GraphNode(
 
     public Task<IReadOnlyList<string>> ReshapeAsync(object exports, CancellationToken cancel) =>
         reshape(this, exports, cancel);
+
+    public Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) => ListGraph(cancel);
 
     /// <summary>Changes the exports without a word to those who use them.</summary>
     /// <returns>The former ones.</returns>
