@@ -61,12 +61,23 @@ internal readonly record struct FileFacts(
 /// <summary>Error numbers as sentences with a remedy.</summary>
 internal static class FileErrors
 {
+    private const int ErrorNoMemory = 12;
+    private const int ErrorFilesOpenBySystem = 23;
+
+    /// <summary>Whether the error is a lack of resources, which says nothing about the file.</summary>
+    public static bool IsShortage(int error) =>
+        error is LibC.ErrorFilesOpenByProcess or ErrorFilesOpenBySystem or ErrorNoMemory;
+
+    /// <remarks>The framework passes an error number as a positive HResult.</remarks>
+    public static string Text(IOException failed) => failed.HResult > 0 ? Text(failed.HResult) : failed.Message;
+
     public static string Text(int error) => error switch
     {
         LibC.ErrorNotFound or LibC.ErrorNotDirectory => "there is no such file; it is read as soon as it appears",
         LibC.ErrorAccess => "permission denied; let the user that runs weir read the file and enter its directories",
         LibC.ErrorFilesOpenByProcess =>
             "the process has no descriptors left; raise its limit of open files (ulimit -n)",
+        ErrorFilesOpenBySystem => "no file descriptors are left; raise ulimit -n, or the sysctl fs.file-max",
         LibC.ErrorIsDirectory => "it is a directory; name the files in it with a glob in local.file_match",
         _ => Marshal.GetPInvokeErrorMessage(error),
     };

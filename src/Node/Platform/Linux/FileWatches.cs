@@ -90,6 +90,16 @@ public sealed unsafe class FileWatches : IDisposable
         _ = LibC.Close(_stop);
     }
 
+    /// <remarks>See inotify_init(2) and inotify_add_watch(2).</remarks>
+    internal static string DescribeFailure(int error) => error switch
+    {
+        LibC.ErrorNoSpace =>
+            "inotify has no watch left: files without one are polled; raise fs.inotify.max_user_watches",
+        LibC.ErrorFilesOpenByProcess =>
+            "inotify has no instance left: all files are polled; raise fs.inotify.max_user_instances and restart weir",
+        _ => "inotify is not available: all files are polled",
+    };
+
     private Watch? TryAdd(string path, uint mask, string? name, Func<FileChange, bool> changed)
     {
         lock (_lock)
@@ -126,8 +136,7 @@ public sealed unsafe class FileWatches : IDisposable
     {
         if (_complained) return;
         _complained = true;
-        _log.Write(LogSeverity.Warn, "files",
-            "inotify has no watch left: files without one are polled; raise fs.inotify.max_user_watches",
+        _log.Write(LogSeverity.Warn, "files", DescribeFailure(error),
             new("call", call), new("error", Marshal.GetPInvokeErrorMessage(error)));
     }
 

@@ -16,7 +16,8 @@ internal sealed class FirstStart
     private static readonly TimeSpan Starting = TimeSpan.FromMinutes(1);
 
     private readonly TimeProvider _time;
-    private readonly long _at;
+    private readonly long _createdAt;
+    private readonly long _ageAtCreation;
 
     /// <param name="patterns">Which files are looked for. With others it is another first start: the past of files that
     /// were left out until now is not wanted either.</param>
@@ -25,14 +26,21 @@ internal sealed class FirstStart
         (Patterns, _time) = (patterns, time);
         var key = new SourceKey(component, Key);
         var known = positions.Find(key);
-        _at = known?.Context == patterns ? known.Offset : Now;
-        if (known?.Offset != _at) positions.Begin(new SourcePosition(key, _at, patterns)).Release();
+        var now = Now;
+        var at = known?.Context == patterns ? known.Offset : now;
+        if (known?.Offset != at) positions.Begin(new SourcePosition(key, at, patterns)).Release();
+        (_createdAt, _ageAtCreation) = (time.GetTimestamp(), now - at);
     }
 
     public string Patterns { get; }
 
     private long Now => UnixNanoseconds.Of(_time.GetUtcNow());
 
-    public StartAt FindStart() =>
-        Now - _at < UnixNanoseconds.Of(Starting) ? new StartAt(Offset: null, _at, IsStarting: true) : default;
+    public StartAt FindStart()
+    {
+        // Monotonic, and over if the first start lies in the future: a clock step must not make new files look old.
+        var age = _ageAtCreation + UnixNanoseconds.Of(_time.GetElapsedTime(_createdAt));
+        return _ageAtCreation >= 0 && age < UnixNanoseconds.Of(Starting)
+            ? new StartAt(Offset: null, Now - age, IsStarting: true) : default;
+    }
 }

@@ -12,6 +12,7 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     private const int GapFactor = 20;
 
     private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
+    private (object Patterns, FileMatches Matches)? _last;
     private long _scannedAt;
     private TimeSpan _gap;
 
@@ -21,6 +22,8 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
         var started = time.GetTimestamp();
         var matches = FileMatcher.Match(patterns, youngerThan);
         if (Watch(matches.Folders)) matches = FileMatcher.Match(patterns, youngerThan); // names that came in between
+        if (_last is { } last && ReferenceEquals(last.Patterns, patterns)) matches.KeepUnlisted(last.Matches);
+        _last = (patterns, matches);
         _scannedAt = time.GetTimestamp();
         var gap = time.GetElapsedTime(started, _scannedAt) * GapFactor;
         _gap = gap > GapMin ? gap : GapMin;

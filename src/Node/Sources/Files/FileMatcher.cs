@@ -42,6 +42,7 @@ internal static class FileMatcher
             ? GlobPattern.ParseExclusion(excluded) : null;
         var (files, walk) = GlobWalker.Find(glob, exclude);
         matches.Folders.UnionWith(walk.Folders);
+        matches.Unreadable.UnionWith(walk.Unreadable.Keys);
         foreach (var (folder, reason) in walk.Unreadable) matches.Problems.Add($"{folder}: {reason}");
         foreach (var file in files)
         {
@@ -71,6 +72,22 @@ internal sealed class FileMatches
 
     /// <summary>Wrong patterns and folders that may not be read.</summary>
     public List<string> Problems { get; } = [];
+
+    /// <summary>Folders that could not be listed.</summary>
+    public HashSet<string> Unreadable { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Keeps earlier targets below unreadable folders. A failed listing does not show that they are
+    /// gone.</summary>
+    public void KeepUnlisted(FileMatches earlier)
+    {
+        if (Unreadable.Count == 0) return;
+        var found = Targets.Select(target => target[FileMatcher.PathLabel]).ToHashSet(StringComparer.Ordinal);
+        Targets.AddRange(earlier.Targets.Where(target =>
+            !found.Contains(target[FileMatcher.PathLabel]) && IsUnlisted(target[FileMatcher.PathLabel])));
+
+        bool IsUnlisted(string path) =>
+            Path.GetDirectoryName(path) is { } folder && (Unreadable.Contains(folder) || IsUnlisted(folder));
+    }
 
     public bool HasSameTargets(FileMatches other)
     {

@@ -2,7 +2,6 @@ using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
@@ -18,11 +17,6 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     // Each takes a window of 1 MiB and a decoder while it is read.
     private const int ArchivesAtOnceMax = 4;
 
-    // For tail_from_end: a file is found at most so long after it was made, and the first targets come at most so long
-    // after the start. The slowest discovery by default, discovery.file, looks every 5 minutes.
-    private static readonly TimeSpan DiscoveryDelayMax = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan FirstTargetsDelayMax = TimeSpan.FromMinutes(1);
-
     // Without file_match there is nothing to look for: tails that ended are swept.
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(10);
 
@@ -33,9 +27,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     private readonly WakeSignal _wake;
     private readonly FileDiscovery _discovery;
     private readonly FileOwners _owners = new();
-    private readonly FolderNames _folders;
     private readonly SemaphoreSlim _archiveTurns = new(ArchivesAtOnceMax);
-    private readonly DateTimeOffset _started;
+    private readonly DiscoveryHorizon _horizon;
+    private readonly RenamedJobs _renamed;
     private readonly TargetPaths _targets;
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
@@ -51,9 +45,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         _watches = watches;
         _timings = timings ?? new FileTimings();
         _metrics = new FileMetrics(Events.Metrics, Id);
-        _started = Time.GetUtcNow();
+        _horizon = new DiscoveryHorizon(Id, positions, Time);
+        _renamed = new RenamedJobs(host, positions);
         _targets = new TargetPaths(positions, Id, _owners);
-        _folders = new FolderNames(Time);
         _wake = new WakeSignal(Time);
         _discovery = new FileDiscovery(watches, Time, _wake);
     }
@@ -65,6 +59,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     public override object Status =>
         _shown.Select(tail => tail.State).OrderBy(state => state.Path, StringComparer.Ordinal).ToList();
 
+    internal LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
+
+    private FolderNames Folders => field ??= new FolderNames(Time, FileSystem);
+
     public bool TryRestart(string path, bool atEnd)
     {
         var tails = _shown.Where(tail => tail.State.Path == path).ToList();
@@ -75,13 +73,14 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     public override async Task RunAsync(CancellationToken cancel)
     {
         await using var stopping = cancel.Register(_wake.Pulse);
+        _horizon.Load();
         try
         {
             for (;;)
             {
                 cancel.ThrowIfCancellationRequested();
                 var options = Volatile.Read(ref _options);
-                await SyncAsync(options);
+                await SyncAsync(options, cancel);
                 var period = options.FileMatch.Enabled ? options.FileMatch.SyncPeriod : SweepPeriod;
                 await _discovery.WaitAsync(CommonPeriod.Rest(period, Time));
             }
@@ -89,6 +88,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         finally
         {
             await StopTailsAsync();
+            _renamed.ForgetInherited();
+            _horizon.Save();
         }
     }
 
@@ -107,21 +108,23 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask SyncAsync(FileSourceOptions options)
+    private async ValueTask SyncAsync(FileSourceOptions options, CancellationToken cancel)
     {
         if (_applied is not null && !ReadsAlike(_applied, options)) await StopTailsAsync();
         _applied = options;
-        _folders.Clear();
+        Folders.Clear();
         var matches = Match(options);
         if (options.IsExcluded is { } isExcluded)
             matches.Targets.RemoveAll(target => isExcluded(target[FileMatcher.PathLabel]));
         var wanted = AssignSlots(matches.Targets);
+        _targets.AreMatched = options.FileMatch.Enabled;
         _targets.Set(wanted.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal));
         Alloy.Label(Id, () => wanted.Select(one => KeyValuePair.Create(
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),
             one.Value.Labels.ToArray().Where(label => label.Name != FileNameLabel))));
         await RetireUnwantedAsync(wanted);
-        StartMissing(wanted, options);
+        if (!_horizon.IsStarting) _renamed.ForgetInherited();
+        await StartMissingAsync(wanted, options, cancel);
         _shown = [.. _tails.Values];
         ReportHealth(matches, options);
     }
@@ -186,18 +189,27 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         }
     }
 
-    private void StartMissing(Dictionary<(string Path, int Slot), LabelSet> wanted, FileSourceOptions options)
+    private async ValueTask StartMissingAsync(
+        Dictionary<(string Path, int Slot), LabelSet> wanted, FileSourceOptions options, CancellationToken cancel)
     {
         var missing = wanted.Where(target => !_tails.ContainsKey(target.Key)).ToList();
         if (missing.Count == 0) return;
         var setting = Setting(options);
         var known = KnownByPath();
+        // Every job of a Promtail configuration has this argument. In Alloy, a new label is a new component.
+        if (options.LegacyPositionsFile.Length > 0)
+        {
+            await _renamed.InheritAsync([.. missing.Select(one => one.Key).Where(key => !known.Contains(key))], cancel);
+            known = KnownByPath();
+        }
+
         var added = new List<(FileTail Tail, List<SourcePosition> Positions)>();
         _legacy ??= ReadLegacy(options);
         foreach (var (key, labels) in missing)
         {
             var positions = known[key].ToList();
             if ((positions.Count > 0 ? default(StartAt) : StartOf(key.Path, options)) is not { } start) continue;
+            start = start with { RotatedSince = _horizon.AllRuns };
             var tail = new FileTail(setting, key.Path, key.Slot, labels, start);
             _tails.Add(key, tail);
             added.Add((tail, positions));
@@ -227,14 +239,11 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
             || (damaged && options.OnPositionsFileError == PositionsFileError.RestartFromEnd);
         if (!fromEnd) return default(StartAt);
         // The file's age decides, not when its target comes: a new file loses no line, an old one sends no past.
-        var running = Time.GetUtcNow() - _started;
-        var oldBefore = running > DiscoveryDelayMax ? _started + running - DiscoveryDelayMax : _started;
-        return new StartAt(Offset: null, UnixNanoseconds.Of(oldBefore), running < FirstTargetsDelayMax);
+        return new StartAt(Offset: null, _horizon.ThisRun, _horizon.IsStarting);
     }
 
-    private ILookup<(string, int), SourcePosition> KnownByPath() =>
-        _positions.List(Id).ToLookup(position =>
-            FileKeys.TryParse(position.Source.Key, out var path, out var slot, out _) ? (path, slot) : ("", 0));
+    private ILookup<(string Path, int Slot), SourcePosition> KnownByPath() =>
+        _positions.List(Id).ToLookup(FileKeys.GetReader);
 
     private FileTailSetting Setting(FileSourceOptions options) => new()
     {
@@ -247,7 +256,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         Timings = _timings,
         Metrics = _metrics,
         Owners = _owners,
-        Folders = _folders,
+        Folders = Folders,
+        FileSystem = FileSystem,
         OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo),
         Targets = _targets,
         ProblemChanged = _wake,

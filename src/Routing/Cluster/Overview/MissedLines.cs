@@ -8,26 +8,36 @@ internal sealed class MissedLines : IProblemKind
 {
     private const string Syslog = "loki.source.syslog";
 
+    /// <summary>Counts files: the number of their unread lines is unknown.</summary>
+    private const string FileRemoved = "file_removed";
+
     public IEnumerable<Problem> Find(ClusterFacts facts) => (facts.Lines?.Sources ?? [])
         .Where(source => source.Missed.Count > 0)
         .Select(source => new Problem(
             ProblemLevel.Warning, facts.Names.Of(source.Node ?? ""), $"lines of {source.Key}",
             $"components/{source.Key}",
-            $"{Amount.Of(source.Missed.Sum(one => one.Lines), "line")} came and found no place: "
-                + string.Join(", ", source.Missed.Select(one => one.Reason)),
+            CauseOf(source.Missed),
             string.Join("; ", source.Missed.Select(one => RemedyFor(source.Key, one)).Distinct()),
             facts.Lines!.Since));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
-        var lines = facts.Lines!.Sources.Sum(source => source.Missed.Sum(one => one.Lines));
-        return $"{Amount.Of(lines, "line")} found no place, and cannot be read again";
+        var missed = facts.Lines!.Sources.SelectMany(source => source.Missed).ToList();
+        return missed.TrueForAll(one => one.Reason == FileRemoved) ? CauseOf(missed)
+            : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} found no place, and cannot be read again";
     }
+
+    private static string CauseOf(IReadOnlyList<DroppedLines> missed) => missed.All(one => one.Reason == FileRemoved)
+        ? $"{Amount.Of(missed.Sum(one => one.Lines), "file")} could not be read to the end after a rotation or removal"
+        : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} came and found no place: "
+            + string.Join(", ", missed.Select(one => one.Reason));
 
     private static string RemedyFor(string? source, DroppedLines missed) => missed.Reason switch
     {
         "malformed" => "correct what sends them: it is not in the format of this source",
         "incomplete" => "let the sender write shorter messages: parts of long ones are lost on the way",
+        FileRemoved => "the node's log names the paths; keep more rotated files, readable and in the log's own folder, "
+            + "plain or gzipped (logrotate: rotate, noolddir; kubelet: containerLogMaxFiles)",
         "journal_removed" => "give journald more room (SystemMaxUse=)",
         "udp_queue_full" or "udp_socket_full" => source?.StartsWith(Syslog, StringComparison.Ordinal) == true
             ? "send syslog over TCP, which waits" : "let its senders send less at once: UDP does not wait",

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Compression;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Tailing;
@@ -27,7 +28,9 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     public string Folder { get; }
 
-    public SourceHost Host { get; }
+    public SourceHost Host { get; set; }
+
+    internal FaultyFileSystem FileSystem { get; } = new();
 
     public LinesReceiver Receiver { get; private set; } = new();
 
@@ -40,6 +43,7 @@ public sealed class FileSourceFixture : IAsyncDisposable
         RenamedQuiet = TimeSpan.FromMinutes(5),
         UnlinkedQuiet = TimeSpan.FromMinutes(5),
         PartialQuiet = TimeSpan.FromMilliseconds(100),
+        MissingPatience = TimeSpan.Zero,
     };
 
     public FileSourceOptions Options { get; set; } = new()
@@ -85,6 +89,33 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     public void Move(string name, string to) => File.Move(PathOf(name), PathOf(to));
 
+    /// <summary>Replaces a file with NAME.gz.</summary>
+    /// <param name="keepsTime">As logrotate does, and the kubelet does not.</param>
+    public void Compress(string name, bool keepsTime)
+    {
+        AwaitTick();
+        using (var archive = new GZipStream(File.Create(PathOf(name + ".gz")), CompressionLevel.Fastest))
+            archive.Write(File.ReadAllBytes(PathOf(name)));
+        if (keepsTime) File.SetLastWriteTimeUtc(PathOf(name + ".gz"), File.GetLastWriteTimeUtc(PathOf(name)));
+        File.Delete(PathOf(name));
+    }
+
+    /// <summary>Starts the source on a.log, and kills it when the text is durable.</summary>
+    public async Task ReadAndKillAsync(string text)
+    {
+        Write("a.log", text);
+        await StartAsync("a.log");
+        await UntilDurableAsync("a.log", text.Length);
+        await KillAsync();
+    }
+
+    public Task UntilHealthAsync(HealthState state, string text = "") => Host.UntilAsync(
+        () => Host.Health is var health && health.State == state
+            && health.Message.Contains(text, StringComparison.Ordinal),
+        $"{state}: {text}");
+
+    public double CountLost() => Counter("weir_source_file_files_lost_total", "a.log");
+
     public string Read(string name) => File.ReadAllText(PathOf(name));
 
     public async Task StartAsync(params string[] names) =>
@@ -93,7 +124,7 @@ public sealed class FileSourceFixture : IAsyncDisposable
     public async Task StartAsync(IReadOnlyList<IReadOnlyDictionary<string, string>> targets)
     {
         Positions.Completed = Receiver.Notify;
-        _source = new FileSource(Host, Positions, _watches, Timings);
+        _source = new FileSource(Host, Positions, _watches, Timings) { FileSystem = FileSystem };
         await ApplyAsync(targets);
         _stop = new CancellationTokenSource();
         _run = Task.Run(() => _source.RunAsync(_stop.Token));

@@ -156,7 +156,7 @@ public sealed class FileSourceTests
 
         Assert.Equal(["one", "one"], files.Receiver.Texts);
         Assert.Equal(2, files.Receiver.Lines.Select(line => line.Labels).Distinct().Count());
-        Assert.Equal(2, files.Positions.Durable.Count);
+        Assert.Equal(2, files.Positions.Durable.Count(position => position.Offset == 4));
     }
 
     [Theory]

@@ -11,11 +11,15 @@ internal sealed class FolderModel
     private readonly Random _random;
     private readonly string _folder;
     private readonly string[] _banner;
+    private readonly bool _keepsTimes;
+    private readonly bool _compresses;
+    private int _compressed;
     private int _rotated;
 
     public FolderModel(FileSourceFixture files, Random random)
     {
         (_files, _random) = (files, random);
+        (_compresses, _keepsTimes) = (random.Next(2) == 0, random.Next(2) == 0);
         var isLinked = random.Next(2) == 0;
         (_folder, Target) = isLinked ? ("real/", "link.log") : ("", "a.log");
         Directory.CreateDirectory(files.PathOf(_folder));
@@ -39,7 +43,10 @@ internal sealed class FolderModel
     public void Step(bool isRead)
     {
         Action[] harmless = [Append, Append, WriteNeighbours, Rename, CopyAndEmpty];
-        Action[] all = [.. harmless, WriteAnew, WriteAnew, CopyOverAndEmpty, CopyOverAndEmpty, RemoveAndBegin];
+        if (_compresses) harmless = [.. harmless, CompressOldest, RotateAndCompress];
+        // Rotators compress the oldest file first, so none leaves a plain a.log.old behind.
+        Action copy = _compresses ? CopyAndEmpty : CopyOverAndEmpty;
+        Action[] all = [.. harmless, WriteAnew, WriteAnew, copy, copy, RemoveAndBegin];
         var step = _random.GetItems<Action>(isRead ? all : harmless, 1)[0];
         Steps.Add(step.Method.Name);
         step();
@@ -62,6 +69,19 @@ internal sealed class FolderModel
     {
         _files.Rewrite(NextName(), _files.Read(Log));
         Begin();
+    }
+
+    private void CompressOldest()
+    {
+        if (_compressed < _rotated) _files.Compress($"{Log}.{++_compressed}", _keepsTimes);
+    }
+
+    private void RotateAndCompress()
+    {
+        Append();
+        if (_random.Next(2) == 0) Rename();
+        else CopyAndEmpty();
+        while (_compressed < _rotated) CompressOldest();
     }
 
     private void WriteAnew() => Begin();

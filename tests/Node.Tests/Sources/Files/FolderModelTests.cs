@@ -1,7 +1,7 @@
 namespace Weir.Node.Tests.Sources.Files;
 
-/// <summary>Random writers, rotators, look-alikes, links and restarts: the log's lines come once and in order, and no
-/// others.</summary>
+/// <summary>Random writers, rotators, look-alikes, links, restarts and I/O delays: the log's lines come once and in
+/// order, and no others.</summary>
 public sealed class FolderModelTests
 {
     /// <summary>Folders that are played side by side; WEIR_LONG=1 makes it a long run.</summary>
@@ -13,11 +13,20 @@ public sealed class FolderModelTests
     public Task Each_line_of_the_log_comes_once_and_none_of_its_neighbours() => Parallel.ForAsync(
         0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = 8 }, (seed, _) => new ValueTask(PlayAsync(seed)));
 
+    /// <summary>Stalls some calls for about as long as a step of the model takes, so that steps overtake the
+    /// source between any two of its calls.</summary>
+    private static Action CreateDelay(Random random) => () =>
+    {
+        lock (random)
+            if (random.Next(40) == 0) Monitor.Wait(random, random.Next(1, 12));
+    };
+
     private static async Task PlayAsync(int seed)
     {
         var random = new Random(seed);
         await using var files = new FileSourceFixture(inotify: seed % 3 == 0);
         files.Timings = files.Timings with { RenamedQuiet = TimeSpan.FromMinutes(random.Next(2) * 5) };
+        if (seed % 2 == 1) files.FileSystem.Delay = CreateDelay(new Random(seed));
         var model = new FolderModel(files, random);
         var durable = new List<string>();
         await files.StartAsync(model.Target);
@@ -33,8 +42,16 @@ public sealed class FolderModelTests
                 durable.AddRange((await files.KillAsync()).Select(line => line.Line));
             }
 
-            for (var (step, steps) = (0, 1 + random.Next(3)); step < steps; step++) model.Step(isRead: step == 0);
-            if (isDown) await files.StartAsync(model.Target);
+            var steps = 1 + random.Next(3);
+            var startsAfter = random.Next(2) == 0 ? steps - 1 : random.Next(steps); // the other steps overtake it
+            for (var step = 0; step < steps; step++)
+            {
+                model.Step(isRead: step == 0);
+                if (!isDown || step != startsAfter) continue;
+                model.Steps.Add("start");
+                await files.StartAsync(model.Target);
+            }
+
             await CatchUpAsync();
         }
 

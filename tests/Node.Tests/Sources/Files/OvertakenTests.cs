@@ -14,6 +14,15 @@ public sealed class OvertakenTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(7)]
+    [InlineData(8)]
+    [InlineData(9)]
+    [InlineData(10)]
+    [InlineData(11)]
+    [InlineData(12)]
     public async Task A_copy_into_the_last_copy_during_a_start_doubles_nothing(int moment)
     {
         var clock = new InterruptingClock();
@@ -92,32 +101,5 @@ public sealed class OvertakenTests
             if (Interlocked.Decrement(ref _left) == 0) _interruption!();
             return base.GetTimestamp();
         }
-    }
-
-    private sealed class WatchedContent(PlainContent content, Action beforeRead) : IFileContent
-    {
-        public bool IsComplete => content.IsComplete;
-
-        public string? Damage => content.Damage;
-
-        public bool IsResting => content.IsResting;
-
-        public bool IsSeekable => content.IsSeekable;
-
-        public int Read(Span<byte> destination, long offset)
-        {
-            beforeRead();
-            return content.Read(destination, offset);
-        }
-
-        public long Length(long fileSize) => content.Length(fileSize);
-
-        public long NextData(long offset) => content.NextData(offset);
-
-        public void Rest() => content.Rest();
-
-        public void FileChanged() => content.FileChanged();
-
-        public void Dispose() => content.Dispose();
     }
 }

@@ -109,7 +109,7 @@ internal sealed class GlobWalker
         }
         catch (IOException failed)
         {
-            Unreadable[folder] = failed.Message;
+            Unreadable[folder] = FileErrors.Text(failed);
         }
 
         return entries;

@@ -91,7 +91,7 @@ internal readonly record struct FilePlace(
     /// <summary>Whether a file ends before the offset, and begins as what was read as far as the sums tell.</summary>
     /// <param name="size">The file's.</param>
     public bool BeginsAs(IFileContent content, long size, long offset) =>
-        content.IsSeekable && size < offset && size >= MarkBytes && !Marks.IsEmpty && HasStart(content, size);
+        size < offset && size >= MarkBytes && !Marks.IsEmpty && HasStart(content, size);
 
     public static bool TryParse(string context, out FilePlace place)
     {

@@ -52,13 +52,14 @@ internal sealed class FileCursor(OpenedFile file)
     /// <summary>Goes on at <paramref name="offset"/>, whose surroundings are read from the file.</summary>
     public void Seek(long offset)
     {
-        var length = (int)Math.Min(offset, FilePlace.TailBytesMax);
-        _tailLength = Content.Read(_tail.AsSpan(0, length), offset - length);
+        // In ascending order, so that an archive is decompressed once.
         Span<byte> head = stackalloc byte[(int)Math.Min(offset, FilePlace.HeadBytesMax)];
         _head = Fingerprint.Of(head[..Content.Read(head, 0)]);
         Span<byte> before = stackalloc byte[FilePlace.MarkBytes];
         for (_markCount = 0; IsMarkDue(offset); AddMark(before))
             if (Content.Read(before, FilePlace.MarkEnd(_markCount) - before.Length) < before.Length) break;
+        var length = (int)Math.Min(offset, FilePlace.TailBytesMax);
+        _tailLength = Content.Read(_tail.AsSpan(0, length), offset - length);
         (Offset, _modified) = (offset, File.Facts.Modified);
     }
 
@@ -68,6 +69,7 @@ internal sealed class FileCursor(OpenedFile file)
     {
         File.Refresh();
         if (!read.IsIn(File)) return false;
+        if (File.IsCompressed && Offset == read.Offset) return true; // each further check decompresses it again
         Seek(read.Offset);
         File.Refresh();
         return read.IsIn(File); // not emptied in between
@@ -81,6 +83,7 @@ internal sealed class FileCursor(OpenedFile file)
         File = copy;
         _zerosEnd = 0;
         Seek(read.Offset);
+        if (copy.IsCompressed) copy.Renew(); // it takes no memory until its turn comes
         return true;
     }
 
@@ -131,7 +134,7 @@ internal sealed class FileCursor(OpenedFile file)
 
     /// <summary>Whether the file begins differently after a pause. The bytes before the offset, which each read
     /// compares, may be the same in every run of a job.</summary>
-    public bool IsBegunAnew() => File.Facts.Modified - _modified >= PauseMin && !HasSameHead();
+    public bool IsBegunAnew() => Math.Abs(File.Facts.Modified - _modified) >= PauseMin && !HasSameHead();
 
     /// <summary>Looks for a byte order mark, and goes on after it.</summary>
     /// <param name="flush">No more bytes will come.</param>
@@ -180,8 +183,7 @@ internal sealed class FileCursor(OpenedFile file)
         return Fingerprint.Of(head[..Content.Read(head, 0)]) == _head;
     }
 
-    private bool IsMarkDue(long offset) =>
-        Content.IsSeekable && _markCount < FilePlace.MarksMax && FilePlace.MarkEnd(_markCount) <= offset;
+    private bool IsMarkDue(long offset) => _markCount < FilePlace.MarksMax && FilePlace.MarkEnd(_markCount) <= offset;
 
     private void AddMark(ReadOnlySpan<byte> before)
     {

@@ -1,8 +1,14 @@
+using Weir.Node.Sources.Files.Identity;
+
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Tells what is odd about the bytes of a path, when all that can be read of them is.</summary>
 internal sealed class FileHints(TailedPath path, Generations files)
 {
+    public const string TruncatedWhileDown =
+        "it was truncated while weir was down and no copy was found, so its last lines may be missing; "
+        + "let rotation keep a copy in the same folder";
+
     private const string NoUtf8 =
         "it has bytes that are not UTF-8, and they are replaced; set encoding, for example to \"windows-1252\"";
 
@@ -20,13 +26,22 @@ internal sealed class FileHints(TailedPath path, Generations files)
 
     private long Now => path.Setting.Time.GetTimestamp();
 
+    public static string DescribeDoubtful(Sibling file) =>
+        $"{file.Path} may be a copy with unread lines, or another log, and is not read; "
+        + "if it is a copy, add it to the targets, and name future copies like app.log.1";
+
+    public static string DescribeUnreadable(Sibling file) =>
+        $"its rotated file {file.Path} may have unread lines and cannot be read; "
+        + "add an uncompressed copy that weir's user can read to the targets";
+
     /// <summary>Called before the tail waits.</summary>
     public void Update()
     {
-        if (path.IsArchive) ReportDamage();
+        ReportDamage();
         var file = files.Current;
         var lineEnd = IsWaiting(file) ? NoLineEnd : null;
-        path.ShowHint(FindEncodingHint(file) ?? lineEnd);
+        var encoding = FindEncodingHint(file);
+        path.ShowHint(path.Doubt ?? encoding ?? lineEnd);
     }
 
     /// <summary>An archive that does not end as it should may still be written: it is an error when it stays
@@ -39,6 +54,7 @@ internal sealed class FileHints(TailedPath path, Generations files)
             if (!path.IsOver(_timings.PartialQuiet, file.ChangedAt)) continue;
             file.IsDamageCounted = true;
             path.Counters.DecompressionErrors.Increment();
+            if (!path.IsArchive) path.ReportLoss(file.Cursor.Offset);
         }
 
         path.ReportDamage(files.Current is { IsDamageCounted: true } current ? current.File.Content.Damage : null);

@@ -19,6 +19,10 @@ internal static class FileKeys
     public static string ReaderOf(string path, int slot) =>
         string.Create(CultureInfo.InvariantCulture, $"{path}@{slot}");
 
+    /// <returns>An empty path if the position is not a file's.</returns>
+    public static (string Path, int Slot) GetReader(SourcePosition position) =>
+        TryParse(position.Source.Key, out var path, out var slot, out _) ? (path, slot) : ("", 0);
+
     /// <summary>Taken apart from the end: a path may hold any character.</summary>
     public static bool TryParse(string key, out string path, out int slot, out long sequence)
     {

@@ -1,40 +1,59 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Finds the files of known positions again after a restart.</summary>
-internal sealed class FileRecovery(TailedPath path, Generations files, PathFolder folder)
+internal sealed class FileRecovery(
+    TailedPath path, Generations files, PathFolder folder, IReadOnlyList<SourcePosition> positions)
 {
     private readonly TargetPaths _targets = path.Setting.Targets;
-    private readonly List<Known> _known = [];
+    private readonly long _startedAt = path.Setting.Time.GetTimestamp();
+    private readonly List<Known> _known = [.. Parse(positions).OrderBy(known => known.Sequence)];
     private readonly List<(Known Known, OpenedFile File)> _found = []; // with all that was read
-    private readonly List<Known> _lost = [];
+    private readonly List<Missing> _missing = [];
+    private bool _awaitsPath; // neither the file nor a rotated one was there
 
-    /// <summary>Opens what the positions were taken in, oldest first.</summary>
-    public void Run(IReadOnlyList<SourcePosition> positions)
+    /// <summary>Opens the files of the positions, oldest first.</summary>
+    /// <returns>False if a file cannot be examined yet. The path shows why, and its positions are unchanged.</returns>
+    public bool TryRun()
+    {
+        if (_awaitsPath && folder.ListCurrent().Count == 0) return false;
+        foreach (var one in _known) files.AddRecovered(one.Read.Place, one.Sequence);
+        var obstacle = _known.Count > 0 && !FileFacts.TryRead(path.Name, out _, out var error)
+            && error is not (LibC.ErrorNotFound or LibC.ErrorNotDirectory) ? FileErrors.Text(error) : null;
+        for (var attempts = 0; obstacle is null && attempts < PathFolder.AttemptsMax; attempts++)
+        {
+            Reset();
+            FindAll();
+            obstacle = folder.Failure ?? _missing.Select(FindObstacle).FirstOrDefault(text => text is not null);
+            if (!IsOvertaken()) break;
+        }
+
+        path.ReportObstacle(obstacle);
+        if (obstacle is not null) Reset();
+        foreach (var one in _missing) Report(one);
+        return obstacle is null;
+    }
+
+    private static IEnumerable<Known> Parse(IReadOnlyList<SourcePosition> positions)
     {
         foreach (var position in positions)
         {
-            if (ReadPart.Of(position) is not { } read
-                || !FileKeys.TryParse(position.Source.Key, out _, out _, out var sequence)) continue;
-            _known.Add(new Known(read, sequence));
-            files.AddRecovered(read.Place, sequence);
+            if (ReadPart.Of(position) is { } read
+                && FileKeys.TryParse(position.Source.Key, out _, out _, out var sequence))
+                yield return new Known(read, sequence);
         }
+    }
 
-        _known.Sort((a, b) => a.Sequence.CompareTo(b.Sequence));
-        FindAll();
-        for (var attempts = 1; attempts < PathFolder.AttemptsMax && IsOvertaken(); attempts++)
-        {
-            files.Dispose();
-            files.Finished.Clear();
-            _found.Clear();
-            _lost.Clear();
-            FindAll();
-        }
-
-        foreach (var one in _lost) ReportLost(one);
+    private void Reset()
+    {
+        files.Dispose();
+        files.Finished.Clear();
+        folder.BeginSearch();
+        _found.Clear();
+        _missing.Clear();
     }
 
     private void FindAll()
@@ -47,45 +66,46 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
             if (one.Read.Place.IsDone) files.Finished.Add(one.Read, one.Sequence, isGone: !isLatest);
             else if (one.Read.Offset == 0 && (!isLatest || files.IsOpen(one.Read.Place.Identity)))
                 files.Finished.Add(one.Read, one.Sequence, isGone: true);
-            else if (!TryFind(one, isLatest, ref siblings) && !(isLatest && TryFindCut(one, siblings)))
+            else if (!TryFind(one, isLatest, ref siblings))
             {
-                files.Finished.Add(one.Read, one.Sequence, isGone: true);
-                _lost.Add(one);
+                if (folder.Failure is not null) return;
+                var verdicts = folder.Explain(siblings ?? [], one.Read);
+                files.Finished.Add(one.Read, one.Sequence, !isLatest || verdicts.Contains(FileVerdict.Rewritten));
+                _missing.Add(new Missing(one, siblings ?? [], verdicts));
             }
         }
     }
 
     /// <summary>Whether a file was written over after it was found: it may be the copy of a later one by now.</summary>
-    private bool IsOvertaken() => !path.IsArchive && _found.Exists(one =>
+    private bool IsOvertaken() => _found.Exists(one =>
     {
         one.File.Refresh();
-        return !one.Known.Read.IsIn(one.File);
+        return !one.File.IsCompressed && !one.Known.Read.IsIn(one.File);
     });
 
-    /// <summary>Tries what the path names, then any name, then copies; again as long as files are renamed
-    /// meanwhile.</summary>
+    /// <summary>Tries the path, then the inode under any name, then copies, then a file that lost its end. Repeats the
+    /// search while files are being renamed.</summary>
     private bool TryFind(Known known, bool isLatest, ref List<Sibling>? siblings)
     {
-        if (isLatest && FileFacts.TryRead(path.Name, out var now, out _) && known.Read.IsFrom(now)
-            && TryGoOn(new Sibling(path.Name, now), known)) return true;
-        if (path.IsArchive) return false;
-        for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
+        if (isLatest && TryResume(folder.ListCurrent(), known, FileVerdict.Same)) return true;
+        for (var attempts = 0; attempts < PathFolder.AttemptsMax && folder.Failure is null; attempts++)
         {
-            siblings ??= folder.List(anyName: true);
-            if (isLatest && siblings.Exists(file => known.Read.IsFrom(file.Facts) && TryGoOn(file, known))) return true;
+            siblings ??= folder.List(NameScope.All);
+            if (path.IsArchive) return false;
+            if (isLatest && TryResume(siblings, known, FileVerdict.Same)) return true;
             if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is { } copy)
             {
-                GoOn(copy, known);
+                Resume(copy, known);
                 _found.Add((known, copy));
                 return true;
             }
 
-            var again = folder.List(anyName: true);
-            if (Siblings.AreSame(again, siblings)) return false;
-            siblings = again;
+            var before = siblings;
+            siblings = folder.List(NameScope.All);
+            if (Siblings.AreSame(before, siblings)) break;
         }
 
-        return false;
+        return isLatest && TryResume(siblings ?? [], known, FileVerdict.CutShort);
     }
 
     /// <summary>Whether a file is that of a position whose turn has not come.</summary>
@@ -94,66 +114,88 @@ internal sealed class FileRecovery(TailedPath path, Generations files, PathFolde
         && (file.Path == path.Name || (last.Sequence > known.Sequence && last.Read.Offset > 0
             && folder.StillHas(file, last.Read)));
 
-    /// <returns>False when the file does not have what was read, or its name is another's by now.</returns>
-    private bool TryGoOn(Sibling file, Known known)
+    /// <summary>Resumes in the position's inode, if it gets the wanted verdict.</summary>
+    private bool TryResume(List<Sibling> siblings, Known known, FileVerdict wanted)
     {
-        if (file.Path != path.Name && _targets.Contains(file.Path) && _targets.Knows(file.Path, file.Facts))
+        foreach (var evidence in folder.Describe(siblings.FindAll(file => known.Read.IsFrom(file.Facts))))
         {
-            files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target goes on with it
-            return true;
-        }
-
-        if (folder.TryOpen(file, out _) is not { } opened) return false;
-        if (known.Read.IsIn(opened))
-        {
-            GoOn(opened, known);
-            _found.Add((known, opened));
-            return true;
-        }
-
-        opened.Dispose();
-        return false;
-    }
-
-    /// <summary>Finds a file that lost its end, under whatever name; where it goes on is decided when it is
-    /// read.</summary>
-    private bool TryFindCut(Known known, List<Sibling>? siblings)
-    {
-        foreach (var file in siblings ?? [])
-        {
-            if (!known.Read.IsFrom(file.Facts) || (file.Path != path.Name && _targets.Contains(file.Path))) continue;
-            if (folder.TryOpen(file, out _) is not { } opened) continue;
-            if (known.Read.FindCut(opened, path.Setting.Format) > 0)
+            if (evidence.IsOtherTarget && wanted == FileVerdict.CutShort) continue;
+            if (evidence.IsOtherTarget && _targets.Knows(evidence.File.Path, evidence.File.Facts))
             {
-                GoOn(opened, known);
+                files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target goes on with it
                 return true;
             }
 
-            opened.Dispose();
+            if (folder.Identify(evidence, known.Read, out var opened) == wanted)
+            {
+                Resume(opened!, known);
+                if (wanted == FileVerdict.Same) _found.Add((known, opened!));
+                return true;
+            }
+
+            opened?.Dispose();
         }
 
         return false;
     }
 
-    private void GoOn(OpenedFile opened, Known known)
+    private void Resume(OpenedFile opened, Known known)
     {
         var file = files.Create(opened);
         file.Recover(known.Read, known.Sequence);
         files.Add(file);
     }
 
-    private void ReportLost(Known known)
+    /// <returns>Why the position is not given up yet; null: it is.</returns>
+    private string? FindObstacle(Missing missing)
     {
-        if (FileFacts.TryRead(path.Name, out var now, out _) && known.Read.IsFrom(now))
+        // The volume may not be mounted yet.
+        _awaitsPath = files.Count == 0 && missing.Siblings.TrueForAll(file => file.Kinship < Kinship.Rotated);
+        if (_awaitsPath) return FileErrors.Text(LibC.ErrorNotFound);
+        // A rotated file must not hold up the current one for ever.
+        var isPatient = !path.IsOver(path.Setting.Timings.UnreadablePatience, _startedAt) && !IsFullyRead(missing);
+        foreach (var file in missing.Verdicts[FileVerdict.Unreadable])
         {
-            path.Counters.Truncations.Increment(); // emptied by who did not want it
-            return;
+            if (file.Path != path.Name && (!isPatient || file is { IsCompressed: true, Format: null })) continue;
+            using var opened = folder.TryOpen(file, out var error);
+            var reason = FileErrors.Text(error == 0 ? LibC.ErrorAccess : error);
+            return file.Path == path.Name ? reason : $"its rotated file {file.Path}: {reason}";
         }
 
-        path.Counters.FilesLost.Increment();
-        path.Warn("a file that was read before is gone; what was written to it after that is not read",
-            new LogField("read_to", known.Read.Offset));
+        return null;
     }
+
+    /// <summary>A generation is read to its end before the next one starts.</summary>
+    private bool IsFullyRead(Missing missing) => missing.Verdicts.Contains(FileVerdict.Duplicate)
+        || _known.Exists(later => later.Sequence > missing.Known.Sequence && later.Read.Offset > 0)
+        || missing.Siblings.Exists(file =>
+            missing.Known.Read.IsAllOf(file.Facts) && file.Facts.Size == missing.Known.Read.Offset);
+
+    private void Report(Missing missing)
+    {
+        var (read, verdicts) = (missing.Known.Read, missing.Verdicts);
+        var isTruncated = missing.Siblings.Exists(file => file.Path == path.Name && read.IsFrom(file.Facts));
+        if (isTruncated) path.Counters.Truncations.Increment();
+        if (IsFullyRead(missing)) return;
+        var rotated = missing.Siblings.FindAll(file => file.Kinship == Kinship.Rotated && !files.HasHeld(file.Facts));
+        // Without a fingerprint its archive cannot be recognised. The survey finds it as an unseen file.
+        if (read.Offset == 0 && rotated.Exists(file => file.IsCompressed
+            && (IdentityRules.IsSameTime(file.Facts.Modified, read.Place.Modified)
+                || (file.Format is not null && file.Facts.Modified > read.Place.Modified)))) return;
+        if (!isTruncated || rotated.Exists(file => file.Facts.Modified > read.Place.Modified))
+        {
+            path.ReportLoss(read.Offset);
+            // Marked as done, so that the next start does not count it again.
+            path.Setting.Positions.Begin(read.Position with { Context = (read.Place with { IsDone = true }).Format() })
+                .Release();
+        }
+        else if (!verdicts.Contains(FileVerdict.Doubtful)) path.ReportDoubt(FileHints.TruncatedWhileDown);
+
+        foreach (var file in verdicts[FileVerdict.Doubtful].Take(1)) path.ReportDoubt(FileHints.DescribeDoubtful(file));
+    }
+
+    /// <summary>A position at which reading cannot resume, with the files that were considered.</summary>
+    private sealed record Missing(Known Known, List<Sibling> Siblings, ILookup<FileVerdict, Sibling> Verdicts);
 
     /// <summary>A position from before this start.</summary>
     private sealed record Known(ReadPart Read, long Sequence)

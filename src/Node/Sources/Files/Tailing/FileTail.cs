@@ -21,6 +21,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly FileHints _hints;
     private readonly CancellationTokenSource _stop = new();
     private Task _run = Task.CompletedTask;
+    private FileRecovery? _recovery; // set while the files of its positions cannot be examined
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public FileTail(FileTailSetting setting, string path, int slot, LabelSet labels, StartAt startAt)
@@ -53,8 +54,11 @@ internal sealed class FileTail : IAsyncDisposable
     /// <summary>Opens the files that the path has named, as its positions tell.</summary>
     /// <remarks>Before <see cref="Start"/>, once: a run after a fault has its descriptors still. They are held from
     /// here on, so a rotation from now on is one like any other.</remarks>
-    public void Recover(IReadOnlyList<SourcePosition> positions) =>
-        new FileRecovery(_path, _files, _folder).Run(positions);
+    public void Recover(IReadOnlyList<SourcePosition> positions)
+    {
+        var recovery = new FileRecovery(_path, _files, _folder, positions);
+        if (!recovery.TryRun()) _recovery = recovery;
+    }
 
     public void Start()
     {
@@ -106,22 +110,33 @@ internal sealed class FileTail : IAsyncDisposable
     private async Task RunOnceAsync(CancellationToken cancel)
     {
         await using var stopping = cancel.Register(_watch.Pulse);
+        if (!await FinishRecoveryAsync(cancel))
+        {
+            await EndAsync(cancel);
+            return;
+        }
+
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
         for (;;)
         {
             cancel.ThrowIfCancellationRequested();
             _follower.FollowIfDue();
             _follower.RestartIfAsked();
-            var progressed = await _reader.ReadAllAsync(cancel);
+            var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();
-            if (progressed)
+            if (outcome is PassOutcome.Progressed or PassOutcome.Rearranged)
             {
                 _watch.PollOften();
                 continue;
             }
 
             foreach (var file in _files)
-                if (file.Inlet.HoldsLines) await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
+            {
+                // The rest of a held line may be in a file that cannot be read yet.
+                if (file.Inlet.HoldsLines && outcome == PassOutcome.CaughtUp && !_path.HasObstacle)
+                    await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
+            }
+
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             if (_path.IsRetiring && !_files.HasReplaced)
@@ -132,6 +147,26 @@ internal sealed class FileTail : IAsyncDisposable
 
             await _watch.WaitAsync(GetWait());
         }
+    }
+
+    /// <returns>False if the path stops being a target first.</returns>
+    private async ValueTask<bool> FinishRecoveryAsync(CancellationToken cancel)
+    {
+        while (_recovery is not null)
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (_path.IsRetiring)
+            {
+                _path.ReportObstacle(null);
+                return false;
+            }
+
+            _watch.BeginCheck();
+            if (_recovery.TryRun()) (_recovery, _watch.MayHaveChanged) = (null, true);
+            else await _watch.WaitAsync(_watch.GetNextPeriod(areFilesWatched: true));
+        }
+
+        return true;
     }
 
     private async ValueTask EndAsync(CancellationToken cancel)

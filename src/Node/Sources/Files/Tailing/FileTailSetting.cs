@@ -23,6 +23,7 @@ internal sealed record FileTailSetting
     public required FileMetrics Metrics { get; init; }
     public required FileOwners Owners { get; init; }
     public required FolderNames Folders { get; init; }
+    public required LogFileSystem FileSystem { get; init; }
     public required Func<ILogsInlet> OpenInlet { get; init; }
 
     public required TargetPaths Targets { get; init; }

@@ -23,6 +23,16 @@ public sealed record FileTimings
     /// <summary>The hint that a file is no UTF-8 stays so long after the last such byte.</summary>
     public TimeSpan EncodingHint { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>A file that disappears is reported as missing after this long. Until then, a rotation may recreate it
+    /// or discovery may remove its target.</summary>
+    public TimeSpan MissingPatience { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>At a start, a path waits this long for permission to read the rest of a rotated file.</summary>
+    public TimeSpan UnreadablePatience { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long the hint that lines may be missing is shown.</summary>
+    public TimeSpan DoubtHint { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>Stages that hold lines are asked to release them this often while nothing is read.</summary>
     public TimeSpan Release { get; init; } = TimeSpan.FromMilliseconds(500);
 }

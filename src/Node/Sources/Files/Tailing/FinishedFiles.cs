@@ -15,6 +15,9 @@ internal sealed class FinishedFiles(ISourcePositions positions)
     /// <summary>The one that was finished last; null: none, or its bytes are gone.</summary>
     public ReadPart? Last => _files is [.., { IsGone: false } last] ? last.Read : null;
 
+    /// <summary>All of them, with their order among the generations.</summary>
+    public IEnumerable<(long Sequence, ReadPart Read)> All => _files.Select(one => (one.Sequence, one.Read));
+
     /// <param name="isGone">Its file holds something else by now, or is no more.</param>
     public void Add(in ReadPart read, long sequence, bool isGone) => _files.Add(new Finished(read, sequence, isGone));
 
@@ -31,8 +34,14 @@ internal sealed class FinishedFiles(ISourcePositions positions)
 
     /// <summary>Forgets the files whose times alone tell that they were read.</summary>
     /// <param name="newest">The newest generation that a restart would know of.</param>
-    public void Prune(Generation newest) => Forget(one =>
-        one.Sequence < newest.Sequence && one.Read.Place.Modified < newest.Started - FilePlace.TimesMargin);
+    public void Prune(Generation newest)
+    {
+        // The archive of the last file with lines may look younger than an empty successor.
+        var kept = positions.Find(newest.Key)?.Offset > 0
+            ? null : _files.Where(one => one.Read.Offset > 0).Max(one => (long?)one.Sequence);
+        Forget(one => one.Sequence < newest.Sequence && one.Sequence != kept
+            && one.Read.Place.Modified < newest.Started - FilePlace.TimesMargin);
+    }
 
     /// <summary>Forgets all but the newest few.</summary>
     public void PruneTo(int count)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -7,7 +8,7 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>Lists folders for the tails of a component. A large one is listed once for all, as long as it does not
 /// change: otherwise ten times the files would take a hundred times as long.</summary>
 /// <remarks>Safe from any thread.</remarks>
-internal sealed class FolderNames(TimeProvider time)
+internal sealed class FolderNames(TimeProvider time, LogFileSystem? fileSystem = null)
 {
     /// <summary>A smaller folder is listed for each tail.</summary>
     public const int SharedNamesMin = 200;
@@ -29,7 +30,7 @@ internal sealed class FolderNames(TimeProvider time)
             && now == known.Folder) return Find(known.Paths, prefix);
 
         var began = UnixNanoseconds.Of(time.GetUtcNow());
-        var paths = Directory.GetFileSystemEntries(folder);
+        var paths = (fileSystem ?? LogFileSystem.Default).List(folder);
         if (paths.Length >= SharedNamesMin && FindSettled(folder, began) is { } settled)
         {
             Array.Sort(paths, StringComparer.Ordinal);

@@ -64,6 +64,12 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     /// <summary>That its compressed file is damaged was counted, and the file has not changed since.</summary>
     public bool IsDamageCounted { get; set; }
 
+    /// <summary>The last read reached the end of the file.</summary>
+    public bool IsAtEnd { get; private set; }
+
+    /// <summary>The file was seen with bytes that are not read yet.</summary>
+    public bool HasBacklog { get; private set; }
+
     /// <summary>The next generation has taken over its stages in this run.</summary>
     public bool HasHeir => _heir is not null;
 
@@ -141,6 +147,8 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         return true;
     }
 
+    public void PostponeResume() => Phase = ReadPhase.Resuming;
+
     /// <summary>From here on no other file can go before it.</summary>
     public void BeginReading() => Phase = ReadPhase.Reading;
 
@@ -174,6 +182,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     public void Rewind()
     {
         Cursor.Rewind();
+        (IsAtEnd, HasBacklog) = (false, false);
         Phase = ReadPhase.Found;
         ForgetSurvey();
     }
@@ -201,6 +210,25 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         if (facts.Size == _refreshed.Size && facts.Modified == _refreshed.Modified) return;
         (_refreshed, ChangedAt, IsDamageCounted) = (facts, time, false);
         File.Content.FileChanged();
+    }
+
+    public void NoteRead(bool isAtEnd) => (IsAtEnd, HasBacklog) = (isAtEnd, !isAtEnd);
+
+    /// <summary>Under backpressure: notes that the file has grown, so that a truncation counts as a loss.</summary>
+    public void CheckBacklog()
+    {
+        if (!HasBacklog && !IsGone && !File.IsCompressed && File.Size > Cursor.Offset && Cursor.IsIntact())
+            NoteRead(isAtEnd: false);
+    }
+
+    /// <summary>Whether the file still has what was read. An archive is only checked if it has changed.</summary>
+    public bool CheckIntact()
+    {
+        if (!File.IsCompressed) return Cursor.IsIntact();
+        var (facts, place) = (File.Refresh(), Place);
+        if (facts.Modified == place.Modified) return true;
+        using var content = File.CreateView();
+        return place.EndsAt(content, facts.Size, Cursor.Offset);
     }
 
     /// <summary>The path names another file.</summary>

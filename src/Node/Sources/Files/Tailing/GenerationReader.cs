@@ -3,6 +3,22 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
+/// <summary>Why a pass over the generations of a path has ended.</summary>
+internal enum PassOutcome : byte
+{
+    /// <summary>Everything is read. The tail sleeps until a file changes.</summary>
+    CaughtUp,
+
+    /// <summary>Lines were sent, and there may be more. The next pass starts at once.</summary>
+    Progressed,
+
+    /// <summary>Generations were added, or one has to be read again. The next pass starts at once.</summary>
+    Rearranged,
+
+    /// <summary>A file cannot be read yet, and younger ones must wait for it. The tail tries again later.</summary>
+    Blocked,
+}
+
 /// <summary>Reads the generations of a path in their order, and hands their lines over.</summary>
 internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generations files, PathFollower follower)
 {
@@ -12,12 +28,12 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         path.Setting.Events.Memory.GetAccount(path.Setting.Component));
 
     /// <summary>Reads all there is, oldest first, and again from there when anything was found.</summary>
-    /// <returns>True when there may be more at once. Of a file that is watched, a notice tells that.</returns>
-    public async ValueTask<bool> ReadAllAsync(CancellationToken cancel)
+    public async ValueTask<PassOutcome> ReadAllAsync(CancellationToken cancel)
     {
         try
         {
-            return await (path.IsArchive && files.Count > 0 ? ReadInTurnAsync(cancel) : ReadEachAsync(cancel));
+            return await ((path.IsArchive ? files.Count > 0 : files.HasUnreadArchive)
+                ? ReadInTurnAsync(cancel) : ReadEachAsync(hasTurn: false, cancel));
         }
         finally
         {
@@ -30,13 +46,13 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         ? compressed.InitialDelay - _setting.Time.GetElapsedTime(file.OpenedAt)
         : TimeSpan.Zero;
 
-    private async ValueTask<bool> ReadInTurnAsync(CancellationToken cancel)
+    private async ValueTask<PassOutcome> ReadInTurnAsync(CancellationToken cancel)
     {
         var turn = _setting.ArchiveTurns.WaitAsync(cancel);
         try
         {
             if (!turn.IsCompletedSuccessfully) await follower.FollowUntilAsync(turn);
-            return await ReadEachAsync(cancel);
+            return await ReadEachAsync(hasTurn: true, cancel);
         }
         finally
         {
@@ -47,105 +63,134 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         }
     }
 
-    private async ValueTask<bool> ReadEachAsync(CancellationToken cancel)
+    private async ValueTask<PassOutcome> ReadEachAsync(bool hasTurn, CancellationToken cancel)
     {
+        var count = files.Count;
         foreach (var file in files.ToArray())
         {
-            var count = files.Count;
-            if (!await IsReadyAsync(file, cancel)) return false; // and nothing younger before it
-            if (files.Count != count || await ReadAsync(file, cancel)) return true;
-            if (files.Count != count) return true;
+            if (GetDelay(file) > TimeSpan.Zero) return PassOutcome.Blocked;
+            // A busy plain file must not keep the turn from the archives of other paths.
+            if (hasTurn && !path.IsArchive && !files.HasUnreadArchive) return PassOutcome.Progressed;
+            if (file.Phase == ReadPhase.Resuming && await ResumeAsync(file, cancel) is { } interrupted)
+                return interrupted;
+            if (files.Count != count) return PassOutcome.Rearranged;
+            if (await ReadAsync(file, cancel) is not PassOutcome.CaughtUp and var outcome) return outcome;
+            if (files.Count != count) return PassOutcome.Rearranged;
         }
 
-        return false;
+        return PassOutcome.CaughtUp;
     }
 
     /// <summary>Before the first read of a run: waits until what was sent before is durable, and goes on
     /// there.</summary>
-    private async ValueTask<bool> IsReadyAsync(Generation file, CancellationToken cancel)
+    /// <returns>Null: the file can be read.</returns>
+    private async ValueTask<PassOutcome?> ResumeAsync(Generation file, CancellationToken cancel)
     {
-        if (GetDelay(file) > TimeSpan.Zero) return false;
-        if (file.Phase != ReadPhase.Resuming) return true;
         var resuming = _setting.Positions.ResumeAsync(file.Key, cancel).AsTask();
         if (!resuming.IsCompleted) await follower.FollowUntilAsync(resuming);
         var position = await resuming;
-        if (!file.TryResume(position)) follower.Truncate(file, ReadPart.Of(position) ?? file.Read);
-        return true;
+        if (file.TryResume(position)) return null;
+        var outcome = Truncate(file, ReadPart.Of(position) ?? file.Read);
+        if (outcome == PassOutcome.Blocked) file.PostponeResume();
+        return outcome;
     }
 
-    /// <returns>True when lines were read and no notice comes of more, or when files were found that go before
-    /// it.</returns>
-    private async ValueTask<bool> ReadAsync(Generation file, CancellationToken cancel)
+    private async ValueTask<PassOutcome> ReadAsync(Generation file, CancellationToken cancel)
     {
-        for (var progressed = false; !file.IsGone;)
+        for (var atEnd = PassOutcome.CaughtUp; !file.IsGone;)
         {
             file.Refresh(_setting.Time.GetTimestamp());
-            var content = file.File.Content;
-            if (content.IsResting) return progressed;
-            // The last line of a damaged archive is cut, however long it has waited.
-            var flush = content.IsComplete
-                || (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt))
-                || (file.IsReplaced && !path.IsArchive && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt));
-            var from = file.Cursor.Offset;
+            var (content, from, count) = (file.File.Content, file.Cursor.Offset, files.Count);
+            if (content.IsResting) return atEnd;
+            var flush = IsLastLineDue(file);
             switch (_lines.Read(file.Cursor, path.Labels, flush, out var batch))
             {
                 case ReadOutcome.NeedsMemory:
-                    var count = files.Count;
                     await follower.FollowUntilAsync(_lines.ReserveAsync(cancel));
-                    if (files.Count != count) return true;
+                    if (files.Count != count) return PassOutcome.Rearranged;
                     break;
-                case ReadOutcome.Truncated when file.IsBegun:
-                    follower.Truncate(file, file.Read);
-                    return true;
+                case ReadOutcome.Truncated when file.IsBegun: return Truncate(file, file.Read);
                 case ReadOutcome.Truncated:
                     file.Rewind();
                     break;
-                case ReadOutcome.Lines when file.HasHeir:
-                    batch!.Dispose();
-                    await file.LeaveHeirAsync(cancel);
-                    return true;
                 case ReadOutcome.Lines:
-                    if (file.Phase == ReadPhase.Found && !await TryBeginAsync(file, batch!, cancel))
-                    {
-                        batch!.Dispose();
-                        file.Rewind();
-                        return true;
-                    }
-
-                    await SendAsync(file, from, batch!, cancel);
-                    progressed = true;
-                    // late lines of the older files go first
-                    if (files.Count > 1 && files.Newest == file) return true;
-                    if (path.IsRestartAsked) return true;
-                    if (watch.MayHaveChanged) follower.Follow();
-                    else if (files.Count == 1 && file.File.IsWatched && file.Cursor.Available == 0 && !path.IsArchive)
-                        return false;
+                    if (await ForwardAsync(file, from, batch!, cancel) is { } outcome) return outcome;
+                    atEnd = PassOutcome.Progressed;
                     break;
                 default:
                     if (content.IsComplete && !flush) break; // its end was just found: now the last line
                     content.Rest();
+                    file.NoteRead(isAtEnd: true);
                     // Nothing now: what it held since the last survey may be in copies.
-                    if (file.Phase == ReadPhase.Found && !file.IsSurveyed) return !follower.Survey() || progressed;
-                    return progressed;
+                    return file.Phase == ReadPhase.Found ? SurveyBefore(file) ?? atEnd : atEnd;
             }
         }
 
-        return false;
+        return PassOutcome.CaughtUp;
     }
 
-    /// <summary>Looks once more for files that go before a file whose first lines were just read.</summary>
-    /// <remarks>Now, not before the read: a file that was copied and emptied in between would be missed. A copy that is
-    /// made from here on has these lines.</remarks>
-    /// <returns>False: there are some, or may be; the lines have to wait.</returns>
-    private async ValueTask<bool> TryBeginAsync(Generation file, LogBatch first, CancellationToken cancel)
+    /// <summary>Whether a last line without a line feed is sent. That of a damaged archive never is.</summary>
+    private bool IsLastLineDue(Generation file) => file.File.IsCompressed
+        ? file.File.Content.IsComplete
+        : (_setting.FlushAfter is { } quiet && path.IsOver(quiet, file.ChangedAt))
+            || (file.IsReplaced && path.IsOver(_setting.Timings.PartialQuiet, file.ChangedAt));
+
+    private PassOutcome Truncate(Generation file, in ReadPart read) =>
+        follower.TryTruncate(file, read) ? PassOutcome.Rearranged : PassOutcome.Blocked;
+
+    /// <summary>Sends a batch, unless other lines have to go first.</summary>
+    /// <returns>Null: read on in this file.</returns>
+    private async ValueTask<PassOutcome?> ForwardAsync(
+        Generation file, long from, LogBatch batch, CancellationToken cancel)
     {
-        file.File.Refresh();
-        if (!file.IsSurveyed)
+        file.NoteRead(isAtEnd: file.Cursor.Available == 0);
+        if (file.HasHeir)
         {
-            var before = files.ToArray();
-            if (!follower.Survey() || !files.ToArray().SequenceEqual(before) || file.IsGone) return false;
+            batch.Dispose();
+            await file.LeaveHeirAsync(cancel);
+            return PassOutcome.Rearranged;
         }
 
+        if (file.Phase == ReadPhase.Found)
+        {
+            // After the read, not before: a file that was copied and emptied in between would be missed.
+            file.File.Refresh();
+            if (SurveyBefore(file) is { } outcome)
+            {
+                batch.Dispose();
+                file.Rewind();
+                if (file.File.IsCompressed) file.File.Renew();
+                return outcome;
+            }
+
+            await BeginAsync(file, batch, cancel);
+        }
+
+        await SendAsync(file, from, batch, cancel);
+        // Late lines of the older files go first.
+        if ((files.Count > 1 && files.Newest == file) || path.IsRestartAsked) return PassOutcome.Progressed;
+        if (watch.MayHaveChanged) follower.Follow();
+        else if (files.Count == 1 && file.File is { IsWatched: true, IsCompressed: false } && file.IsAtEnd
+            && file.Cursor.Available == 0) return PassOutcome.CaughtUp; // inotify reports further lines
+        return null;
+    }
+
+    /// <summary>Looks for files that go before an unread file, if that has changed since the last survey.</summary>
+    /// <returns>Null: there are none.</returns>
+    private PassOutcome? SurveyBefore(Generation file)
+    {
+        if (file.IsSurveyed) return null;
+        var before = files.ToArray();
+        return follower.Survey() switch
+        {
+            SurveyOutcome.Failed => PassOutcome.Blocked,
+            SurveyOutcome.Complete when !file.IsGone && files.ToArray().SequenceEqual(before) => null,
+            _ => PassOutcome.Rearranged,
+        };
+    }
+
+    private async ValueTask BeginAsync(Generation file, LogBatch first, CancellationToken cancel)
+    {
         // What stages keep of the file just before may go on in this one; not so where lines between them are gone.
         var older = files.ToArray().TakeWhile(one => one != file).Where(one => one.IsBegun).ToList();
         var last = older is [.., { IsGone: false, HasHeir: false, HoldsEarlierLines: false }] ? older[^1] : null;
@@ -154,7 +199,6 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
         if (last is { Inlet.HoldsLines: true } && !path.IsArchive) file.Continue(last, first);
         else if (last is not null) await last.ReleaseAsync(cancel);
         file.BeginReading();
-        return true;
     }
 
     /// <summary>Hands the lines over. While what follows is full, or the spool is, rotations go on to be

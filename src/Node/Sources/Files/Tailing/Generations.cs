@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 
@@ -35,6 +36,12 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     /// <summary>Some are not read to their end yet, or not durable, though the path names another file.</summary>
     public bool HasReplaced => _files.Exists(file => file.IsReplaced);
 
+    /// <summary>Some are compressed and not read to their end.</summary>
+    public bool HasUnreadArchive => _files.Exists(file => file.File.IsCompressed && !file.IsGone && !file.IsAtEnd);
+
+    /// <summary>The path has named a file, in this run or before.</summary>
+    public bool HasHistory => _sequence != 0 && _started != 0;
+
     private long Now => path.Setting.Time.GetTimestamp();
 
     public List<Generation>.Enumerator GetEnumerator() => _files.GetEnumerator();
@@ -48,13 +55,27 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _recovered.Contains((file.Identity, file.Born)) || Finished.HasHeld(file)
         || _files.Exists(one => one.Identity == file.Identity);
 
-    /// <summary>Whether a file is as young as what the path named lately; the times of older ones tell that they were
-    /// read.</summary>
-    public bool IsRecent(in FileFacts file)
+    /// <summary>For a path without history: files from this time on are unseen, and older ones are not read.</summary>
+    public void BeginHistory(long since) => _started = since + FilePlace.TimesMargin;
+
+    /// <param name="named">The file that the path names now.</param>
+    public PathHistory GetHistory(FileIdentity named)
     {
-        var since = _started - FilePlace.TimesMargin;
-        if (_started == 0 || file.Modified < since) return false;
-        return file.Born == 0 || file.Born >= since || HasHeld(file);
+        var since = _started == 0 ? 0 : Math.Max(1, _started - FilePlace.TimesMargin);
+        var all = Finished.All
+            .Concat(_files.Where(file => !file.IsDiscarded).Select(file => (file.Sequence, file.Read)))
+            .OrderBy(one => one.Sequence).ToList();
+        var last = all.FindLastIndex(one => one.Read.Offset > 0);
+        var nextBorn = last + 1 < all.Count ? all[last + 1].Read.Place.Born : 0;
+        if (last < 0) return new PathHistory(since, CompressedAfter: nextBorn);
+        var (sequence, read) = all[last];
+        if (_files.Find(file => file.Sequence == sequence && !file.IsGone)?.File is not { } open)
+            return new PathHistory(since, read.Place.Modified, Math.Max(read.Place.Modified, nextBorn));
+        var facts = open.Refresh();
+        var lastRead = Math.Min(facts.Modified, facts.Changed);
+        // Rotators compress the oldest file first: while this one is plain, all archives are older.
+        var compressedAfter = !open.IsCompressed && facts.Links > 0 ? long.MaxValue : Math.Max(lastRead, nextBorn);
+        return new PathHistory(since, lastRead, compressedAfter, facts.Identity != named && facts.Changed < since);
     }
 
     /// <summary>Whether a file holds nothing but the first bytes of a generation in another file.</summary>
@@ -89,7 +110,8 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         if (emptied.IsReplaced) next.Replace(Now);
         emptied.Replace(Now);
         _files.Insert(_files.Count - (next.IsReplaced && Current is not null ? 1 : 0), next);
-        EnlistAll();
+        // Under backpressure the truncation may be long ago, and further copies may have been made since.
+        EnlistAll(startedMax: emptied.Read.Place.Modified);
     }
 
     public void ReplaceCurrent()
@@ -113,7 +135,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
             else waiting.Add(Create(file));
         }
 
-        waiting.Sort((a, b) => Siblings.CompareAge(a.File.Facts, b.File.Facts));
+        SortByAge(waiting);
         _files.RemoveAll(file => file == current || waiting.Contains(file));
         _files.AddRange(waiting);
         if (current is not null) _files.Add(current);
@@ -130,7 +152,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     /// <summary>Gives keys that rise in the order of the generations, and makes them durable; where lines were sent
     /// the key stays.</summary>
     /// <remarks>A restart would else not look for a file once a younger one is read.</remarks>
-    public void EnlistAll()
+    public void EnlistAll(long startedMax = long.MaxValue)
     {
         var last = _files.Where(file => file.IsBegun).Select(file => file.Sequence).DefaultIfEmpty().Max();
         foreach (var file in _files)
@@ -138,9 +160,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
             var started = file.Started;
             if (file.Sequence == 0)
             {
-                // At first sight what was rotated away before counts as seen, without any margin.
-                var modified = file.File.Facts.Modified;
-                _started = _started == 0 ? modified + FilePlace.TimesMargin : Math.Max(_started, modified);
+                _started = Math.Max(_started, Math.Min(file.File.Facts.Modified, startedMax));
                 started = _started;
             }
             else if (file.IsBegun || file.Sequence > last)
@@ -197,6 +217,21 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
         _files.Clear();
     }
 
+    /// <summary>An archive's time may be that of its compression, so it goes before all plain files that still existed
+    /// then.</summary>
+    private static void SortByAge(List<Generation> files)
+    {
+        files.Sort((a, b) => Siblings.CompareAge(a.File.Facts, b.File.Facts));
+        var archives = files.FindAll(file => file.File.IsCompressed);
+        files.RemoveAll(file => file.File.IsCompressed);
+        foreach (var archive in archives)
+        {
+            var next = files.FindIndex(file => !file.File.IsCompressed
+                && (file.File.Facts.Links > 0 || file.File.Facts.Changed > archive.File.Facts.Born));
+            files.Insert(next < 0 ? files.Count : next, archive);
+        }
+    }
+
     private bool TryFinish(Generation file)
     {
         if (file.IsDiscarded) path.Setting.Positions.Forget(file.Key);
@@ -211,6 +246,7 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     {
         var timings = path.Setting.Timings;
         if (file.IsGone) return true;
+        if (!file.IsAtEnd) return false;
         var quiet = file.File.Facts.Links == 0 ? timings.UnlinkedQuiet : timings.RenamedQuiet;
         if (file.IsReplaced) return path.IsOver(quiet, file.ChangedAt);
         return file.File.Content is { IsComplete: true, IsResting: true }

@@ -8,9 +8,13 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="read">Begins to read the descriptor from its start.</param>
 /// <param name="watch">Null: inotify cannot watch the file, it is polled.</param>
 internal sealed class OpenedFile(
-    SafeFileHandle handle, FileFacts facts, Func<SafeFileHandle, IFileContent> read, IDisposable claim,
+    SafeFileHandle handle, FileFacts facts, Func<SafeFileHandle, IFileContent> read, IDisposable? claim,
     IDisposable? watch) : IDisposable
 {
+    /// <summary>An archive is recognised as a duplicate by at most this many bytes, so that a survey does not
+    /// decompress all of it.</summary>
+    public const int ComparedBytesMax = 512 * 1024;
+
     /// <summary>What the file system last said.</summary>
     public FileFacts Facts { get; private set; } = facts;
 
@@ -21,6 +25,8 @@ internal sealed class OpenedFile(
     public FileIdentity Identity => Facts.Identity;
 
     public IFileContent Content { get; private set; } = read(handle);
+
+    public bool IsCompressed => !Content.IsSeekable;
 
     public bool IsWatched => watch is not null;
 
@@ -42,26 +48,43 @@ internal sealed class OpenedFile(
     /// <remarks>Compared at both ends; that suffices, for in between are lines of the same moments.</remarks>
     public bool IsCopyOf(OpenedFile other)
     {
-        var size = Refresh().Size;
-        if (size == 0 || other.Refresh().Size < size) return false;
+        Refresh();
+        other.Refresh();
+        using var mine = read(handle);
+        using var others = other.CreateView();
+        var size = Measure(mine);
+        if (other.IsCompressed) size = Math.Min(size, ComparedBytesMax);
+        if (size == 0 || other.Measure(others) < size) return false;
         var head = (int)Math.Min(size, FilePlace.HeadBytesMax);
         var tail = (int)Math.Min(size, FilePlace.TailBytesMax);
-        return Same(other, 0, head) && Same(other, size - tail, tail);
+        return Same(mine, others, 0, head) && Same(mine, others, size - tail, tail);
+    }
+
+    /// <summary>Another reader of the same bytes, which leaves the decompressor of <see cref="Content"/> where it
+    /// is.</summary>
+    public IFileContent CreateView() => read(handle);
+
+    /// <returns>The length of the content; for an archive at most <see cref="ComparedBytesMax"/>.</returns>
+    public long Measure(IFileContent view)
+    {
+        if (!IsCompressed) return Facts.Size;
+        view.Read(stackalloc byte[1], ComparedBytesMax);
+        return Math.Min(view.Length(Facts.Size), ComparedBytesMax);
     }
 
     public void Dispose()
     {
-        claim.Dispose();
+        claim?.Dispose();
         watch?.Dispose();
         Content.Dispose();
         handle.Dispose();
     }
 
-    private bool Same(OpenedFile other, long offset, int length)
+    private static bool Same(IFileContent one, IFileContent other, long offset, int length)
     {
         Span<byte> mine = stackalloc byte[FilePlace.HeadBytesMax];
         Span<byte> others = stackalloc byte[FilePlace.HeadBytesMax];
-        return Content.Read(mine[..length], offset) == length && other.Content.Read(others[..length], offset) == length
+        return one.Read(mine[..length], offset) == length && other.Read(others[..length], offset) == length
             && mine[..length].SequenceEqual(others[..length]);
     }
 }

@@ -1,56 +1,109 @@
-using Microsoft.Win32.SafeHandles;
 using Weir.Node.Platform.Linux;
-using Weir.Node.Sources.Files.Reading;
-using Weir.Protocol.Time;
+using Weir.Node.Sources.Files.Identity;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>The files in the folder of a path: lists and opens them, and finds copies by their bytes.</summary>
+/// <summary>Lists and opens the files in the folder of a path, and collects the evidence for
+/// <see cref="IdentityRules"/>.</summary>
 internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations files)
 {
     /// <summary>Renames that overtake a search; a rotation renames each file once.</summary>
     public const int AttemptsMax = 50;
 
-    /// <summary>Nanoseconds. A copy that keeps the original's time may keep it in whole seconds.</summary>
-    private const long TimesRounding = UnixNanoseconds.PerSecond;
-
     private readonly FileTailSetting _setting = path.Setting;
 
-    /// <summary>What the path names, and what may have come of it; compressed files are looked for nowhere
-    /// else.</summary>
-    /// <param name="anyName">Also files whose names have nothing in common with it.</param>
-    public List<Sibling> List(bool anyName = false)
+    /// <summary>Why a listing or an open has failed since <see cref="BeginSearch"/>, for example for lack of
+    /// descriptors. Such a search does not prove that a file is gone. Null: nothing has failed.</summary>
+    public string? Failure { get; private set; }
+
+    public void BeginSearch() => Failure = null;
+
+    /// <summary>The file at the path, and its possible rotations. With <c>decompression</c>, only the former.</summary>
+    public List<Sibling> List(NameScope scope = NameScope.Related)
     {
-        var target = SymbolicLink.FindTarget(path.Name);
-        watch.WatchTarget(target);
-        if (!path.IsArchive) return Siblings.Of(_setting.Folders, path.Name, target, anyName);
-        return FileFacts.TryRead(path.Name, out var facts, out _) && facts.Kind == FileKind.Regular
-            ? [new Sibling(path.Name, facts)] : [];
+        try
+        {
+            var target = SymbolicLink.FindTarget(path.Name);
+            watch.WatchTarget(target);
+            return path.IsArchive ? ListCurrent() : Siblings.Of(_setting.Folders, path.Name, target, scope);
+        }
+        catch (IOException failed)
+        {
+            Failure = FileErrors.Text(failed);
+            return [];
+        }
     }
 
+    public List<Sibling> ListCurrent() =>
+        FileFacts.TryRead(path.Name, out var facts, out _) && facts.Kind == FileKind.Regular
+            ? [new Sibling(path.Name, facts, Kinship.Self)] : [];
+
     /// <summary>Opens a file under whatever name, watched.</summary>
-    /// <param name="error">0: the name is another file's by now.</param>
-    public OpenedFile? TryOpen(Sibling file, out int error)
+    /// <param name="error">0: the name is gone, or is another file's by now.</param>
+    /// <param name="claims">False: the file is only compared, so its own tail must not wait for it.</param>
+    public OpenedFile? TryOpen(Sibling file, out int error, bool claims = true)
     {
-        var handle = NativeFile.TryOpen(file.Path, out error);
-        if (handle is null) return null;
+        if (_setting.FileSystem.TryOpen(file.Path, isRotation: files.Count > 0, out error) is not { } handle)
+        {
+            if (error is LibC.ErrorNotFound or LibC.ErrorNotDirectory) error = 0;
+            else if (FileErrors.IsShortage(error)) Failure = FileErrors.Text(error);
+            return null;
+        }
+
         var facts = FileFacts.Of(handle);
-        if (facts.Kind != FileKind.Regular || facts.Identity != file.Facts.Identity)
+        if (facts.Kind != FileKind.Regular || (facts.Identity, facts.Born) != (file.Facts.Identity, file.Facts.Born))
         {
             handle.Dispose();
             return null;
         }
 
-        var claim = _setting.Owners.Claim(facts.Identity, path.Name);
+        var claim = claims ? _setting.Owners.Claim(facts.Identity, path.Name) : null;
         var changes = _setting.Watches.TryWatch(handle, watch.OnChange);
-        return new OpenedFile(handle, facts, Read, claim, changes) { Listed = file.Facts };
+        var format = _setting.Decompression?.Format ?? file.Format;
+        return new OpenedFile(handle, facts, one => _setting.FileSystem.CreateContent(one, format), claim, changes)
+        {
+            Listed = file.Facts,
+        };
     }
 
-    /// <summary>Whether its name says that a file came of the path. A number in the stem says so only where a known
-    /// file got one: else it is the log of another worker.</summary>
-    public bool IsRotated(Sibling file, List<Sibling> siblings) =>
-        file.Kinship == Kinship.Rotated || (file.Kinship == Kinship.Numbered
-            && siblings.Exists(other => other.Kinship == Kinship.Numbered && files.HasHeld(other.Facts)));
+    /// <summary>Pairs each file of a listing with the evidence that needs no I/O.</summary>
+    public List<FileEvidence> Describe(List<Sibling> siblings)
+    {
+        var current = siblings.Find(file => file.Path == path.Name).Facts;
+        var schemes = siblings.Where(file => files.HasHeld(file.Facts)).Select(file => file.Kinship).ToHashSet();
+        var history = files.GetHistory(current.Identity);
+        return siblings.ConvertAll(file => new FileEvidence(file, current)
+        {
+            History = history,
+            IsKnownInode = files.HasHeld(file.Facts),
+            IsKnownScheme = schemes.Contains(file.Kinship),
+            IsOtherTarget = file.Path != path.Name && !file.IsCompressed && _setting.Targets.Contains(file.Path),
+        });
+    }
+
+    /// <summary>Decides what a file is, and compares its bytes if the rules ask for that.</summary>
+    /// <param name="opened">The file, if the verdict is to read it. The caller owns it.</param>
+    /// <returns><see cref="FileVerdict.NeedsContent"/> if the file was renamed before it could be opened.</returns>
+    public FileVerdict Identify(
+        in FileEvidence evidence, Func<OpenedFile, ContentMatch> compare, out OpenedFile? opened)
+    {
+        opened = null;
+        var verdict = IdentityRules.Decide(evidence);
+        if (verdict != FileVerdict.NeedsContent) return verdict;
+        var unreadable = evidence with { Content = ContentMatch.Unreadable };
+        if (evidence.File is { IsCompressed: true, Format: null }) return IdentityRules.Decide(unreadable);
+        if (TryOpen(evidence.File, out var error, !evidence.IsOtherTarget || evidence.IsKnownInode) is not { } file)
+            return error == 0 ? verdict : IdentityRules.Decide(unreadable);
+        verdict = IdentityRules.Decide(evidence with { Content = compare(file) });
+        if (verdict is FileVerdict.Same or FileVerdict.CutShort or FileVerdict.Copy or FileVerdict.Unseen)
+            opened = file;
+        else file.Dispose();
+        return verdict;
+    }
+
+    /// <summary>Decides what a file is to a position.</summary>
+    public FileVerdict Identify(in FileEvidence evidence, ReadPart read, out OpenedFile? opened) =>
+        Identify(evidence with { Sought = read.Place }, file => Compare(file, read), out opened);
 
     /// <summary>Whether a file was read to its end, and has not been written anew since.</summary>
     public bool IsFinished(Sibling file) => files.Finished.PartsOf(file.Facts).Any(read => StillHas(file, read));
@@ -58,23 +111,26 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     /// <summary>Whether the file that something was read from has it still, or cannot be asked.</summary>
     public bool StillHas(Sibling file, in ReadPart read)
     {
-        if (read.IsAllOf(file.Facts) && file.Facts.Size == read.Offset) return true;
+        if (read.IsAllOf(file.Facts) && (file.IsCompressed || file.Facts.Size == read.Offset)) return true;
         using var opened = read.Offset == 0 ? null : TryOpen(file, out _);
         return read.Offset > 0 && (opened is null || read.IsIn(opened));
     }
 
-    /// <summary>Finds what was read by its bytes, in a file that was written no earlier and is nobody's yet.</summary>
-    /// <param name="isTaken">Tells further files that are somebody's.</param>
+    /// <summary>Finds a copy of what was read, among the files that belong to no generation yet.</summary>
+    /// <param name="isTaken">Excludes further files.</param>
     public OpenedFile? TryOpenCopy(List<Sibling> siblings, in ReadPart read, Predicate<Sibling>? isTaken = null)
     {
         OpenedFile? best = null;
         siblings.Sort((a, b) => Siblings.CompareAge(a.Facts, b.Facts));
-        foreach (var file in siblings)
+        foreach (var evidence in Describe(siblings).OrderBy(one => one.File.Kinship == Kinship.None))
         {
-            if (!IsNamedAsCopy(file, siblings, read) || !MayHold(file, read) || isTaken?.Invoke(file) == true) continue;
-            if (TryOpen(file, out _) is not { } opened) continue;
+            // Unrelated names are the last resort: a folder may have thousands of them.
+            if (best is not null && evidence.File.Kinship == Kinship.None) break;
+            if (evidence.IsOtherTarget || FindCandidate(evidence.File, read) is not { } file) continue;
+            if (isTaken?.Invoke(file) == true) continue;
             // The earliest, unless a later one goes on where it ends: then it was copied twice.
-            if (read.IsIn(opened) && (best is null || best.IsCopyOf(opened))) (best, opened) = (opened, best);
+            if (Identify(evidence with { File = file }, read, out var opened) is FileVerdict.Copy or FileVerdict.Same
+                && (best is null || best.IsCopyOf(opened!))) (best, opened) = (opened, best);
             opened?.Dispose();
         }
 
@@ -89,7 +145,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         List<Sibling>? before = null;
         for (var attempts = 0; attempts < AttemptsMax; attempts++)
         {
-            var siblings = List();
+            var siblings = List(emptied.HasBacklog && attempts > 0 ? NameScope.All : NameScope.SameStem);
             if (TryOpenCopy(siblings, read) is { } copy)
             {
                 if (emptied.Cursor.TryMoveTo(copy, read)) return true;
@@ -103,23 +159,33 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return false;
     }
 
-    /// <remarks>Equal bytes prove little: two logs of one program begin alike. Where the name leaves a doubt, the file
-    /// must be younger than the last line that was read, as a copy is and a log that ran alongside is not.</remarks>
-    private bool IsNamedAsCopy(Sibling file, List<Sibling> siblings, in ReadPart read) =>
-        file.Path == path.Name || IsRotated(file, siblings)
-        || (file.Kinship != Kinship.None && (file.Facts.Born > read.Place.Modified || files.HasHeld(file.Facts)));
+    /// <summary>The verdicts on all files, to explain why reading could not resume at a position.</summary>
+    public ILookup<FileVerdict, Sibling> Explain(List<Sibling> siblings, ReadPart read) => Describe(siblings).ToLookup(
+        evidence =>
+        {
+            var verdict = Identify(evidence, read, out var opened);
+            opened?.Dispose();
+            return verdict;
+        },
+        evidence => evidence.File);
 
-    private bool MayHold(Sibling file, in ReadPart read)
+    private ContentMatch Compare(OpenedFile file, in ReadPart read)
     {
-        if (read.Offset == 0 || (file.Path != path.Name && _setting.Targets.Contains(file.Path))) return false;
-        // What was listed may have grown since.
-        if (!FileFacts.TryRead(file.Path, out var facts, out _) || facts.Identity != file.Facts.Identity) return false;
-        if (facts.Size < read.Offset || facts.Modified <= read.Place.Modified - TimesRounding) return false;
-        return files.Find(facts.Identity) is { } open
-            ? file.Path != path.Name && open.MayBeCopy() : !IsFinished(file with { Facts = facts });
+        if (read.IsIn(file)) return ContentMatch.Complete;
+        var isPrefix = read.IsFrom(file.Facts)
+            ? read.FindCut(file, _setting.Format, path.UnixNow) > 0 : !file.IsCompressed && read.IsCopiedTo(file);
+        return isPrefix ? ContentMatch.Prefix : ContentMatch.Different;
     }
 
-    private IFileContent Read(SafeFileHandle handle) => _setting.Decompression is { } compressed
-        ? new CompressedContent(handle, compressed.Format)
-        : new PlainContent(handle);
+    /// <returns>The file with its present size and times; null if it is too short or belongs to a generation.</returns>
+    private Sibling? FindCandidate(Sibling file, in ReadPart read)
+    {
+        if (read.Offset == 0) return null;
+        if (!FileFacts.TryRead(file.Path, out var facts, out _) || facts.Identity != file.Facts.Identity) return null;
+        if (!file.IsCompressed && facts.Size < read.Offset) return null;
+        file = file with { Facts = facts };
+        var isFree = files.Find(facts.Identity) is { } open
+            ? file.Path != path.Name && open.MayBeCopy() : !IsFinished(file);
+        return isFree ? file : null;
+    }
 }

@@ -1,7 +1,20 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
+
+internal enum SurveyOutcome : byte
+{
+    /// <summary>All files of the path are open and in order.</summary>
+    Complete,
+
+    /// <summary>Files kept being renamed. Repeat the survey at once.</summary>
+    Overtaken,
+
+    /// <summary>A listing or an open failed. The survey is repeated at the next check.</summary>
+    Failed,
+}
 
 /// <summary>Notices when the path names another file, or when a file was emptied, and opens what came of it.</summary>
 internal sealed class PathFollower(
@@ -9,8 +22,10 @@ internal sealed class PathFollower(
 {
     private const string NoRegularFile = "it is a pipe, a socket or a device; name a file that the program writes";
 
-    private readonly PathSurvey _survey = new(path, files, folder);
+    private readonly PathSurvey _survey = new(path, files, folder, start);
     private bool _isSurveyed;
+    private bool _hasExisted;
+    private long? _missingSince;
 
     /// <summary>Opens what the path names now, if it may be another file than at the last check.</summary>
     public void FollowIfDue()
@@ -26,13 +41,20 @@ internal sealed class PathFollower(
         {
             var isGone = error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
             // Told of, and gone again: it may have been here.
-            if (isGone && (mayHaveChanged || files.Current is not null || !_isSurveyed)) Survey();
-            path.Report(FileErrors.Text(error));
+            if (isGone && (mayHaveChanged || files.Current is not null || !_isSurveyed || path.HasObstacle)) Survey();
+            _missingSince ??= path.Setting.Time.GetTimestamp();
+            var isRoutine = path.Setting.Targets.AreMatched
+                || (_hasExisted && !path.IsOver(path.Setting.Timings.MissingPatience, _missingSince.Value));
+            path.Report(isGone && isRoutine ? null : FileErrors.Text(error));
+            return;
         }
-        else if (files.Newest is { IsGone: false } newest && newest.Identity == now.Identity)
+
+        (_hasExisted, _missingSince) = (true, null);
+        if (files.Newest is { IsGone: false } newest && newest.Identity == now.Identity)
         {
             newest.Restore();
             path.Report(null);
+            if (path.HasObstacle) Survey();
         }
         else if (now.Kind != FileKind.Regular || path.IsRetiring)
         {
@@ -56,6 +78,7 @@ internal sealed class PathFollower(
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         while (!done.IsCompleted)
         {
+            sending?.CheckBacklog();
             ShowState(sending, from);
             await watch.WaitAsync(watch.GetPeriod(files.AreWatched));
             FollowIfDue();
@@ -65,39 +88,53 @@ internal sealed class PathFollower(
     }
 
     /// <summary>Opens what the path names and has named since the newest generation began.</summary>
-    /// <returns>False when names moved on and on: look again.</returns>
-    public bool Survey()
+    public SurveyOutcome Survey()
     {
         for (var attempts = 0; attempts < PathFolder.AttemptsMax; attempts++)
         {
             if (_survey.TryTake(out var emptied) is { } survey)
             {
                 Apply(survey);
-                return true;
+                return SurveyOutcome.Complete;
             }
 
-            if (emptied is not null) Truncate(emptied, emptied.Read);
+            if (folder.Failure is not null || (emptied is not null && !TryTruncate(emptied, emptied.Read))) break;
         }
 
         foreach (var file in files) file.ForgetSurvey();
+        path.ReportObstacle(folder.Failure);
+        if (path.HasObstacle) return SurveyOutcome.Failed;
         watch.MayHaveChanged = true;
-        return false;
+        return SurveyOutcome.Overtaken;
     }
 
     /// <summary>The file no longer has what was read: that is read on in a copy, and what it holds now is another
     /// generation.</summary>
-    public void Truncate(Generation file, in ReadPart read)
+    /// <returns>False if the search for the copy has failed and must be repeated later.</returns>
+    public bool TryTruncate(Generation file, in ReadPart read)
     {
         // The copy may have been written into the file of an older generation.
-        while (_survey.FindEmptied() is { } older && files.IsBefore(older, file)) Truncate(older, older.Read);
+        while (_survey.FindEmptied() is { } older && files.IsBefore(older, file))
+            if (!TryTruncate(older, older.Read)) return false;
         var emptied = file.File;
+        folder.BeginSearch();
         if (folder.TryMoveToCopy(file, read))
         {
             path.Counters.CopiesFound.Increment();
+            file.NoteRead(isAtEnd: file.Cursor.Available == 0);
             // Not past lines that are still to be sent.
             if (!file.HoldsLines && file.Phase != ReadPhase.Resuming) file.Keep();
         }
-        else file.Lose(read);
+        else if (folder.Failure is { } failure)
+        {
+            path.ReportObstacle(failure);
+            return false;
+        }
+        else
+        {
+            if (file.HasBacklog && !path.IsArchive && !IsReadElsewhere(read)) path.ReportLoss(read.Offset);
+            file.Lose(read);
+        }
 
         emptied.Renew();
         var next = files.Create(emptied);
@@ -105,6 +142,7 @@ internal sealed class PathFollower(
         var mayBeCut = file.IsGone && !(file.IsReplaced && files.HasOpenOriginalOf(emptied));
         if (!(mayBeCut && start.TryGoOnCut(next, read)) && !file.IsReplaced) path.Counters.Truncations.Increment();
         files.AddNext(next, file);
+        return true;
     }
 
     /// <summary>Goes on in the newest file where an operator wants it. What it holds is another generation from here
@@ -142,8 +180,15 @@ internal sealed class PathFollower(
             files.Count - 1);
     }
 
+    /// <summary>Whether the copy of a truncated file is a target of its own.</summary>
+    private bool IsReadElsewhere(in ReadPart read) => folder.Explain(folder.List(), read)[FileVerdict.Duplicate]
+        .Any(copy => path.Setting.Targets.Contains(copy.Path));
+
     private void Apply(SurveyResult survey)
     {
+        path.ReportObstacle(null);
+        // Only a downtime leaves a gap. Later, such a file is a neighbour, or is still being written.
+        if (!_isSurveyed && survey.Doubt is { } doubt) path.ReportDoubt(doubt);
         if (survey.Named != default) path.Report(survey.Error == 0 ? null : FileErrors.Text(survey.Error));
         var current = files.Arrange(survey.Found, survey.Named);
         if (current is { Sequence: 0 }) start.Set(current);

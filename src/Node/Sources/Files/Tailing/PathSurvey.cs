@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -6,19 +7,25 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="Named">The file that the path names; default: none.</param>
 /// <param name="Found">Files of the path that were not open yet; the caller's.</param>
 /// <param name="Error">Why what the path names cannot be opened; 0: it can, or is open.</param>
-internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, int Error);
+/// <param name="Doubt">Describes a file that may have unread lines and is not read; null: there is none.</param>
+internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, int Error, string? Doubt);
 
 /// <summary>Looks for files that the path names, or has named unseen.</summary>
 /// <remarks>A rotation may happen between any two calls. So a survey counts only if the folder is the same after it,
 /// with all descriptors taken, as before.</remarks>
-internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder folder)
+internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder folder, StartPoint start)
 {
+    private string? _doubt;
+
     /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
-    /// <returns>Null: a file was emptied or renamed meanwhile. Look again.</returns>
+    /// <returns>Null: a file was emptied or renamed meanwhile, or the search has failed.</returns>
     public SurveyResult? TryTake(out Generation? emptied)
     {
-        emptied = null;
+        (emptied, _doubt) = (null, null);
+        folder.BeginSearch();
         var siblings = folder.List();
+        if (folder.Failure is not null) return null;
+        if (!files.HasHistory) start.BeginHistory(siblings);
         foreach (var file in files)
             if (!file.IsBegun) file.NoteSurvey();
         var named = siblings.Find(file => file.Path == path.Name).Facts.Identity;
@@ -27,8 +34,8 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         if (TryOpenNew(siblings, found, out var error))
         {
             emptied = FindEmptied();
-            if (emptied is null && Siblings.AreSame(siblings, folder.List()))
-                return new SurveyResult(named, found, error);
+            if (emptied is null && Siblings.AreSame(siblings, folder.List()) && folder.Failure is null)
+                return new SurveyResult(named, found, error, _doubt);
         }
 
         foreach (var file in found) file.Dispose();
@@ -40,7 +47,7 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
     {
         if (path.IsArchive) return null;
         foreach (var file in files)
-            if (file.IsBegun && !file.IsGone && !file.Cursor.IsIntact()) return file;
+            if (file.IsBegun && !file.IsGone && !file.CheckIntact()) return file;
         return null;
     }
 
@@ -56,22 +63,29 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
     {
         namedError = 0;
         OpenedFile? named = null;
-        foreach (var file in siblings)
+        if (siblings.Find(file => file.Path == path.Name) is { Path: not null } current && IsToOpen(current.Facts))
         {
-            var isNamed = file.Path == path.Name;
-            if (isNamed ? !IsToOpen(file.Facts) : !IsNew(file, siblings)) continue;
-            var opened = folder.TryOpen(file, out var error);
-            if (opened is not null) found.Add(opened);
-            else if (error is 0 or LibC.ErrorNotFound) return false;
-            if (isNamed) (named, namedError) = (opened, error);
+            named = folder.TryOpen(current, out namedError);
+            if (named is not null) found.Add(named);
+            else if (namedError == 0) return false;
         }
 
-        for (var i = found.Count - 1; i >= 0; i--)
+        if (siblings.TrueForAll(file => file.Path == path.Name)) return true;
+        // Plain files first: an archive may be a duplicate of one.
+        foreach (var evidence in folder.Describe(siblings).OrderBy(one => one.File.IsCompressed))
         {
-            var file = found[i];
-            if (file == named || (file.Identity != named?.Identity && !IsCopy(file, named))) continue;
-            found.RemoveAt(i); // of what is being read: it is emptied next
-            file.Dispose();
+            var (file, identity) = (evidence.File, evidence.File.Facts.Identity);
+            if (identity == evidence.Current.Identity || files.IsOpen(identity) || folder.IsFinished(file)) continue;
+            switch (folder.Identify(evidence, one => Compare(one, named, found), out var opened))
+            {
+                case FileVerdict.NeedsContent: return false;
+                case FileVerdict.Unseen: found.Add(opened!); break;
+                case FileVerdict.Unreadable: _doubt = FileHints.DescribeUnreadable(file); break;
+                case FileVerdict.Doubtful when files.Find(evidence.Current.Identity) is not { IsBegun: true }:
+                    _doubt = FileHints.DescribeDoubtful(file);
+                    break;
+                default: break;
+            }
         }
 
         return true;
@@ -87,11 +101,16 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         return false;
     }
 
-    /// <summary>Whether a file is of this path, and was never seen.</summary>
-    private bool IsNew(Sibling file, List<Sibling> siblings) =>
-        file.Facts.Size > 0 && files.IsRecent(file.Facts) && folder.IsRotated(file, siblings)
-        && !files.IsOpen(file.Facts.Identity) && !path.Setting.Targets.Contains(file.Path) && !folder.IsFinished(file);
+    private ContentMatch Compare(OpenedFile file, OpenedFile? named, List<OpenedFile> found)
+    {
+        using (var content = file.CreateView())
+        {
+            if (file.Measure(content) == 0)
+                return content.Damage is null ? ContentMatch.Prefix : ContentMatch.Unreadable;
+        }
 
-    private bool IsCopy(OpenedFile file, OpenedFile? named) =>
-        (named is not null && file.IsCopyOf(named)) || files.HasOriginalOf(file);
+        var isKnown = files.HasOriginalOf(file) || found.Exists(other =>
+            (other == named || (file.IsCompressed && !other.IsCompressed)) && file.IsCopyOf(other));
+        return isKnown ? ContentMatch.Prefix : ContentMatch.Different;
+    }
 }

@@ -1,56 +1,40 @@
-using System.Buffers;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary>A file beside a target, perhaps what the target was before a rotation; or the target.</summary>
-internal readonly record struct Sibling(string Path, FileFacts Facts, Kinship Kinship = Kinship.None);
-
-/// <summary>What its name says of a file beside <c>app.log</c>.</summary>
-internal enum Kinship : byte
+/// <summary>Which names a listing includes. Each name costs a system call.</summary>
+internal enum NameScope : byte
 {
-    /// <summary><c>app-debug.log</c>: another log, whatever it holds.</summary>
-    None,
+    /// <summary>Names with a <see cref="Kinship"/>.</summary>
+    Related,
 
-    /// <summary><c>app.log.saved</c>: perhaps a copy.</summary>
-    Suffixed,
+    /// <summary>For <c>app.log</c>, names that start with <c>app</c>.</summary>
+    SameStem,
 
-    /// <summary><c>app-2.log</c>: rotated, or the log of a second worker.</summary>
-    Numbered,
-
-    /// <summary><c>app.log.1</c>, <c>app-2026-03-01.log</c>, <c>app.log.old</c>.</summary>
-    Rotated,
+    /// <summary>All names, except the archives of other logs.</summary>
+    All,
 }
 
 /// <summary>Finds what rotation made of a file, among the files of its directory.</summary>
 internal static class Siblings
 {
-    /// <summary>Of a day. A process id has seven at the most.</summary>
-    private const int DateDigitsMin = 8;
-
-    private static readonly string[] Compressed = [".gz", ".bz2", ".xz", ".zst", ".zip", ".lz4", ".z", ".Z"];
-
-    private static readonly SearchValues<char> Dates = SearchValues.Create("0123456789.-_:TZ");
-
-    private static readonly string[] RotatedWords = ["old", "bak", "prev"];
-
     /// <summary>Whether two listings name the same files alike, empty or not: a copy begins empty.</summary>
     public static bool AreSame(List<Sibling> siblings, List<Sibling> others) =>
         siblings.Select(Identify).ToHashSet().SetEquals(others.Select(Identify));
 
-    /// <summary>The regular files that may have come of a path, and what it names itself; none of a directory that
-    /// cannot be read.</summary>
+    /// <summary>The regular files that may have come of a path, and what it names itself.</summary>
     /// <param name="target">What the path links to, where rotation happens too; null: it is no link.</param>
-    /// <param name="anyName">Also those whose names have nothing in common with it.</param>
-    public static List<Sibling> Of(FolderNames folders, string path, string? target, bool anyName)
+    /// <exception cref="IOException">The folder cannot be listed now.</exception>
+    public static List<Sibling> Of(FolderNames folders, string path, string? target, NameScope scope)
     {
-        var siblings = List(folders, path, anyName);
+        var siblings = List(folders, path, scope);
         if (target is null) return siblings;
         // Both folders may be one. The file itself is listed under the path alone.
         var named = siblings.Find(file => file.Path == path).Facts.Identity;
         return
         [
-            .. siblings.Concat(List(folders, target, anyName)).OrderByDescending(file => file.Kinship)
+            .. siblings.Concat(List(folders, target, scope)).OrderByDescending(file => file.Kinship)
                 .Where(file => file.Path == path || (file.Path != target && file.Facts.Identity != named))
                 .DistinctBy(file => file.Facts.Identity),
         ];
@@ -61,64 +45,40 @@ internal static class Siblings
     public static int CompareAge(in FileFacts a, in FileFacts b) =>
         (a.Modified, a.Changed, a.Born).CompareTo((b.Modified, b.Changed, b.Born));
 
-    /// <summary>Rotation adds a number, a date or the word "old", at the end or before the extension.</summary>
-    public static Kinship KinshipOf(ReadOnlySpan<char> name, ReadOnlySpan<char> original)
-    {
-        if (name.Length <= original.Length) return Kinship.None;
-        foreach (var extension in Compressed)
-            if (name.EndsWith(extension, StringComparison.Ordinal)) return Kinship.None;
-        var end = Path.GetExtension(original);
-        if (name.StartsWith(original, StringComparison.Ordinal))
-        {
-            var suffix = name[original.Length..];
-            if (end.Length == 0 && suffix[0] != '.') return KinshipOf(suffix);
-            return IsRotation(suffix) ? Kinship.Rotated : Kinship.Suffixed;
-        }
-
-        var stem = original[..^end.Length];
-        return name.StartsWith(stem, StringComparison.Ordinal) && name.EndsWith(end, StringComparison.Ordinal)
-            ? KinshipOf(name[stem.Length..^end.Length]) : Kinship.None;
-    }
-
-    /// <param name="added">To the stem, where the names of other logs differ too.</param>
-    private static Kinship KinshipOf(ReadOnlySpan<char> added)
-    {
-        if (!IsRotation(added)) return Kinship.None;
-        var digits = 0;
-        foreach (var character in added)
-            if (char.IsAsciiDigit(character)) digits++;
-        return digits is > 0 and < DateDigitsMin ? Kinship.Numbered : Kinship.Rotated;
-    }
-
-    private static List<Sibling> List(FolderNames folders, string path, bool anyName)
+    private static List<Sibling> List(FolderNames folders, string path, NameScope scope)
     {
         var siblings = new List<Sibling>();
-        try
+        var stem = Path.ChangeExtension(path, null);
+        foreach (var file in ListNames(folders, path, scope))
         {
-            var stem = anyName ? "" : Path.GetFileNameWithoutExtension(path);
-            foreach (var file in folders.List(Path.GetDirectoryName(path) ?? "/", stem))
-            {
-                var kinship = KinshipOf(Path.GetFileName(file.AsSpan()), Path.GetFileName(path.AsSpan()));
-                if (!anyName && kinship == Kinship.None && file != path) continue;
-                if (FileFacts.TryRead(file, out var facts, out _) && facts.Kind == FileKind.Regular)
-                    siblings.Add(new Sibling(file, facts, kinship));
-            }
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            siblings.Clear(); // then the position's file counts as gone, which the caller reports
+            var kinship = RotatedNames.Classify(Path.GetFileName(file.AsSpan()), Path.GetFileName(path.AsSpan()));
+            if (scope == NameScope.Related && kinship == Kinship.None) continue;
+            var isCompressed = RotatedNames.IsCompressed(file) && !RotatedNames.IsCompressed(path);
+            if (isCompressed && !file.StartsWith(stem, StringComparison.Ordinal)) continue;
+            if (FileFacts.TryRead(file, out var facts, out _) && facts.Kind == FileKind.Regular)
+                siblings.Add(new Sibling(file, facts, kinship, isCompressed));
         }
 
+        if (!siblings.Exists(file => file.IsCompressed)) return siblings;
+        // A compressor removes its input last. Until then, the archive may be incomplete.
+        var inputs = siblings.Where(file => file.Path != path).ToLookup(file => file.Path, StringComparer.Ordinal);
+        siblings.RemoveAll(file => file.IsCompressed
+            && inputs[Path.ChangeExtension(file.Path, null)].Any(input => input.Facts.Changed <= file.Facts.Changed));
         return siblings;
     }
 
-    private static bool IsRotation(ReadOnlySpan<char> added)
+    private static IEnumerable<string> ListNames(FolderNames folders, string path, NameScope scope)
     {
-        if (added.SequenceEqual("~")) return true;
-        if (added.Length < 2) return false;
-        foreach (var word in RotatedWords)
-            if (added[1..].SequenceEqual(word)) return true;
-        return added.ContainsAnyInRange('0', '9') && added.IndexOfAnyExcept(Dates) < 0;
+        try
+        {
+            return folders.List(
+                Path.GetDirectoryName(path) ?? "/",
+                scope == NameScope.All ? "" : Path.GetFileNameWithoutExtension(path));
+        }
+        catch (Exception unlisted) when (unlisted is DirectoryNotFoundException or UnauthorizedAccessException)
+        {
+            return [path]; // a folder with mode 0711 can be entered, but not listed
+        }
     }
 
     private static (string Path, FileIdentity Identity, bool IsEmpty) Identify(Sibling sibling) =>

@@ -9,6 +9,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// file was made.</param>
 internal readonly record struct StartAt(long? Offset, long OldBefore = 0, bool IsStarting = false)
 {
+    /// <summary>Rotated files that were created from this time on are read first. Null: none are.</summary>
+    public long? RotatedSince { get; init; }
+
     public bool IsAtEndOf(in FileFacts file) =>
         OldBefore > 0 && (file.Born != 0 ? file.Born < OldBefore : IsStarting || file.Modified < OldBefore);
 }

@@ -1,3 +1,5 @@
+using Weir.Node.Sources.Files.Identity;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -6,6 +8,22 @@ namespace Weir.Node.Sources.Files.Tailing;
 internal sealed class StartPoint(TailedPath path, Generations files, StartAt first)
 {
     private StartAt _first = first;
+
+    /// <summary>Decides which rotated files of a path without history are read: only those of a new log.</summary>
+    public void BeginHistory(List<Sibling> siblings)
+    {
+        var named = siblings.Find(file => file.Path == path.Name).Facts;
+        if (named == default) return;
+        var (since, now) = (Math.Max(_first.RotatedSince ?? long.MaxValue, _first.OldBefore), path.UnixNow);
+        var rotated = siblings.FindAll(file => file.Kinship is Kinship.Rotated or Kinship.Backup);
+        var isNew = _first.Offset is null && !_first.IsAtEndOf(named) && named.Changed - FilePlace.TimesMargin <= now
+            && rotated.Exists(file => file.Kinship == Kinship.Rotated && GetBirth(file) >= since)
+            && !path.Setting.Targets.FindMoved(named).Any();
+        files.BeginHistory(isNew ? since : rotated.Select(file => GetBirth(file) + 1).Append(named.Modified).Max());
+
+        static long GetBirth(Sibling file) =>
+            file.Facts.Born == 0 ? file.Facts.Modified : Math.Min(file.Facts.Born, file.Facts.Modified);
+    }
 
     public void Set(Generation file)
     {
@@ -34,7 +52,7 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
     /// <returns>False: it did not lose its end, or is another file.</returns>
     public bool TryGoOnCut(Generation file, in ReadPart read)
     {
-        var from = read.FindCut(file.File, path.Setting.Format);
+        var from = read.FindCut(file.File, path.Setting.Format, path.UnixNow);
         if (from == 0) return false;
         file.Cursor.Seek(from);
         file.BeginReading();

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -16,6 +17,8 @@ internal sealed class TailedPath
     private volatile FileRestart _restart;
     private string? _problem;
     private string? _damage;
+    private string? _obstacle;
+    private (string Text, long At)? _doubt;
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
@@ -54,6 +57,14 @@ internal sealed class TailedPath
 
     /// <summary>As in <see cref="FileTailState"/>.</summary>
     public string? Hint { get; private set; }
+
+    /// <summary>Why lines may be missing, and what to do. Null if there is no recent doubt.</summary>
+    public string? Doubt => _doubt is var (text, at) && !IsOver(Setting.Timings.DoubtHint, at) ? text : null;
+
+    /// <summary>The last search for its files failed, and has to be repeated.</summary>
+    public bool HasObstacle => _obstacle is not null;
+
+    public long UnixNow => UnixNanoseconds.Of(Setting.Time.GetUtcNow());
 
     public LabelSet Labels
     {
@@ -113,11 +124,37 @@ internal sealed class TailedPath
         Report(_problem);
     }
 
+    /// <param name="obstacle">Why a search for its files failed; null: it succeeded.</param>
+    public void ReportObstacle(string? obstacle)
+    {
+        _obstacle = obstacle;
+        Report(_problem);
+    }
+
+    /// <param name="doubt">As in <see cref="Doubt"/>.</param>
+    public void ReportDoubt(string doubt)
+    {
+        if (doubt == Doubt) return;
+        _doubt = (doubt, Setting.Time.GetTimestamp());
+        Warn("lines of a file may be missing", new LogField("reason", doubt));
+        ShowHint(doubt);
+    }
+
+    /// <summary>The number of lost lines is unknown, so the ledger counts one for each file.</summary>
+    public void ReportLoss(long readTo)
+    {
+        Counters.FilesLost.Increment();
+        Setting.Events.Ledger.Missed(Setting.Component, "file_removed", lines: 1);
+        Warn("a file that was read before is gone; what was written to it after that is not read",
+            new LogField("read_to", readTo));
+    }
+
     /// <param name="problem">Why the path cannot be read; null: it can.</param>
     public void Report(string? problem)
     {
         _problem = problem;
-        problem = IsRetiring ? null : problem ?? _damage; // a file that went with its target is no problem
+        // A file that went with its target is no problem.
+        problem = IsRetiring ? null : _obstacle ?? problem ?? _damage;
         if (problem == Problem) return;
         Problem = problem;
         Setting.ProblemChanged.Pulse();

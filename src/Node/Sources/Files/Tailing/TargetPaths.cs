@@ -11,6 +11,9 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
     private HashSet<string> _paths = new(StringComparer.Ordinal);
     private volatile KeysByFile? _index;
 
+    /// <summary>The paths come from the component's own globs, so a deleted file stops being a target.</summary>
+    public bool AreMatched { get; set; }
+
     public void Set(HashSet<string> paths)
     {
         Volatile.Write(ref _paths, paths);

@@ -1,0 +1,55 @@
+using Weir.Node.Sources.Files.Tailing;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>Separates logs that are new to a component from those that existed before it looked for them. A pod that
+/// starts and rotates while Weir is down is new, so its rotated files are read too.</summary>
+/// <remarks>Times are Unix nanoseconds. They are derived from the monotonic clock, so they follow a step of the wall
+/// clock.</remarks>
+/// <seealso href="docs/formats/file-positions.md"/>
+internal sealed class DiscoveryHorizon(string component, ISourcePositions positions, TimeProvider time)
+{
+    // A file is found at most so long after it was made. The slowest discovery by default, discovery.file, looks every
+    // 5 minutes.
+    private static readonly TimeSpan DiscoveryDelayMax = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan FirstTargetsDelayMax = TimeSpan.FromMinutes(1);
+
+    private readonly SourceKey _key = new(component, "watched since");
+    private readonly long _startedAt = time.GetTimestamp();
+    private long _earlierRuns = long.MaxValue;
+
+    /// <summary>The first targets may still be on their way.</summary>
+    public bool IsStarting => Uptime < FirstTargetsDelayMax;
+
+    /// <summary>Files created from this time on are new in this run.</summary>
+    public long ThisRun => UnixNanoseconds.Of(time.GetUtcNow() - (IsSettled ? DiscoveryDelayMax : Uptime));
+
+    /// <summary>The same, including the downtime before this run.</summary>
+    public long AllRuns => IsSettled ? ThisRun : Math.Min(ThisRun, _earlierRuns);
+
+    private TimeSpan Uptime => time.GetElapsedTime(_startedAt);
+
+    private bool IsSettled => Uptime > DiscoveryDelayMax;
+
+    public void Load()
+    {
+        var (stored, delay) = (positions.Find(_key)?.Offset, UnixNanoseconds.Of(DiscoveryDelayMax));
+        // After a crash, the positions show how long the last run went on.
+        var lastRead = positions.List(component).Max(position => ReadPart.Of(position)?.Place.Modified);
+        if ((stored is { } since ? Math.Max(since, (lastRead ?? 0) - delay) : lastRead) is { } earlier)
+            _earlierRuns = earlier > UnixNanoseconds.Of(time.GetUtcNow()) ? ThisRun - delay : earlier;
+        if (stored != AllRuns) Store();
+    }
+
+    /// <summary>Called at a stop. A short run may not have seen its targets, so it keeps the stored time.</summary>
+    public void Save()
+    {
+        if (IsSettled) Store();
+    }
+
+    private void Store() => positions.Begin(new SourcePosition(_key, AllRuns, "")).Release();
+}

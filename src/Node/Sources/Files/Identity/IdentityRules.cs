@@ -1,0 +1,148 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+using Weir.Protocol.Time;
+
+namespace Weir.Node.Sources.Files.Identity;
+
+/// <summary>What a file is to a tailed path.</summary>
+internal enum FileVerdict : byte
+{
+    /// <summary>Another log, or a rotated file that is too old. It is not read.</summary>
+    Unrelated,
+
+    /// <summary>Name and times do not rule it out. Compare its bytes, and ask again.</summary>
+    NeedsContent,
+
+    /// <summary>The position's own file, under any name. Reading resumes in it.</summary>
+    Same,
+
+    /// <summary>The position's own file, which has lost its end.</summary>
+    CutShort,
+
+    /// <summary>The position's inode with other content.</summary>
+    Rewritten,
+
+    /// <summary>A plain or compressed copy of the position's file. Reading resumes in it.</summary>
+    Copy,
+
+    /// <summary>All of its lines are read from another file or by another target.</summary>
+    Duplicate,
+
+    /// <summary>Written and rotated unnoticed. It is read from its start.</summary>
+    Unseen,
+
+    /// <summary>It may have unread lines of the path, or be another log. It is reported and not read.</summary>
+    Doubtful,
+
+    /// <summary>It probably has unread lines of the path, and cannot be read.</summary>
+    Unreadable,
+}
+
+/// <summary>Decides the identity of a file from its inode, name, times and content. Pure: no I/O, no clock.</summary>
+/// <seealso href="docs/decisions/0012-file-rotation.md"/>
+internal static class IdentityRules
+{
+    /// <summary>Some tools preserve a modification time in whole seconds.</summary>
+    private const long Rounding = UnixNanoseconds.PerSecond;
+
+    // A copy is written in one go: within 2 s, plus 1 s for each MB.
+    private const long CopyDurationMin = 2 * UnixNanoseconds.PerSecond;
+    private const long CopyDurationPerByte = 1000;
+
+    public static FileVerdict Decide(in FileEvidence evidence)
+    {
+        if (evidence.Sought is not { } sought) return DecideUnseen(evidence);
+        if (!IsInodeOf(sought, evidence.File.Facts)) return DecideCopy(evidence, sought);
+        return evidence.Content switch
+        {
+            ContentMatch.NotCompared => FileVerdict.NeedsContent,
+            ContentMatch.Complete => FileVerdict.Same,
+            ContentMatch.Prefix => FileVerdict.CutShort,
+            ContentMatch.Unreadable => FileVerdict.Unreadable,
+            _ => FileVerdict.Rewritten,
+        };
+    }
+
+    private static FileVerdict DecideCopy(in FileEvidence evidence, in FilePlace sought)
+    {
+        var (file, current) = (evidence.File, evidence.Current);
+        var isClockSetBack = current != default && current.Changed < sought.Modified;
+        var isOlder = file.Facts.Modified <= sought.Modified - Rounding && !isClockSetBack;
+        if (isOlder || sought.Head.Length == 0 || file.Facts.Size == 0) return FileVerdict.Unrelated;
+        if (evidence.IsOtherTarget && file.Kinship == Kinship.None) return FileVerdict.Unrelated;
+        return evidence.Content switch
+        {
+            ContentMatch.NotCompared => FileVerdict.NeedsContent,
+            ContentMatch.Different => FileVerdict.Unrelated,
+            ContentMatch.Complete when !IsCopy(evidence, sought) =>
+                evidence.IsOtherTarget ? FileVerdict.Unrelated : FileVerdict.Doubtful,
+            ContentMatch.Complete => evidence.IsOtherTarget ? FileVerdict.Duplicate : FileVerdict.Copy,
+            _ when !IsNamedAsCopy(evidence) => FileVerdict.Unrelated,
+            ContentMatch.Prefix => FileVerdict.Duplicate,
+            // Compressors preserve the modification time, so nothing was written after the last read.
+            _ when file.IsCompressed && IsSameTime(file.Facts.Modified, sought.Modified) => FileVerdict.Duplicate,
+            _ => FileVerdict.Unreadable,
+        };
+    }
+
+    /// <remarks>Equal bytes are not enough, because two logs of one program start with the same banner. A copy is
+    /// created after the last line that was read, and is complete before the original is truncated.</remarks>
+    private static bool IsCopy(in FileEvidence evidence, in FilePlace sought)
+    {
+        var (file, facts) = (evidence.File, evidence.File.Facts);
+        if (IsNamedAsCopy(evidence) || evidence.IsKnownInode) return true;
+        if (facts.Born <= sought.Modified) return false;
+        if (file.Kinship != Kinship.None) return true;
+        if (sought.Head.Length < FilePlace.MarkBytes) return false;
+        return file.IsCompressed
+            || (IsInodeOf(sought, evidence.Current) && facts.Modified <= evidence.Current.Modified
+                && facts.Modified - facts.Born <= CopyDurationMin + (facts.Size * CopyDurationPerByte));
+    }
+
+    private static FileVerdict DecideUnseen(in FileEvidence evidence)
+    {
+        var (file, isCertain) = (evidence.File, IsNamedAsRotated(evidence));
+        if (file.Facts.Size == 0 || evidence.IsOtherTarget || !IsRecent(evidence)) return FileVerdict.Unrelated;
+        if (!isCertain && (file.Kinship != Kinship.Backup || file.Facts.Modified > evidence.Current.Modified))
+            return FileVerdict.Unrelated;
+        return evidence.Content switch
+        {
+            ContentMatch.NotCompared => FileVerdict.NeedsContent,
+            ContentMatch.Different => isCertain ? FileVerdict.Unseen : FileVerdict.Doubtful,
+            ContentMatch.Unreadable when file.Facts.Modified > evidence.History.LastRead => FileVerdict.Unreadable,
+            _ => FileVerdict.Duplicate,
+        };
+    }
+
+    private static bool IsRecent(in FileEvidence evidence)
+    {
+        var (file, history) = (evidence.File.Facts, evidence.History);
+        if (history.Since == 0) return false;
+        if (evidence.File.IsCompressed)
+        {
+            // logrotate preserves the time of the last line. The kubelet does not: its old archives look young.
+            var isOld = file.Modified < file.Born
+                ? file.Modified < history.LastRead && !IsSameTime(file.Modified, history.LastRead)
+                : file.Modified <= history.CompressedAfter;
+            if (isOld) return false;
+        }
+
+        if (history.IsClockSetBack && file.Modified > history.LastRead && file.Modified <= evidence.Current.Changed)
+            return true;
+        return file.Modified >= history.Since
+            && (file.Born == 0 || file.Born >= history.Since || evidence.IsKnownInode);
+    }
+
+    private static bool IsNamedAsRotated(in FileEvidence evidence) => evidence.File.Kinship == Kinship.Rotated
+        || (evidence.IsKnownScheme && evidence.File.Kinship is Kinship.Numbered or Kinship.Backup);
+
+    private static bool IsNamedAsCopy(in FileEvidence evidence) =>
+        evidence.File.Kinship >= Kinship.Backup || IsNamedAsRotated(evidence);
+
+    private static bool IsInodeOf(in FilePlace place, in FileFacts file) =>
+        file.Identity == place.Identity && file.Born == place.Born;
+
+    /// <summary>Whether a modification time was preserved, exactly or in whole seconds.</summary>
+    public static bool IsSameTime(long preserved, long original) =>
+        preserved == original || preserved == original - (original % Rounding);
+}

@@ -1,0 +1,18 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Sources.Files.Identity;
+
+/// <summary>A file in the folder of a target: possibly a rotated file, or the target itself.</summary>
+/// <param name="IsCompressed">Its name ends with a compressor's extension, and the target's name does not.</param>
+internal readonly record struct Sibling(
+    string Path, FileFacts Facts, Kinship Kinship = Kinship.None, bool IsCompressed = false)
+{
+    /// <summary>Null if it is not compressed, or if its format is not supported.</summary>
+    public CompressionFormat? Format => !IsCompressed ? null : System.IO.Path.GetExtension(Path.AsSpan()) switch
+    {
+        ".gz" => CompressionFormat.Gzip,
+        ".bz2" => CompressionFormat.Bzip2,
+        _ => null,
+    };
+}

@@ -1,0 +1,36 @@
+using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
+
+namespace Weir.Node.Sources.Files.Reading;
+
+/// <summary>The port through which tails list, open and read files. Tests add delays and errors here.</summary>
+internal class LogFileSystem
+{
+    /// <summary>Descriptors that log files leave to sockets, the spool and folder listings.</summary>
+    private const int ReservedMax = 128;
+
+    public static LogFileSystem Default { get; } = new();
+
+    protected virtual int DescriptorsMax => OpenFilesLimit.Read();
+
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission is denied.</exception>
+    public virtual string[] List(string folder) => Directory.GetFileSystemEntries(folder);
+
+    /// <param name="isRotation">The path is being read already, so it may use half of the reserve.</param>
+    /// <returns>Null with the error number.</returns>
+    public virtual SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
+    {
+        if (NativeFile.TryOpen(path, out error) is not { } handle) return null;
+        var limit = DescriptorsMax;
+        var reserved = Math.Min(ReservedMax, limit / 4) / (isRotation ? 2 : 1);
+        // The kernel returns the lowest free descriptor, so all below it are in use.
+        if (handle.DangerousGetHandle() < limit - reserved) return handle;
+        handle.Dispose();
+        error = LibC.ErrorFilesOpenByProcess;
+        return null;
+    }
+
+    public virtual IFileContent CreateContent(SafeFileHandle handle, CompressionFormat? format) =>
+        format is null ? new PlainContent(handle) : new CompressedContent(handle, format.Value);
+}

@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using Microsoft.Win32.SafeHandles;
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Tests.Sources.Files;
+
+/// <summary>The real file system, with delays and errors.</summary>
+internal sealed class FaultyFileSystem : LogFileSystem
+{
+    /// <summary>Error numbers by the path of a file or folder.</summary>
+    public ConcurrentDictionary<string, int> Errors { get; } = [];
+
+    /// <summary>Called around each listing and open, and before each read.</summary>
+    public Action Delay { get; set; } = () => { };
+
+    public int? Limit { get; set; }
+
+    protected override int DescriptorsMax => Limit ?? base.DescriptorsMax;
+
+    public override string[] List(string folder)
+    {
+        if (Errors.TryGetValue(folder, out var error)) throw new IOException("injected", error);
+        Delay();
+        var names = base.List(folder);
+        Delay();
+        return names;
+    }
+
+    public override SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
+    {
+        if (Errors.TryGetValue(path, out error)) return null;
+        Delay();
+        var handle = base.TryOpen(path, isRotation, out error);
+        Delay();
+        return handle;
+    }
+
+    public override IFileContent CreateContent(SafeFileHandle handle, CompressionFormat? format) =>
+        new WatchedContent(base.CreateContent(handle, format), () => Delay());
+}
+
+internal sealed class WatchedContent(IFileContent content, Action beforeRead) : IFileContent
+{
+    public bool IsComplete => content.IsComplete;
+
+    public string? Damage => content.Damage;
+
+    public bool IsResting => content.IsResting;
+
+    public bool IsSeekable => content.IsSeekable;
+
+    public int Read(Span<byte> destination, long offset)
+    {
+        beforeRead();
+        return content.Read(destination, offset);
+    }
+
+    public long Length(long fileSize) => content.Length(fileSize);
+
+    public long NextData(long offset) => content.NextData(offset);
+
+    public void Rest() => content.Rest();
+
+    public void FileChanged() => content.FileChanged();
+
+    public void Dispose() => content.Dispose();
+}

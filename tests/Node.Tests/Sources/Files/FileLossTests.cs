@@ -1,0 +1,127 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Tests.Sources.Files;
+
+/// <summary>A loss is reported; a routine removal is not.</summary>
+public sealed class FileLossTests
+{
+    [Fact]
+    public async Task A_file_that_was_removed_while_down_is_in_the_ledger_once()
+    {
+        await using var files = new FileSourceFixture();
+        await files.ReadAndKillAsync("read\n");
+
+        files.Write("next", "");
+        File.Move(files.PathOf("next"), files.PathOf("a.log"), overwrite: true);
+        await files.ReadAndKillAsync("");
+        await files.ReadAndKillAsync("new\n");
+
+        var notes = new List<LedgerNote>();
+        files.Host.Events.Ledger.TakeTo(notes);
+        Assert.Equal(1, Assert.Single(notes, note => note.Outcome == "missed: file_removed").Lines);
+    }
+
+    [Fact]
+    public async Task The_archive_of_its_predecessor_does_not_hide_the_loss_of_an_unread_file()
+    {
+        await using var files = new FileSourceFixture();
+        files.Write("a.log.1", "history\n");
+        files.Rewrite("a.log", "");
+        files.Compress("a.log.1", keepsTime: true);
+        await files.ReadAndKillAsync("");
+
+        files.Write("a.log", "unread\n");
+        files.Write("next", "");
+        File.Move(files.PathOf("next"), files.PathOf("a.log"), overwrite: true);
+        await files.ReadAndKillAsync("new\n");
+
+        Assert.Equal(1, files.CountLost());
+    }
+
+    [Fact]
+    public async Task A_rotated_file_that_was_read_to_its_end_may_be_removed()
+    {
+        await using var files = new FileSourceFixture();
+        await files.ReadAndKillAsync("1\n");
+        files.Move("a.log", "a.log.1");
+        await files.ReadAndKillAsync("two\n");
+
+        File.Delete(files.PathOf("a.log.1"));
+        files.Write("a.log", "three\n");
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilLineAsync("three");
+
+        Assert.Equal(0, files.CountLost());
+    }
+
+    [Fact]
+    public async Task A_truncation_while_down_without_a_copy_is_a_doubt()
+    {
+        await using var files = new FileSourceFixture();
+        await files.ReadAndKillAsync("read\n");
+
+        files.Rewrite("a.log", "new\n");
+        await files.StartAsync("a.log");
+
+        await files.UntilHealthAsync(HealthState.Degraded, "no copy was found");
+        Assert.Equal(0, files.CountLost());
+    }
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("unread\n", 1)]
+    public async Task A_truncation_under_backpressure_is_a_loss_if_lines_were_unread(string unread, int lost)
+    {
+        await using var files = await BlockAsync();
+        files.Write("a.log", unread);
+        await files.UntilShownAsync("the backlog", state => state.Size == 5 + unread.Length);
+
+        files.Rewrite("a.log", "a new and longer run\n");
+        files.Receiver.Reopen();
+        await files.Receiver.UntilCountAsync(2);
+
+        Assert.Equal(lost, files.CountLost());
+    }
+
+    [Fact]
+    public async Task All_copies_made_during_hours_of_backpressure_are_read()
+    {
+        await using var files = await BlockAsync();
+
+        files.Rewrite("a.log.2", "read\n1\n");
+        files.Rewrite("a.log.1", "2\n");
+        files.Rewrite("a.log", "3\n");
+        File.SetLastWriteTimeUtc(files.PathOf("a.log"), TimeProvider.System.GetUtcNow().UtcDateTime.AddHours(2));
+        files.Receiver.Reopen();
+        await files.Receiver.UntilLineAsync("3");
+
+        Assert.Equal(["read", "1", "2", "3"], files.Receiver.Texts);
+    }
+
+    [Fact]
+    public async Task A_deleted_pod_is_no_problem_while_discovery_catches_up()
+    {
+        await using var files = new FileSourceFixture();
+        files.Timings = files.Timings with { MissingPatience = TimeSpan.FromHours(1) };
+        Directory.CreateDirectory(files.PathOf("pod"));
+        files.Write("pod/0.log", "one\nlast");
+        await files.StartAsync("pod/0.log");
+        await files.Receiver.UntilCountAsync(1);
+
+        Directory.Delete(files.PathOf("pod"), recursive: true);
+        await files.Receiver.UntilLineAsync("last"); // sent once the removal is noticed
+
+        Assert.Null(Assert.Single(files.States).Problem);
+    }
+
+    private static async Task<FileSourceFixture> BlockAsync()
+    {
+        var files = new FileSourceFixture(inotify: false);
+        files.Receiver.Close();
+        files.Write("a.log", "read\n");
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilAsync(() => files.Receiver.WaitingCount == 1, "a send that waits");
+        return files;
+    }
+}
