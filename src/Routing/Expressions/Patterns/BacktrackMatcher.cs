@@ -15,7 +15,9 @@ internal sealed class BacktrackMatcher(PatternProgram program)
 
     private readonly Instruction[] _instructions = program.Instructions;
     private readonly (int[] ByInstruction, int Count) _rows = AssignRows(program);
-    private readonly AsciiRun?[] _loops = new AsciiRun?[program.Instructions.Length];
+    private readonly AsciiRun?[] _loops =
+        [.. Enumerable.Range(0, program.Instructions.Length).Select(index => FindLoop(program, index))];
+
     private ulong[] _visited = new ulong[16];
 
     // Old is the former bound to restore, or else the number of places before At that are tried after it.
@@ -79,11 +81,9 @@ internal sealed class BacktrackMatcher(PatternProgram program)
                     at += length;
                     break;
                 case PatternOperation.Split:
-                    ref readonly var body = ref _instructions[instruction.Next];
-                    var run = body.Next == index && body.Operation == PatternOperation.Consume
-                        ? VisitRun(_loops[index] ??= CreateRun(body.Other), text[at..end], bit + 1) : 0;
+                    var run = _loops[index] is { } loop ? VisitRun(loop, text[at..end], bit + 1) : 0;
                     at += run;
-                    Push(instruction.Other, at, run);
+                    Push(instruction.Other, at, run > 0 && IsBody(program, instruction.Next, index) ? run : 0);
                     break;
                 case PatternOperation.Save:
                     if (instruction.Other < bounds.Length)
@@ -107,7 +107,7 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         }
     }
 
-    /// <summary>Takes the turns of a greedy loop over one set at once, up to a place that it has visited.</summary>
+    /// <summary>Takes the turns of a loop over one set at once, up to a place that it has visited.</summary>
     /// <param name="firstBit">Of the loop, at the place after the first character.</param>
     /// <returns>The bytes consumed.</returns>
     private int VisitRun(AsciiRun loop, ReadOnlySpan<byte> text, int firstBit)
@@ -127,7 +127,24 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         return run;
     }
 
-    private AsciiRun CreateRun(int set) => new(rune => program.Alphabet.ContainsAscii(set, rune));
+    /// <returns>The characters that a loop over one set takes without trying its exit: all for a greedy loop, and for a
+    /// lazy one those that the exit rejects. Null for other instructions.</returns>
+    private static AsciiRun? FindLoop(PatternProgram program, int index)
+    {
+        var (operation, first, second) = program.Instructions[index];
+        if (operation != PatternOperation.Split) return null;
+        if (IsBody(program, first, index)) return new(rune => Takes(first, rune));
+        if (!IsBody(program, second, index)) return null;
+        while (program.Instructions[first].Operation == PatternOperation.Save) first = program.Instructions[first].Next;
+        return program.Instructions[first].Operation == PatternOperation.Consume
+            ? new(rune => Takes(second, rune) && !Takes(first, rune)) : null;
+
+        bool Takes(int consumer, int rune) =>
+            program.Alphabet.ContainsAscii(program.Instructions[consumer].Other, rune);
+    }
+
+    private static bool IsBody(PatternProgram program, int index, int loop) =>
+        program.Instructions[index] is { Operation: PatternOperation.Consume } body && body.Next == loop;
 
     /// <summary>Gives forks and joins a row of the visited table, and other instructions -1: with one way in, they are
     /// reached no more often than their predecessor.</summary>
