@@ -59,9 +59,9 @@ public sealed class MetricFamily
 
         public int GetHashCode(string[] obj)
         {
-            var hash = new HashCode();
-            foreach (var value in obj) hash.Add(value);
-            return hash.ToHashCode();
+            var hash = 0;
+            foreach (var value in obj) hash = hash * 31 + StringComparer.Ordinal.GetHashCode(value);
+            return hash;
         }
     }
 }
