@@ -104,6 +104,7 @@ internal sealed class NodeProcess(
         if (problems.Count > 0) return ReadConfiguration.Refuse(problems);
         StorageFolder.CloseWhatIsMade();
         StorageFolder.Prepare(settings.StoragePath, log);
+        if (early is null) SystemLogChoice.Record(settings.StoragePath, settings.SpoolPath, SystemLogChoice.IsReadable);
         await before.FollowAsync();
         var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop.Token);
         if (member is { IsWriter: true }) WriterBuild.HandOver(); // a native build does not come back from here
@@ -202,7 +203,8 @@ internal sealed class NodeProcess(
         ? reader.ReadPath(path)
         : reader.Read([new SourceFile(BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
             Environment.GetEnvironmentVariable, Path.Exists,
-            settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken))]);
+            settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken,
+            SystemLogChoice.Read(settings.StoragePath)))]);
 
     private ClusterTransport OpenBroker(
         ClusterBlockOptions options, NodeIdentity identity, SqliteSpool spool, NodeEvents events) =>
