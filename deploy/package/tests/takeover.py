@@ -154,6 +154,14 @@ def give_back_a_backlog():
     service.finish("a crash with a backlog, an emptied /tmp, then giveback")
 
 
+def survive_a_failed_start():
+    with Service("failing", START + "\nRestart=on-failure") as service:
+        write("/var/lib/promtail/weir-failing.yaml", "a file in place of the storage folder")
+        check("a Weir that does not start is rolled back", "its own program again" in service.refuses("takeover"))
+        service.flows()
+    service.finish("a failed takeover")
+
+
 def give_back_the_journal():
     service = Service("cursor", START + "\nSupplementaryGroups=systemd-journal",
                       jobs="  - {job_name: systemd-journal, journal: {labels: {job: journal}}}\n")
@@ -184,6 +192,7 @@ share_a_folder()
 use_temporary_positions("hidden", "PrivateTmp=yes", "/tmp/positions.yaml")
 use_temporary_positions("runtime", "RuntimeDirectory=promtail", "/run/promtail/positions.yaml")
 give_back_a_backlog()
+survive_a_failed_start()
 give_back_the_journal()
 run("systemctl", "stop", "store")
 end()

@@ -21,13 +21,26 @@ internal static class Systemctl
     public static Task<(bool IsDone, string Text)> StartTransientAsync(params string[] arguments) =>
         ExecuteAsync("systemd-run", arguments);
 
-    private static async Task<(bool IsDone, string Text)> ExecuteAsync(string program, string[] arguments)
+    /// <summary>A child gets the environment that this process started with. Takeover adopts the environment of a
+    /// service, whose <c>LD_PRELOAD</c> must not reach a program that runs as root.</summary>
+    internal static ProcessStartInfo CreateStart(string program, string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments)
+        // For a bare name .NET looks in the working directory first, and takeover adopts that too.
+        var path = $"{Environment.GetEnvironmentVariable("PATH")}:/bin".Split(':').Where(Path.IsPathRooted)
+            .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) ?? $"/usr/bin/{program}";
+        var start = new ProcessStartInfo(path, arguments)
         {
             RedirectStandardOutput = true, RedirectStandardError = true,
         };
-        using var process = Process.Start(start)!;
+        start.Environment.Clear();
+        foreach (var variable in File.ReadAllText("/proc/self/environ").Split('\0'))
+            if (variable.Split('=', 2) is [{ Length: > 0 } name, var value]) start.Environment[name] = value;
+        return start;
+    }
+
+    private static async Task<(bool IsDone, string Text)> ExecuteAsync(string program, string[] arguments)
+    {
+        using var process = Process.Start(CreateStart(program, arguments))!;
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         return (process.ExitCode == 0, (process.ExitCode == 0 ? await output : await errors).Trim());

@@ -1,5 +1,6 @@
 using Weir.Node.Configuration;
 using Weir.Node.Migration.Takeover;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Tests.Migration.Takeover;
 
@@ -61,6 +62,20 @@ public sealed class StartCommandTests
         var read = ReadConfiguration.Of([], []) with { ListenAddress = configured };
 
         Assert.Equal(expected, TakeoverCommand.FindListener(settings, read)?.ToString());
+    }
+
+    [Fact]
+    public void Systemctl_does_not_inherit_the_environment_of_the_service()
+    {
+        const string Name = "ADOPTED_FROM_SERVICE";
+        new RunningCommand(["promtail"], new Dictionary<string, string> { [Name] = "1" }, Folder: "").Adopt();
+
+        var start = Systemctl.CreateStart("systemctl", []);
+
+        Assert.Equal("1", Environment.GetEnvironmentVariable(Name));
+        Assert.DoesNotContain(Name, start.Environment.Keys);
+        Assert.Contains("PATH", start.Environment.Keys);
+        Assert.True(Path.IsPathRooted(start.FileName));
     }
 
     private static string Show(string command, string flags = "") =>
