@@ -32,7 +32,7 @@ internal sealed class FaroRoutes(
     private static readonly Answer TooOften = new(StatusCodes.Status429TooManyRequests,
         "too many requests: send less often, or raise rate in rate_limiting of faro.receiver", "rate");
 
-    private readonly PushBudget _budget = new(PushSource<ApiSourceOptions>.BytesMax);
+    private readonly PushBudget _budget = new(host);
 
     public void Map(IEndpointRouteBuilder routes)
     {

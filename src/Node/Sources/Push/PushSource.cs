@@ -20,9 +20,6 @@ internal abstract class PushSource<TOptions>(
     IComponentHost host, ISourcePositions positions, ApiMetrics metrics, string what) : Component<TOptions>(host)
     where TOptions : class, IPushListenerOptions
 {
-    /// <summary>Bytes of all requests to a <c>faro.receiver</c> together.</summary>
-    public const long BytesMax = 64 * 1024 * 1024;
-
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly RunningArguments<TOptions> _arguments = new();
