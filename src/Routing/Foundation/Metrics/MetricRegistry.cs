@@ -83,32 +83,34 @@ public sealed class MetricRegistry
         lock (_streams) _streams.Remove(metric);
     }
 
-    public string Render() => string.Concat(RenderParts().Select(Encoding.UTF8.GetString));
+    public string Render() => string.Concat(RenderParts(part => part));
 
     /// <summary>The page in UTF-8, in small parts. With thousands of files it has megabytes, and a single string would
     /// take five times that.</summary>
-    internal List<byte[]> RenderParts()
+    internal List<byte[]> RenderParts() => RenderParts<byte[]>(Encoding.UTF8.GetBytes);
+
+    private List<T> RenderParts<T>(Func<string, T> encode)
     {
-        var (text, parts) = (new StringBuilder(PartCharacters), new List<byte[]>());
+        var (text, parts) = (new StringBuilder(PartCharacters), new List<T>());
         // One at a time: those that are read remember what they have shown.
         lock (_rendering)
         {
             foreach (var refresh in _collectors.Values) refresh();
             foreach (var family in _families.Values.OrderBy(family => family.Name, StringComparer.Ordinal))
-                Render(family, family.Name, text, parts);
+                Render(family, family.Name, text, EndPart);
             foreach (var (alias, name) in _aliases.OrderBy(pair => pair.Key, StringComparer.Ordinal))
-                if (_families.TryGetValue(name, out var family)) Render(family, alias, text, parts);
+                if (_families.TryGetValue(name, out var family)) Render(family, alias, text, EndPart);
             RenderStreams(text);
         }
 
-        EndPart(text, parts);
+        EndPart();
         return parts;
-    }
 
-    private static void EndPart(StringBuilder text, List<byte[]> parts)
-    {
-        parts.Add(Encoding.UTF8.GetBytes(text.ToString()));
-        text.Clear();
+        void EndPart()
+        {
+            parts.Add(encode(text.ToString()));
+            text.Clear();
+        }
     }
 
     private void RenderStreams(StringBuilder text)
@@ -131,7 +133,7 @@ public sealed class MetricRegistry
         _families.GetOrAdd(name, _ => new MetricFamily(name, help, kind, bounds, labelNames));
 
     /// <param name="name">The family's, or an alias.</param>
-    private static void Render(MetricFamily family, string name, StringBuilder text, List<byte[]> parts)
+    private static void Render(MetricFamily family, string name, StringBuilder text, Action endPart)
     {
         var scratch = new StringBuilder();
         MetricText.Head(text, name, family.Help, family.Kind);
@@ -140,7 +142,7 @@ public sealed class MetricRegistry
             var labels = LabelsOf(family, metric, scratch);
             if (family.Kind == MetricKind.Histogram) RenderHistogram(family, name, metric, labels, text);
             else MetricText.Sample(text, name, "", labels, null, metric.Value);
-            if (text.Length >= PartCharacters) EndPart(text, parts);
+            if (text.Length >= PartCharacters) endPart();
         }
     }
 
