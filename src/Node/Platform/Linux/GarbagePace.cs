@@ -10,6 +10,14 @@ internal class GarbagePace(TimeProvider time)
     /// <summary>Between two collections lie so many times the length of one, at the least.</summary>
     private const int GapFactor = 100;
 
+    /// <summary>Above this part of a container's heap limit, the heap is compacted. Left alone, the runtime fills the
+    /// limit and can fail an allocation although half of the heap is garbage.</summary>
+    private const double LoadMax = 0.7;
+
+    /// <summary>Compactions take at most a fifth of the time.</summary>
+    private const int CompactionGapFactor = 5;
+
+    private (long Allocated, long At, TimeSpan Took) _compacted;
     private (int Count, long Allocated, long At) _seen;
 
     protected virtual int Count => GC.CollectionCount(0);
@@ -18,9 +26,27 @@ internal class GarbagePace(TimeProvider time)
 
     protected virtual TimeSpan LastPause => GC.GetGCMemoryInfo(GCKind.Ephemeral).PauseDurations[0];
 
+    protected virtual double Load
+    {
+        get
+        {
+            var heap = GC.GetGCMemoryInfo(); // as of the last collection
+            var bytes = Math.Max(heap.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
+            return (double)bytes / heap.TotalAvailableMemoryBytes;
+        }
+    }
+
     /// <summary>Call it now and then while there is work, from one thread at a time.</summary>
     public void Look()
     {
+        if (Allocated - _compacted.Allocated >= BytesMax && Load > LoadMax
+            && time.GetElapsedTime(_compacted.At) >= _compacted.Took * CompactionGapFactor)
+        {
+            var at = time.GetTimestamp();
+            Compact();
+            _compacted = (Allocated, at, time.GetElapsedTime(at));
+        }
+
         if (Count == _seen.Count)
         {
             if (Allocated - _seen.Allocated < BytesMax || time.GetElapsedTime(_seen.At) < LastPause * GapFactor) return;
@@ -31,4 +57,7 @@ internal class GarbagePace(TimeProvider time)
     }
 
     protected virtual void Collect() => GC.Collect(0);
+
+    protected virtual void Compact() =>
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 }

@@ -31,8 +31,35 @@ public sealed class GarbagePaceTests
         Assert.Equal(seconds, string.Join(' ', collected));
     }
 
-    private sealed class ScriptedHeap(TimeProvider time, TimeSpan pause) : GarbagePace(time)
+    [Theory]
+    [InlineData(0.6, 8, 0, 0)]
+    [InlineData(0.8, 0, 0, 0)]
+    [InlineData(0.8, 8, 0, 16)]
+    [InlineData(0.8, 8, 1, 4)]
+    public void A_nearly_full_heap_is_compacted_within_a_fifth_of_the_time(
+        double load, int mebibytesASecond, int pauseSeconds, int compactions)
     {
+        var time = new ManualTime();
+        var heap = new ScriptedHeap(time, TimeSpan.FromSeconds(pauseSeconds)) { UsedPart = load };
+
+        for (var second = 0; second < 16; second++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            heap.Bytes += mebibytesASecond << 20;
+            heap.Look();
+        }
+
+        Assert.Equal(compactions, heap.Compactions);
+    }
+
+    private sealed class ScriptedHeap(ManualTime time, TimeSpan pause) : GarbagePace(time)
+    {
+        private readonly ManualTime _time = time;
+
+        public double UsedPart { get; init; }
+
+        public int Compactions { get; private set; }
+
         public int Collections { get; set; } = 1;
 
         public long Bytes { get; set; }
@@ -42,6 +69,14 @@ public sealed class GarbagePaceTests
         protected override long Allocated => Bytes;
 
         protected override TimeSpan LastPause => pause;
+
+        protected override double Load => UsedPart;
+
+        protected override void Compact()
+        {
+            Compactions++;
+            _time.Advance(pause);
+        }
 
         protected override void Collect() => Collections++;
     }
