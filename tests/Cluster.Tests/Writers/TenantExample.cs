@@ -7,7 +7,7 @@ using Weir.Support;
 namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>Runs the files of <c>deploy/compose/tenants</c> as processes on loopback, with other paths and ports.
-/// <c>WEIR_LOKI</c> names a Loki binary; without it, <see cref="LokiSink"/> stands in.</summary>
+/// <c>WEIR_LOKI</c> names a Loki binary; without it, Weir's embedded store stands in.</summary>
 internal sealed class TenantExample : IAsyncDisposable
 {
     private static readonly string Source = Path.Combine(Repository.Root, "deploy/compose/tenants");
@@ -114,9 +114,10 @@ internal sealed class TenantExample : IAsyncDisposable
     {
         if (Environment.GetEnvironmentVariable("WEIR_LOKI") is not { Length: > 0 } binary)
         {
-            var sink = await LokiSink.StartAsync();
-            _started.Add(sink);
-            return sink.PushUrl.Authority;
+            await File.WriteAllTextAsync($"{Folder}/{region}.alloy", "");
+            var store = WeirProcess.Start($"{Folder}/{region}.alloy", $"{Folder}/{region}", "--store.enabled", "true");
+            _started.Add(store);
+            return (await store.AddressAsync()).Authority;
         }
 
         var port = LoopbackPort.Pick();

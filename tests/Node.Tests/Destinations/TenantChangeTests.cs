@@ -109,6 +109,36 @@ public sealed class TenantChangeTests
     }
 
     [Fact]
+    public async Task A_push_of_unknown_outcome_is_looked_up_after_its_tenant_was_held()
+    {
+        var (release, requests) = (new TaskCompletionSource(), 0);
+        await using var rig = await TenantRig.StartAsync(context =>
+        {
+            context.Response.StatusCode = Interlocked.Increment(ref requests) == 1 ? 503 : 204;
+            return release.Task;
+        });
+        await LoadAsync("a");
+        rig.Write("a");
+        await rig.Graph.UntilAsync("the push", () => !rig.Server.Seen.IsEmpty);
+        await LoadAsync("b");
+        release.SetResult();
+        await rig.AwaitErrorAsync("a", "no tenant entry");
+
+        await LoadAsync("a");
+        await rig.AwaitSentAsync(1);
+
+        Assert.Equal(["POST", "GET", "POST"], rig.Server.Seen.Select(seen => seen.Method));
+
+        Task LoadAsync(string id) => rig.LoadAsync($$"""
+            tenant_label = "team"
+            endpoint {
+              url = "ADDRESS"
+              tenant { id = "{{id}}" }
+            }
+            """);
+    }
+
+    [Fact]
     public async Task A_limit_throttles_only_its_tenant()
     {
         await using var rig = await TenantRig.StartAsync();
@@ -154,7 +184,7 @@ public sealed class TenantChangeTests
         rig.Write("b", "c");
         await rig.AwaitSentAsync(2);
         await rig.Graph.UntilAsync("the overflow", () => rig.Lanes.Any(
-            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.LastError + lane.LastRefusal != ""));
+            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.LastRefusal.Contains("than max_tenants")));
 
         Assert.Equal(["POST a url:user", "POST c url:user"], rig.Requests);
     }

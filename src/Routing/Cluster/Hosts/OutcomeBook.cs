@@ -50,7 +50,8 @@ internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
                 ? (DropReason.LineTooLong, $"a writer takes fragments of at most {OfferLimits.BytesMax} bytes")
             : lane.Key.Tenant.Length > OfferLimits.NameLengthMax
                 ? (DropReason.TenantTooLong, $"the tenant's name has more than {OfferLimits.NameLengthMax} characters")
-            : !TenantChoice.IsSendable(lane.Key.Tenant) ? (DropReason.TenantRefused, TenantIds.NotSendable)
+            : !TenantChoice.IsSendable(lane.Key.Tenant)
+                ? (DropReason.TenantRefused, TenantIds.DescribeRejection(lane.Key.Tenant))
             : ("", "");
         if (reason.Length == 0) return false;
         context.LaneEvents.EntriesDropped(

@@ -120,6 +120,8 @@ internal sealed class LaneProblems : IProblemKind
     private static string RemedyOfRefusal(LaneView lane)
     {
         var text = lane.LastError;
+        if (text.Contains(TenantIds.TooMany, StringComparison.Ordinal))
+            return "check stage.tenant and tenant_label, or raise max_tenants; `weir deadletters` shows the entries";
         if (text.Contains(TenantIds.NotSendable, StringComparison.Ordinal) || AnswerText.IsInvalidTenant(text))
             return "change the tenant id where it is set, such as in stage.tenant: use ASCII letters, digits, - and _";
         if (text.Contains("series limit", StringComparison.Ordinal))

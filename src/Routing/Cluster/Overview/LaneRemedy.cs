@@ -38,8 +38,8 @@ internal static class LaneRemedy
                 "correct the endpoint's tenant id, then `weir reload`",
             400 when AnswerText.IsWrongPath(text) => "correct the path in the endpoint's url, then `weir reload`",
             401 or 403 when lane.Tenant.Length > 0 =>
-                "check user, password or token of the endpoint, and whether they may write for this tenant; then "
-                + "`weir reload`",
+                "check user, password or token of the endpoint or its tenant entry (`weir tenants` shows which), and "
+                + "whether they may write for this tenant; then `weir reload`",
             401 or 403 => "check user, password or token of the endpoint, then `weir reload`",
             404 when text.Contains("--store.enabled", StringComparison.Ordinal) =>
                 "start the node at this address with --store.enabled, or give the endpoint the url of a Loki",

@@ -78,7 +78,8 @@ internal sealed class PushSender
     /// <summary>When a part of the push is found stored, only the rest is sent again.</summary>
     public async ValueTask<Settlement> SettleAsync(PushBody push, Patience patience, CancellationToken cancel)
     {
-        if (!TenantChoice.IsSendable(_lane.Tenant)) return new Settlement(TenantIds.Invalid, 0, TenantIds.NotSendable);
+        if (!TenantChoice.IsSendable(_lane.Tenant))
+            return new Settlement(TenantIds.Invalid, 0, TenantIds.DescribeRejection(_lane.Tenant));
         var attempts = new Attempts(push, patience, _time);
         if (push.IsInDoubt && CanLookUp) await Task.Delay(_reconciliation.SettleTime, _time, cancel);
         while (true)
@@ -148,6 +149,13 @@ internal sealed class PushSender
     /// <summary>Sends a push. One that may have been stored already is looked up first.</summary>
     private async ValueTask<PushAnswer> AttemptAsync(Attempts attempts, CancellationToken cancel)
     {
+        if (attempts.Push.IsInDoubt && _endpoint.GetRule(_tenant) != TenantRule.Send)
+        {
+            // The lookup needs the tenant's entry, so a held push waits at the gate first.
+            await EnterAsync(0, cancel);
+            _gate.Leave(0);
+        }
+
         if (attempts.Push.IsInDoubt && CanLookUp)
         {
             // After three failures each further attempt asks once.
