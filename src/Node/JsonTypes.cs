@@ -63,6 +63,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
 [JsonSerializable(typeof(TenantLimited))]
+[JsonSerializable(typeof(List<ListedToken>))]
+[JsonSerializable(typeof(TokenRevoked))]
 [JsonSerializable(typeof(IReadOnlyList<DestinationView>))]
 [JsonSerializable(typeof(IReadOnlyList<MemberView>))]
 [JsonSerializable(typeof(IReadOnlyList<ShardView>))]

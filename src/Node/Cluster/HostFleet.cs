@@ -80,6 +80,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             "this node is a host: ask a writer, or give the token of `weir cluster token --operator` in "
             + AdminToken.Variable);
         routes.Map("/api/v1/hosts/{**rest}", refuse);
+        routes.Map("/api/v1/tokens/{**rest}", refuse);
         routes.Map("/api/v1/tenants/{name}/limit", refuse);
     }
 

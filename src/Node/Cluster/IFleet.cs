@@ -10,6 +10,9 @@ internal interface IFleet : IAsyncDisposable
     /// <summary>Where its fragments go; null: its own writers push them.</summary>
     FragmentRoute? Route { get; }
 
+    /// <summary>Why it does not serve yet, although it has started; "" when it does.</summary>
+    string Unready => "";
+
     /// <summary>Makes what works with the delivery path. Nothing runs yet.</summary>
     /// <exception cref="IOException">It cannot be made.</exception>
     ClusterLinks Attach(NodeDelivery delivery);

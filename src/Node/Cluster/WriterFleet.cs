@@ -37,6 +37,11 @@ internal sealed class WriterFleet : IFleet
     private readonly JournalHealth _journal;
     private readonly ShardedSlots _slots;
     private readonly WriterCluster _cluster;
+    private readonly KnownWriters _known;
+    private readonly DecisionSync _sync;
+    private readonly TokenRegistry _tokens;
+    private readonly WriterDoor _door;
+    private readonly TokenAccess _access;
     private readonly TenantGates _gates;
     private readonly OpenLinks _open = new();
     private readonly CancellationTokenSource _leave = new();
@@ -64,11 +69,21 @@ internal sealed class WriterFleet : IFleet
         _cluster = new WriterCluster(
             new ClusterSettings(member.Id, _address, database, _certificate, _authority.PublicKey, Refusals),
             _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
+        _known = new KnownWriters(
+            new KnownWriter { Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true },
+            _decisions);
+        _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _journal, events.Log, time);
+        _tokens = new TokenRegistry(_decisions, _known, time);
+        _door = new WriterDoor(_authority, _decisions, _sync.Ready, Refusals, time);
+        _access = new TokenAccess(_authority, _tokens, _door, _sync.Ready, Refusals, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }
 
     public FragmentRoute Route => _side.Route;
+
+    public string Unready =>
+        _sync.Ready.IsCompleted ? "" : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
 
     private RefusalEvents Refusals => _side.Route.Refusals;
 
@@ -79,20 +94,20 @@ internal sealed class WriterFleet : IFleet
         {
             IsRevoked = _decisions.IsRevoked,
         };
-        var known = new KnownWriters(
-            new KnownWriter { Id = _member.Id, Name = _name, Address = _address.Advertised }, _decisions);
-        var directories = new Directories(intake, known, _authority.Hide);
+        var proxy = new OperatorProxy(_side.Calls, _side.Route.Addresses);
+        var directories = new Directories(intake, _known, _authority.Hide);
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
         WriterGauges.Register(_events.Metrics, intake, router, _cluster);
         return new ClusterLinks(router, Shards: intake)
         {
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
-            Routes = [new DecisionRoutes(_decisions, known, _cluster.FlushAsync)], Troubles = FindTroubles,
+            Routes = [new DecisionRoutes(_decisions, _known, _cluster.FlushAsync), new TokenRoutes(_tokens, _sync)],
+            Troubles = FindTroubles,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
-            Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
+            Front = (context, next) => proxy.HandleAsync(context, local => _access.CheckLocalAsync(local, next)),
         };
     }
 
@@ -104,17 +119,17 @@ internal sealed class WriterFleet : IFleet
             _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _time);
         FollowCluster(peers, node.Participation.Presence);
         FollowDecisions();
-        var door = new WriterDoor(_authority, _decisions, Refusals, _time);
-        // Offers wait for the journal: it knows who is revoked, and which lanes are paused.
         _server = new WriterServer(
-            _address.Listen, _certificate, door, new OfferService(door, intake, _journal.Tried),
-            new LinkService(door, router, _open, _cluster, _decisions, Refusals, _time),
-            new EnrolmentService(_authority, _decisions, directories, Refusals, _events.Log, _time), node.Routes);
+            _address.Listen, _certificate, _door, new OfferService(_door, intake, _sync.Ready),
+            new LinkService(_door, router, _open, _cluster, _decisions, Refusals, _time),
+            new EnrolmentService(_authority, _decisions, _tokens, directories, Refusals, _events.Log, _time),
+            new PeerService(_member.Id, _door, _decisions, _tokens, _sync), _access, node.Routes);
         await _server.StartAsync(stop);
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
         loops.Start("directory", cancel => _side.FollowAsync(delivery, _time, cancel));
         _ = _journal.Tried.ContinueWith(_ => directories.Start(), TaskScheduler.Default);
+        loops.Start("decisions", _sync.LoadAsync);
         loops.Start("other writers", peers.RunAsync);
         _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(
             _cluster.RunAsync, RestartPolicy.Forever, _leave.Token);
@@ -191,12 +206,20 @@ internal sealed class WriterFleet : IFleet
             if (decision.Tenant is { } tenant)
                 _gates.Decide(tenant.Name, tenant.RateBytes > 0 ? new(tenant.RateBytes, tenant.BurstBytes, 0) : null);
             if (decision.Revoked is { } host) _open.End(host.Id);
+            if (decision.Token is not { IsRevoked: true } token) return;
+            _access.EndRequests(token);
+            if (TokenRegistry.IsUnnamed(token) && !_member.Stored.RevokedUnnamed.Contains(token.Id))
+                _side.Store(stored => stored.RevokedUnnamed.Add(token.Id));
         };
     }
 
     private IEnumerable<ComponentState> FindTroubles()
     {
         if (_cluster.Trouble is var (text, since)) yield return ClusterHealth.StateOf("cluster.writers", since, text);
+        if (_sync.Trouble is var (waiting, startedAt))
+            yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
+        if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)
+            yield return ClusterHealth.StateOf("cluster.tokens", _time.GetUtcNow(), $"revoked tokens work: {outdated}");
         if (_journal.Trouble is var (failure, failedAt))
             yield return ClusterHealth.StateOf("cluster.database", failedAt, failure);
         if (_attached!.Directories.Disagreement is var (difference, noticedAt))

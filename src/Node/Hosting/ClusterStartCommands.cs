@@ -119,6 +119,8 @@ internal static class ClusterStartCommands
             throw new EnrolmentException("this node is a host of a cluster: `weir cluster leave` comes first");
         member.Change(settings.Fleet.ApplyTo);
         var address = WriterAddress.Of(member.Stored).Advertised;
+        // A writer that joined a cluster whose other writers are gone stops waiting for them.
+        if (member.Stored.FirstStart == FirstStart.Joining) member.Change(it => it.FirstStart = FirstStart.Founding);
         if (member.IsEnrolled) await member.SaveAsync();
         else
         {

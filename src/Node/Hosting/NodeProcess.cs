@@ -191,8 +191,8 @@ internal sealed class NodeProcess(
         BuiltNode node, LiveConfiguration configuration, ConfigurationState state, LogStore? store) =>
     [
         .. node.Factory.CreateRoutes(new AdminContext(
-            log, _metrics, _time, node.Delivery, node.Host, node.Running, configuration.ListAll, () => _unready,
-            configuration.ReloadAsync)),
+            log, _metrics, _time, node.Delivery, node.Host, node.Running, configuration.ListAll,
+            () => _unready is { Length: > 0 } reason ? reason : node.Fleet.Unready, configuration.ReloadAsync)),
         .. CheckingFeature.CreateRoutes(settings, reader, state, node.Running),
         .. MigrationFeature.CreateRoutes(reader, state, node.Running),
         .. node.Cluster.Routes,

@@ -14,7 +14,8 @@ internal static class ClusterCommand
     {
         create,
         join,
-        ClusterTokenCommands.CreateToken(),
+        new TokenCommand().Create(),
+        ClusterDecisionCommands.CreateTokens(),
         ClusterTokenCommands.CreatePrepare(),
         ClusterDecisionCommands.CreateHosts(),
         ClusterDecisionCommands.CreateRevoke(),

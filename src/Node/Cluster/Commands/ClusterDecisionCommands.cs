@@ -10,7 +10,7 @@ namespace Weir.Node.Cluster.Commands;
 /// cluster.</summary>
 internal static class ClusterDecisionCommands
 {
-    private const string NotStored =
+    public const string NotStored =
         "weir: it is in force, but the writer's database has not taken it yet: `weir status` says why";
 
     public static Command CreateHosts()
@@ -45,6 +45,50 @@ internal static class ClusterDecisionCommands
                 if (!revoked.IsStored) client.Errors.WriteLine(NotStored);
                 return ExitCodes.Done;
             });
+    }
+
+    public static Command CreateTokens()
+    {
+        const string Path = "/api/v1/tokens";
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var name = new Argument<string>("NAME")
+        {
+            Description = "The token's name. unnamed-host, unnamed-writer or unnamed-operator revokes all unnamed "
+                + "tokens of that role, including future ones.",
+        };
+        var revoke = new Command("revoke", "Revoke a token for good. Nodes that have joined with it stay.") { name };
+        var list = new Command("tokens", "List the cluster's tokens, or revoke one.") { json, revoke };
+        var options = new AdminClient.Options();
+        options.AddTo(list);
+        list.SetAction((parsed, stop) => options.AskAsync(parsed, async (client, cancel) =>
+        {
+            if (parsed.GetValue(json)) return await client.PrintAsync(Path, cancel);
+            var table = new TextTable(new Column("token") { IsWhole = true }, "role", "tenants", "state", "expires");
+            foreach (var token in await client.GetAsync<List<ListedToken>>(Path, cancel))
+            {
+                var (tenants, expires) = token.ExpiresAt is { } at
+                    ? (string.Join(", ", token.Tenants.DefaultIfEmpty("(all)")), $"{at:u}") : ("-", "-");
+                table.Add(token.Name, token.Role, tenants, token.State, expires);
+            }
+
+            table.Print(client.Screen);
+            return ExitCodes.Done;
+        }, stop));
+        revoke.SetAction((parsed, stop) => options.AskAsync(parsed, async (client, cancel) =>
+        {
+            var revoked = await client.PostAsync<TokenRevoked>(
+                $"{Path}/{Uri.EscapeDataString(parsed.GetValue(name)!)}/revoke", null, cancel);
+            client.Output.WriteLine(Readable.Line($"token {revoked.Name} is revoked"));
+            if (!revoked.IsStored) client.Errors.WriteLine(NotStored);
+            foreach (var writer in revoked.UnreachedWriters)
+            {
+                client.Errors.WriteLine(Readable.Line(
+                    $"weir: the writer {writer} is unreachable, and accepts the token until it reaches another one"));
+            }
+
+            return ExitCodes.Done;
+        }, stop));
+        return list;
     }
 
     public static Command CreateForget()

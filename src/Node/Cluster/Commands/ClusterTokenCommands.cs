@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.Cluster.Commands;
 
-/// <summary><c>weir cluster token</c> and <c>weir cluster prepare</c>. Neither needs a node that runs.</summary>
+/// <summary><c>weir cluster prepare</c>, and the join tokens that other commands print.</summary>
 internal static class ClusterTokenCommands
 {
     /// <summary>Addresses in a token: one that answers is enough.</summary>
@@ -17,44 +17,6 @@ internal static class ClusterTokenCommands
 
     /// <summary>Of a token that lies in a volume or a Secret, for hosts that come at any time.</summary>
     private static readonly TimeSpan PreparedLifeDefault = TimeSpan.FromDays(365);
-
-    public static Command CreateToken()
-    {
-        var storage = ClusterCommand.StorageOption();
-        var writer = new Option<bool>("--writer") { Description = "For a further writer, not a host." };
-        var operators = new Option<bool>("--operator")
-        {
-            Description = "The token that lets commands and the page see and steer the fleet on any node.",
-        };
-        var tenants = new Option<string[]>("--tenant")
-        {
-            Description = "A tenant that the host may send for; may be given several times. Without it: all.",
-        };
-        var (life, addresses) =
-            (LifeOption(LifeDefault), AddressOption("Where nodes reach a writer, such as a load balancer"));
-        var command = new Command("token", "Print a token with which nodes join. Run it on a writer.")
-        {
-            writer, operators, tenants, life, addresses, storage,
-        };
-        command.Validators.Add(parsed =>
-        {
-            Option[] kinds = [writer, operators, tenants];
-            if (kinds.Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
-                parsed.AddError("--writer, --operator and --tenant exclude each other");
-        });
-        command.SetAction((parsed, _) => ClusterCommand.RunAsync(parsed, async () =>
-        {
-            var member = ClusterCommand.ReadMembership(InstalledService.StorageOr(parsed.GetValue(storage)));
-            if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer makes tokens");
-            await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.GetValue(operators)
-                ? new Authority(member.Stored.Key).OperatorToken
-                : Write(
-                    member, parsed.GetValue(writer), LifeOf(parsed.GetValue(life)!), parsed.GetValue(tenants),
-                    parsed.GetValue(addresses)));
-            return ExitCodes.Done;
-        }));
-        return command;
-    }
 
     public static Command CreatePrepare()
     {
@@ -103,18 +65,19 @@ internal static class ClusterTokenCommands
 
     /// <param name="addresses">Null or none: those of this writer and of others that it knows.</param>
     public static string Write(
-        Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null)
+        Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null,
+        string id = "")
     {
         var named = addresses is [_, ..] ? Complete(addresses)
             : writer.Addresses.Prepend(WriterAddress.Of(writer.Stored).Advertised).Distinct().Take(AddressesMax);
         return JoinToken.Write(new Authority(writer.Stored.Key).CreateToken(
-            named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? []));
+            named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? [], id));
     }
 
     private static string[] Complete(string[] addresses) =>
         Array.ConvertAll(addresses, address => WriterAddress.Complete(address, WriterAddress.PortDefault));
 
-    private static Option<string[]> AddressOption(string description) =>
+    public static Option<string[]> AddressOption(string description) =>
         new("--address") { Description = $"{description}, as HOST or HOST:PORT; may be given several times." };
 
     private static Option<string> LifeOption(TimeSpan standard) => new("--expires")
@@ -123,7 +86,7 @@ internal static class ClusterTokenCommands
         DefaultValueFactory = _ => $"{standard.TotalHours:0}h",
     };
 
-    private static TimeSpan LifeOf(string text) =>
+    public static TimeSpan LifeOf(string text) =>
         GoDuration.TryParse(text, out var life, out _) && life > TimeSpan.Zero
         ? life : throw new EnrolmentException($"--expires {text} is no duration: write it as 30m or 720h");
 

@@ -5,6 +5,7 @@ using System.Text;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Enrolment;
 
@@ -17,6 +18,8 @@ internal sealed class Authority
 
     /// <summary>Begins an operator's token.</summary>
     public const string OperatorPrefix = "weir-operator-";
+
+    public const string ReaderPrefix = "weir-reader-";
 
     /// <summary>A host that was off for longer has to join again.</summary>
     public static readonly TimeSpan CertificateLife = TimeSpan.FromDays(365);
@@ -65,13 +68,39 @@ internal sealed class Authority
             _ => $"@endpoint-{Convert.ToHexStringLower(Derive($"endpoint {destination}\n{endpoint}"), 0, 6)}");
     }
 
+    /// <returns>The role that a bearer token claims; null when it is no operator or reader token.</returns>
+    public static TokenRole? GetClaimedRole(string bearer) =>
+        bearer.StartsWith(OperatorPrefix, StringComparison.Ordinal) ? TokenRole.Operator
+        : bearer.StartsWith(ReaderPrefix, StringComparison.Ordinal) ? TokenRole.Reader : null;
+
+    /// <summary>Signs the token of an operator or reader. Its tenants and expiry are in its record.</summary>
+    /// <param name="id">"" for the unnamed operator token.</param>
+    public string CreateBearer(TokenRole role, string id)
+    {
+        if (role == TokenRole.Operator && id.Length == 0) return OperatorToken;
+        var signed = (role == TokenRole.Operator ? OperatorPrefix : ReaderPrefix) + id;
+        return $"{signed}-{Convert.ToHexStringLower(Derive($"bearer {signed}"), 0, SignatureBytes)}";
+    }
+
+    /// <returns>The id of the token's record; null when this cluster has not signed it.</returns>
+    public string? IdentifyBearer(string bearer)
+    {
+        if (GetClaimedRole(bearer) is not { } role) return null;
+        var id = bearer.Split('-') is [_, _, var named, _] ? named : "";
+        var isSigned = CryptographicOperations.FixedTimeEquals(
+            Encoding.UTF8.GetBytes(bearer), Encoding.UTF8.GetBytes(CreateBearer(role, id)));
+        return !isSigned ? null : id.Length > 0 ? id : TokenRegistry.GetUnnamedId(role);
+    }
+
     /// <param name="tenants">Empty: all.</param>
+    /// <param name="id">"" for an unnamed token.</param>
     public TokenContent CreateToken(
-        IEnumerable<string> addresses, bool isForWriters, DateTimeOffset expiresAt, IEnumerable<string> tenants)
+        IEnumerable<string> addresses, bool isForWriters, DateTimeOffset expiresAt, IEnumerable<string> tenants,
+        string id = "")
     {
         var token = new TokenContent
         {
-            Protocol = OfferLimits.Protocol, Addresses = { addresses }, Authority = PublicKey,
+            Protocol = OfferLimits.Protocol, Addresses = { addresses }, Authority = PublicKey, Id = id,
             IsForWriters = isForWriters, ExpiresAt = expiresAt.ToUnixTimeSeconds(), Tenants = { tenants },
         };
         token.Signature = ByteString.CopyFrom(SignatureOf(token));
@@ -111,7 +140,9 @@ internal sealed class Authority
     {
         var signed = token.Clone();
         signed.Signature = ByteString.Empty;
-        return HMACSHA256.HashData(Derive("tokens"), signed.ToByteArray())[..SignatureBytes];
+        // With a separate key, an older writer rejects named tokens, whose revocation it would ignore.
+        var key = Derive(token.Id.Length > 0 ? "named tokens" : "tokens");
+        return HMACSHA256.HashData(key, signed.ToByteArray())[..SignatureBytes];
     }
 
     private byte[] Derive(string purpose) => HMACSHA256.HashData(Key.Secret.Span, Encoding.UTF8.GetBytes(purpose));

@@ -25,6 +25,7 @@ internal static class Enroller
         member.Change(stored =>
         {
             (stored.Authority, stored.Certificate, stored.Key) = (token.Authority, answer.Certificate, answer.Key);
+            if (token.IsForWriters) stored.FirstStart = token.Key is null ? FirstStart.Joining : FirstStart.Founding;
             stored.TokenAddresses.Clear();
             stored.TokenAddresses.Add(token.Addresses);
         });

@@ -26,6 +26,8 @@ internal static class JoinToken
         text = text.Trim().TrimStart('\uFEFF');
         if (text.StartsWith(Authority.OperatorPrefix, StringComparison.Ordinal))
             throw new EnrolmentException("this is an operator's token; `weir cluster token` prints one to join with");
+        if (text.StartsWith(Authority.ReaderPrefix, StringComparison.Ordinal))
+            throw new EnrolmentException("this is a reader's token; `weir cluster token` prints one to join with");
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
             throw new EnrolmentException($"a token begins with {Prefix}; `weir cluster token` on a writer prints one");
         var token = Decode(text.AsSpan(Prefix.Length)) ?? throw new EnrolmentException(

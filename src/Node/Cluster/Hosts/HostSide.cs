@@ -85,9 +85,12 @@ internal sealed class HostSide : IDisposable
     }
 
     /// <summary>The next connection has the new certificate.</summary>
-    public void Renew(Google.Protobuf.ByteString certificate)
+    public void Renew(Google.Protobuf.ByteString certificate) => Store(stored => stored.Certificate = certificate);
+
+    /// <summary>Changes the membership, which is saved in the background.</summary>
+    public void Store(Action<StoredMembership> change)
     {
-        _member.Change(stored => stored.Certificate = certificate);
+        _member.Change(change);
         _learned.Set();
     }
 

@@ -2,12 +2,13 @@ using System.Net;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Hosts;
 
 namespace Weir.Node.Cluster.Hosts;
 
-/// <summary>Lets any node answer for the whole fleet. A request about it that carries an operator's token goes to a
-/// writer, which checks the token. Without one, a host answers for itself alone.</summary>
+/// <summary>Lets any node answer for the whole fleet. A request about it that carries an operator or reader token
+/// goes to a writer, which checks the token. Without one, a host answers for itself alone.</summary>
 internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses)
 {
     /// <summary>Below this, a writer has the routes of the fleet on the port for hosts.</summary>
@@ -21,16 +22,24 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static readonly string[] FleetPaths =
     [
         "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
-        "services", "hosts", "logs",
+        "services", "hosts", "logs", "tokens",
     ];
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>
-        context.Request.Headers.Authorization.ToString().StartsWith(
-            $"Bearer {Authority.OperatorPrefix}", StringComparison.Ordinal)
-        && IsAboutFleet(context.Request.Path) ? PassOnAsync(context) : next(context);
+        Authority.GetClaimedRole(RequestCredentials.GetBearer(context.Request)) switch
+        {
+            not null when IsAboutFleet(context.Request.Path) => PassOnAsync(context),
+            TokenRole.Reader when !IsPublic(context.Request.Path) => AdminServer.TextAsync(
+                context, StatusCodes.Status403Forbidden,
+                "a reader token works only for the routes of the fleet; this route needs the node's own token"),
+            _ => next(context),
+        };
 
+    private static bool IsPublic(PathString path) => PagePaths.Contains(path) || ProbePaths.All.Contains(path.Value);
+
+    // Routing ignores case, so this must too.
     private static bool IsAboutFleet(PathString path) =>
-        path.Value?.Split('/') is ["", "api", "v1", var first, .. var rest]
+        path.Value?.ToLowerInvariant().Split('/') is ["", "api", "v1", var first, .. var rest]
         && !rest.Contains("..") && (FleetPaths.Contains(first) || (first == "lanes" && rest.Length > 0));
 
     private async Task PassOnAsync(HttpContext context)

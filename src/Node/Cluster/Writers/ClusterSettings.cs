@@ -67,7 +67,6 @@ internal sealed record ClusterSettings(
         akka.persistence.journal.sql { recovery-event-timeout = 15s, initialization-retry-delay = 3s }
         """;
 
-    /// <summary>Akka tells of each connection to a writer that is away. Weir says that itself, once.</summary>
     public ActorSystem CreateSystem(IProcessLog log, TimeProvider time)
     {
         var tls = new DotNettySslSetup(
@@ -77,7 +76,7 @@ internal sealed record ClusterSettings(
             .WithFallback(ConfigurationFactory.ParseString(Timing))
             .WithFallback(ClusterSharding.DefaultConfig()).WithFallback(DistributedData.DefaultConfig())
             .WithFallback(ClusterSingleton.DefaultConfig()).WithFallback(SqlPersistence.DefaultConfiguration);
-        return ActorSystems.Create("writers", settings, new DebugLog(log), time, ActorSystemSetup.Create(tls));
+        return ActorSystems.Create("writers", settings, new ClusterLog(log, time), time, ActorSystemSetup.Create(tls));
     }
 
     private bool Admits(X509Certificate2? shown, string peer)
@@ -119,16 +118,4 @@ internal sealed record ClusterSettings(
     private static string Bind(Type type) => $"{Quote(type.AssemblyQualifiedName!)} = weir";
 
     private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
-
-    private sealed class DebugLog(IProcessLog log) : IProcessLog
-    {
-        public bool IsEnabled(LogSeverity severity) => log.IsEnabled(LogSeverity.Debug);
-
-        public void Write(
-            LogSeverity severity, string component, string message, params ReadOnlySpan<LogField> fields) =>
-            log.Write(LogSeverity.Debug, component, message, fields);
-
-        public void Print(string component, string message, params ReadOnlySpan<LogField> fields) =>
-            log.Print(component, message, fields);
-    }
 }

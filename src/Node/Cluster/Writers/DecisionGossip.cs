@@ -19,6 +19,28 @@ internal sealed class DecisionGossip(Decisions decisions) : UntypedActor
     private readonly IActorRef _self = Context.Self;
     private readonly Dictionary<string, DecisionSet> _seen = [];
 
+    /// <summary>Reads every set from all members, without waiting for gossip.</summary>
+    /// <returns>False when this writer has not joined others yet, or one of them did not answer.</returns>
+    public static async Task<bool> TryReadAllAsync(ActorSystem system, Decisions into, CancellationToken cancel)
+    {
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        var up = cluster.State.Members.Where(member => member.Status == Akka.Cluster.MemberStatus.Up).ToList();
+        if (up.Count < 2 || !up.Exists(member => member.UniqueAddress == cluster.SelfUniqueAddress)) return false;
+        try
+        {
+            var replicator = DistributedData.Get(system).Replicator;
+            var answers = await Task.WhenAll(Enumerable.Range(0, SetCount).Select(i => replicator.Ask<object>(
+                Dsl.Get(new SetKey($"decisions-{i}"), new ReadAll(WriteWithin)), 2 * WriteWithin, cancel)));
+            foreach (var found in answers.OfType<GetSuccess>())
+                foreach (var decision in ((DecisionSet)found.Data).All) into.Merge(decision);
+            return answers.All(answer => answer is GetSuccess or NotFound);
+        }
+        catch (AskTimeoutException)
+        {
+            return false;
+        }
+    }
+
     protected override void PreStart()
     {
         decisions.Changed += Post;

@@ -11,14 +11,15 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Gives a certificate to a node that has a token.</summary>
 internal sealed class EnrolmentService(
-    Authority authority, Decisions decisions, Directories directories, RefusalEvents refusals, IProcessLog log,
-    TimeProvider time) : Enrolments.EnrolmentsBase
+    Authority authority, Decisions decisions, TokenRegistry tokens, Directories directories, RefusalEvents refusals,
+    IProcessLog log, TimeProvider time) : Enrolments.EnrolmentsBase
 {
     public override Task<EnrolmentAnswer> Enrol(EnrolmentRequest request, ServerCallContext context)
     {
         var (now, from) = (time.GetUtcNow(), WriterDoor.AddressOf(context.GetHttpContext()));
         var key = ReadKey(request);
         var refusal = Refusals.OfProtocol(request.Protocol) ?? authority.Check(request.Token, now)
+            ?? tokens.Check(GetId(request.Token))
             ?? (key is null ? Refusals.OfMalformed("malformed", "a node without a key") : null)
             ?? (request.Name.Length is 0 or > NodeCertificates.NameLengthMax || request.Name.Any(char.IsControl)
                 ? Refusals.Of("name", $"the writer refuses the name of a node; give --cluster.node-name 1 to "
@@ -43,9 +44,13 @@ internal sealed class EnrolmentService(
         if (!grant.IsWriter)
             decisions.Decide(new ClusterDecision { Enrolled = new() { Id = grant.Id, Name = grant.Name } });
         log.Write(LogSeverity.Info, "cluster", grant.IsWriter ? "a writer has joined" : "a host has joined",
-            new("node", grant.Id), new("name", grant.Name), new("from", from));
+            new("node", grant.Id), new("name", grant.Name), new("from", from),
+            new("token_name", tokens.Find(GetId(request.Token))!.Name));
         return Task.FromResult(answer);
     }
+
+    private static string GetId(TokenContent token) => token.Id.Length > 0
+        ? token.Id : TokenRegistry.GetUnnamedId(token.IsForWriters ? TokenRole.Writer : TokenRole.Host);
 
     private static PublicKey? ReadKey(EnrolmentRequest request)
     {

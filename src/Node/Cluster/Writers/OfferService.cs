@@ -23,7 +23,7 @@ internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) :
         IAsyncStreamReader<HostMessageReader.Received> reader, IServerStreamWriter<WriterMessage> writer,
         ServerCallContext context)
     {
-        await ready;
+        await ready.WaitAsync(context.CancellationToken);
         var (caller, refusal) = door.Admit(context.GetHttpContext());
         if (caller is null)
         {

@@ -29,6 +29,7 @@ internal sealed class WriterCluster(
     private volatile IReadOnlyList<WriterMember> _members = [];
     private volatile string _actorAddress = "";
     private volatile IActorRef? _journal;
+    private volatile ActorSystem? _system;
     private volatile Outside? _outside = new(time.GetUtcNow(), "");
 
     /// <summary>The members are others now.</summary>
@@ -77,6 +78,10 @@ internal sealed class WriterCluster(
         }
     }
 
+    /// <summary>Fetches the decisions of writers of an older release, which only offer distributed data.</summary>
+    public async Task<bool> TryReadDecisionsAsync(CancellationToken cancel) =>
+        _members.Count > 1 && await DecisionGossip.TryReadAllAsync(_system!, decisions, cancel);
+
     /// <summary>Leaves the cluster when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -97,6 +102,7 @@ internal sealed class WriterCluster(
 
     private void Start(ActorSystem system)
     {
+        _system = system;
         _journal = system.ActorOf(
             DecisionJournal.CreateSupervisedProps(settings.Database.Id, decisions, journal), "journal");
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");

@@ -1,8 +1,5 @@
-using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections.Features;
 using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Cluster.Hosts;
-using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
@@ -11,17 +8,13 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Says who calls a writer, by the certificate of the connection. TLS lets anybody in, so that a node which is
 /// refused is told why.</summary>
-internal sealed class WriterDoor(Authority authority, Decisions decisions, RefusalEvents refusals, TimeProvider time)
+/// <param name="ready">Completes when the writer has the cluster's decisions.</param>
+internal sealed class WriterDoor(
+    Authority authority, Decisions decisions, Task ready, RefusalEvents refusals, TimeProvider time)
 {
     private static readonly Refusal Unknown = Refusals.Of("foreign_certificate",
         "the writer refuses a node without a certificate of its cluster; on that node: `weir cluster leave --force`, "
         + "then `weir cluster join`");
-
-    private static readonly Refusal NoOperator = Refusals.Of("operator_token",
-        "the writer refuses a wrong operator's token; `weir cluster token --operator` on a writer prints the right "
-        + "one");
-
-    private readonly byte[] _operator = RequestCredentials.HashOf(authority.OperatorToken);
 
     /// <returns>Who calls, or why it is refused. A refusal is counted.</returns>
     public (Caller? Caller, Refusal? Refusal) Admit(HttpContext context)
@@ -35,6 +28,7 @@ internal sealed class WriterDoor(Authority authority, Decisions decisions, Refus
             : Refusals.Of("expired_certificate",
                 $"the writer refuses the host, whose certificate expired at {expiresAt:u}; if the writer's clock is "
                 + "right: `weir cluster leave --force` and `weir cluster join` on the host");
+        if (refusal is null && caller is { IsWriter: false }) Record(caller, expiresAt - Authority.CertificateLife);
         if (refusal is null) return (caller, null);
         refusals.Refused(refusal, caller?.Name ?? AddressOf(context));
         return (null, refusal);
@@ -53,23 +47,25 @@ internal sealed class WriterDoor(Authority authority, Decisions decisions, Refus
             : null;
     }
 
-    /// <summary>Lets a request about the fleet through when a member passes it on with the operator's token.</summary>
-    public Task CheckOperatorAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Holds every call until the writer knows who is revoked. Writers pass: they bring that news.</summary>
+    public async Task HoldUntilReadyAsync(HttpContext context, RequestDelegate next)
     {
-        if (!context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase))
-            return next(context);
-        var (caller, refusal) = Admit(context);
-        if (caller is not null)
-        {
-            if (CryptographicOperations.FixedTimeEquals(
-                RequestCredentials.TokenOf(context.Request), _operator)) return next(context);
-            refusals.Refused(refusal = NoOperator, caller.Name);
-        }
-
-        return AdminServer.TextAsync(context, StatusCodes.Status403Forbidden, refusal!.Text);
+        if (!ready.IsCompleted && Read(context).Caller is not { IsWriter: true })
+            await ready.WaitAsync(context.RequestAborted);
+        await next(context);
     }
 
     public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "";
+
+    /// <summary>Lists a host that joined after the backup which this writer was restored from.</summary>
+    private void Record(Caller host, DateTimeOffset issuedAt)
+    {
+        if (decisions.Find($"host/{host.Id}") is not null) return;
+        decisions.Merge(new ClusterDecision
+        {
+            AtMs = issuedAt.ToUnixTimeMilliseconds(), Enrolled = new() { Id = host.Id, Name = host.Name },
+        });
+    }
 
     /// <summary>The signature is checked once for a connection.</summary>
     private Known Read(HttpContext context)

@@ -30,10 +30,10 @@ internal sealed class WriterServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly IPEndPoint _address;
 
-    /// <param name="operators">Reached with an operator's token.</param>
+    /// <param name="operators">Reached with an operator or reader token.</param>
     public WriterServer(
         IPEndPoint address, X509Certificate2 certificate, WriterDoor door, OfferService offers, LinkService links,
-        EnrolmentService enrolments, IEnumerable<IAdminRoutes> operators)
+        EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators)
     {
         _address = address;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -44,13 +44,18 @@ internal sealed class WriterServer : IAsyncDisposable
         ReceiveBuffers.AddTo(builder.Services);
         // Otherwise it would end by itself at a signal, while hosts wait for their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
-        builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddRoutingCore();
+        builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
+        builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IServiceMethodProvider<OfferService>>(offers);
         builder.Services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
             .AddServiceOptions<LinkService>(link =>
                 link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);
         _application = builder.Build();
-        _application.Use(door.CheckOperatorAsync);
+        _application.Use(door.HoldUntilReadyAsync);
+        _application.Use((HttpContext context, RequestDelegate next) =>
+            context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
+                ? access.CheckForwardedAsync(context, next) : next(context));
+        _application.MapGrpcService<PeerService>();
         _application.MapGrpcService<OfferService>();
         _application.MapGrpcService<LinkService>();
         _application.MapGrpcService<EnrolmentService>();

@@ -53,8 +53,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
         try
         {
-            if (await cluster.Tails.TailAsync(query, linesPerSecond, (feed, cancel) => SendAsync(context, feed, cancel),
-                context.RequestAborted)) return;
+            if (await cluster.Tails.TailAsync(
+                query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
+                (feed, cancel) => SendAsync(context, feed, cancel), context.RequestAborted)) return;
             await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
                 $"{TailLimits.FeedsMax} tails are open on this node: end one, or ask another node");
         }
@@ -74,6 +75,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         context.Response.Headers["X-Accel-Buffering"] = "no";
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
+        var names = cluster.Members.Names;
         buffer.Write(": lines follow\n\n"u8);
         while (true)
         {
@@ -82,35 +84,27 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             buffer.ResetWrittenCount();
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
-            else if (piece.Refused.Length == 0 || refused.Add(piece.Node)) Write(buffer, piece);
+            else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
+                Write(buffer, piece, names.Of(piece.Node));
         }
     }
 
-    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece)
+    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName)
     {
-        foreach (var line in piece.Lines) WriteEvent(buffer, "line", json => Write(json, piece.Node, line));
-        if (piece.Lost > 0)
-        {
-            WriteEvent(buffer, "lost", json =>
-            {
-                json.WriteString("node", piece.Node);
-                json.WriteNumber("lines", piece.Lost);
-            });
-        }
+        foreach (var line in piece.Lines) Add("line", json => Write(json, line));
+        if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
+        if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
 
-        if (piece.Refused.Length > 0)
+        void Add(string name, Action<Utf8JsonWriter> write) => WriteEvent(buffer, name, json =>
         {
-            WriteEvent(buffer, "refused", json =>
-            {
-                json.WriteString("node", piece.Node);
-                json.WriteString("reason", piece.Refused);
-            });
-        }
+            json.WriteString("node", piece.Node);
+            write(json);
+            json.WriteString("node_name", nodeName);
+        });
     }
 
-    private void Write(Utf8JsonWriter json, string node, TailLine line)
+    private void Write(Utf8JsonWriter json, TailLine line)
     {
-        json.WriteString("node", node);
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
         // As text: JSON's numbers lose nanoseconds.

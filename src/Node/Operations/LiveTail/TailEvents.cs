@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
+using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Node.Operations.LiveTail;
 
@@ -16,7 +17,7 @@ internal static class TailEvents
     public static async Task ReadAsync(
         AdminClient client, Stream tail, Action<JsonElement, string> take, CancellationToken cancel)
     {
-        var names = await client.GetNamesAsync(cancel);
+        NodeNames? names = null;
         using var reader = new StreamReader(tail);
         for (var name = ""; await reader.ReadLineAsync(cancel) is { } text;)
         {
@@ -25,7 +26,9 @@ internal static class TailEvents
                 continue;
             using var document = JsonDocument.Parse(text.AsMemory("data: ".Length));
             var data = document.RootElement;
-            var node = names.Of(data.GetProperty("node").GetString() ?? "");
+            // An older node sends only the id.
+            var node = data.TryGetProperty("node_name", out var named) ? named.ToString()
+                : (names ??= await client.GetNamesAsync(cancel)).Of(data.GetProperty("node").GetString() ?? "");
             if (name == "line") take(data, node);
             else
             {

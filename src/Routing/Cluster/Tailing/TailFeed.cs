@@ -26,10 +26,23 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
 
     public int LinesPerSecond => linesPerSecond;
 
+    /// <summary>The reader sees only these; null: all.</summary>
+    internal IReadOnlySet<string>? Tenants { get; init; }
+
     /// <summary>Takes what a node sends; never waits.</summary>
     /// <param name="bytes">Of the message.</param>
     public void Offer(string node, TailLines lines, int bytes)
     {
+        if (Tenants is { } tenants && !lines.IsLimitedToTenants)
+        {
+            // From an older node. Its count of lost lines would reveal that the filter matches other tenants.
+            lines = new TailLines
+            {
+                Refused = lines.Refused, Lines = { lines.Lines.Where(line => tenants.Contains(line.Tenant)) },
+            };
+            if (lines is { Lines.Count: 0, Refused: "" }) return;
+        }
+
         lock (_gate)
         {
             var lost = _lost.GetValueOrDefault(node) + Math.Max(lines.Lost, 0);

@@ -17,13 +17,22 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
     /// <summary>Tails a filter until cancelled; <paramref name="read"/> takes the pieces.</summary>
     /// <param name="linesPerSecond">Most that the reader wants of each node; 0: all.</param>
     /// <returns>False when too many tail already.</returns>
-    public async Task<bool> TailAsync(
-        string query, int linesPerSecond, Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel)
+    public Task<bool> TailAsync(
+        string query, int linesPerSecond, Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel) =>
+        TailAsync(query, linesPerSecond, tenants: null, read, cancel);
+
+    /// <param name="tenants">Only their lines; null: all.</param>
+    internal async Task<bool> TailAsync(
+        string query, int linesPerSecond, IReadOnlySet<string>? tenants, Func<TailFeed, CancellationToken, Task> read,
+        CancellationToken cancel)
     {
         try
         {
             if (Interlocked.Increment(ref _count) > TailLimits.FeedsMax) return false;
-            var feed = new TailFeed((ulong)Interlocked.Increment(ref _lastId), query, linesPerSecond);
+            var feed = new TailFeed((ulong)Interlocked.Increment(ref _lastId), query, linesPerSecond)
+            {
+                Tenants = tenants,
+            };
             await TailAsync(feed, read, cancel);
             return true;
         }
@@ -85,6 +94,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
                 {
                     Id = feed.Id,
                     Query = feed.Query,
+                    Tenants = { feed.Tenants ?? Enumerable.Empty<string>() },
                     LinesPerSecond = feed.LinesPerSecond,
                     ExpiresAfterMs = (long)TailLimits.OrderLife.TotalMilliseconds,
                 },

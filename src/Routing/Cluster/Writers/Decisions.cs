@@ -29,6 +29,7 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Enrolled => $"host/{decision.Enrolled.Id}",
         ClusterDecision.WhatOneofCase.Revoked => $"host/{decision.Revoked.Id}",
         ClusterDecision.WhatOneofCase.Writer => $"writer/{decision.Writer.Id}",
+        ClusterDecision.WhatOneofCase.Token => $"token/{decision.Token.Id}",
         ClusterDecision.WhatOneofCase.Moved =>
             $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
         _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on
@@ -38,7 +39,7 @@ internal sealed class Decisions(TimeProvider time)
     public static bool Wins(ClusterDecision one, ClusterDecision? other)
     {
         if (other is null) return true;
-        var order = (one.Revoked is not null, one.AtMs).CompareTo((other.Revoked is not null, other.AtMs));
+        var order = (IsRevocation(one), one.AtMs).CompareTo((IsRevocation(other), other.AtMs));
         // Of two in the same millisecond all writers have to choose the same.
         return order > 0
             || (order == 0 && !one.Equals(other) && string.CompareOrdinal(one.ToString(), other.ToString()) > 0);
@@ -73,4 +74,7 @@ internal sealed class Decisions(TimeProvider time)
 
         Changed?.Invoke(decision);
     }
+
+    private static bool IsRevocation(ClusterDecision decision) =>
+        decision is { Revoked: not null } or { Token.IsRevoked: true };
 }

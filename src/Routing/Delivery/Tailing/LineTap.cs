@@ -35,6 +35,9 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     /// <summary>By the clock that the node's taps are given.</summary>
     public long ExpiresAt { get; set; }
 
+    /// <summary>Null: all.</summary>
+    public HashSet<string>? Tenants { get; init; }
+
     /// <summary>Whether the selector takes the stream; asked once a stream, mostly.</summary>
     public bool Selects(LabelSet stream)
     {
@@ -88,7 +91,10 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         {
             _lost += Math.Max(0, Interlocked.Exchange(ref _parsed, 0) - TailLimits.ParsedLinesMax);
             if (_pending.Count == 0 && _lost == 0) return null;
-            var taken = new TailLines { Id = id, Lost = _lost, Lines = { _pending } };
+            var taken = new TailLines
+            {
+                Id = id, Lost = _lost, Lines = { _pending }, IsLimitedToTenants = Tenants is not null,
+            };
             _pending = [];
             _pendingBytes = 0;
             _lost = 0;

@@ -90,7 +90,7 @@ public sealed class LineTaps(TimeProvider time)
                     isSelected = tap.Selects(last);
                 }
 
-                if (!isSelected) continue;
+                if (!isSelected || tap.Tenants?.Contains(tenants(targetOf[i])) == false) continue;
                 matcher ??= tap.CreateMatcher();
                 if (matcher.IsMatch(entry.Labels, batch.Metadata(entry), batch.Line(entry)))
                     tap.Offer(destination, tenants(targetOf[i]), batch, entry, matcher);
@@ -122,7 +122,10 @@ public sealed class LineTaps(TimeProvider time)
         try
         {
             var parsed = LogFilter.Parse(order.Query);
-            var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond) { ExpiresAt = expiresAt };
+            var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond)
+            {
+                ExpiresAt = expiresAt, Tenants = order.Tenants.Count > 0 ? [.. order.Tenants] : null,
+            };
             Volatile.Write(ref _open, [.. open, tap]);
             return "";
         }

@@ -18,6 +18,21 @@ export function keepToken(token) {
 
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
 
+/** Whether the token is an operator or reader token of the cluster, rather than the node's own. */
+export const hasClusterToken = () => /^weir-(operator|reader)-/.test(sessionStorage.getItem(tokenKey) ?? '');
+
+let readerTenant = '';
+
+/** A reader that is limited to tenants sees one at a time. Requests that name no tenant get this one. */
+export function setReaderTenant(tenant) {
+  readerTenant = tenant;
+}
+
+function withTenant(path) {
+  if (!readerTenant || /[?&]tenant=/.test(path)) return path;
+  return `${path}${path.includes('?') ? '&' : '?'}tenant=${encodeURIComponent(readerTenant)}`;
+}
+
 /** Asks and gives the response; a refusal is thrown with the text that the node gave. */
 export async function ask(path, { method = 'GET', json, text, signal } = {}) {
   const headers = {};
@@ -27,7 +42,7 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
   const body = json === undefined ? text : JSON.stringify(json);
   let answer;
   try {
-    answer = await fetch(path, { method, headers, body, signal, cache: 'no-store' });
+    answer = await fetch(withTenant(path), { method, headers, body, signal, cache: 'no-store' });
   } catch (failure) {
     if (signal?.aborted) throw failure;
     throw new Refusal(0, 'The node does not answer. It may be stopped, or the network is down. Trying again.');

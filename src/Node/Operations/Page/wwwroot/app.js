@@ -1,5 +1,5 @@
 // The frame: which screen is shown, the way to the others, the token, and what came of actions.
-import { hasToken, keepToken, useAnswer } from './api.js';
+import { hasClusterToken, hasToken, keepToken, setReaderTenant, useAnswer } from './api.js';
 import { Failure, href } from './parts.js';
 import { html, render, useEffect, useState } from './preact.js';
 import { Cluster } from './screens/cluster.js';
@@ -27,6 +27,10 @@ const screens = [
   ['labels', 'Labels', LabelCounts],
   ['configuration', 'Configuration', Configuration],
 ];
+
+// A reader token does not open the routes of a single node, and one with tenants opens only their logs.
+const nodeScreens = ['xray', 'components', 'labels', 'configuration'];
+const tenantScreens = ['logs', 'tail'];
 
 const icon = new URL('icon.svg', import.meta.url).href;
 
@@ -74,7 +78,8 @@ function Notices() {
 
 /** @param reason what the node said */
 function Locked({ reason, unlock }) {
-  const hint = hasToken() ? 'The node does not take this token.' : /has no token/.test(reason) ? reason : null;
+  const hint = hasClusterToken() ? reason
+    : hasToken() ? 'The node does not take this token.' : /has no token/.test(reason) ? reason : null;
   const submit = event => {
     event.preventDefault();
     keepToken(event.target.elements.token.value.trim());
@@ -84,8 +89,8 @@ function Locked({ reason, unlock }) {
     <main class="locked">
       <form onSubmit=${submit}>
         <h1>This node asks for its token</h1>
-        <p>It is in the file that <code>--server.http.token-file</code> names. This tab forgets it when it is
-          closed.</p>
+        <p>It is in the file that <code>--server.http.token-file</code> names. In a fleet, an operator or reader
+          token works too. This tab forgets it when it is closed.</p>
         <label>Token <input name="token" type="password" autocomplete="off" required autofocus /></label>
         <button class="primary">Open</button>
         <${Failure} failure=${hint && { message: hint }} />
@@ -93,11 +98,23 @@ function Locked({ reason, unlock }) {
     </main>`;
 }
 
-function Frame() {
+/** @param token role and tenants of the cluster token; null without one */
+function Frame({ token }) {
   const { name, path, query } = useRoute();
   const [isOpen, setOpen] = useState(false);
-  const { data: cluster } = useAnswer('/api/v1/cluster', 10);
-  const [id, title, Screen] = screens.find(([known]) => known === (aliases[name] ?? name)) ?? screens[0];
+  const tenants = token?.tenants ?? [];
+  const [chosen, setChosen] = useState(sessionStorage.getItem('weir-tenant'));
+  const tenant = [query.get('tenant'), chosen].find(one => tenants.includes(one)) ?? tenants[0] ?? '';
+  setReaderTenant(tenant);
+  const shown = screens.filter(([known]) =>
+    tenant ? tenantScreens.includes(known) : token?.role !== 'reader' || !nodeScreens.includes(known));
+  const { data: cluster } = useAnswer(tenant ? null : '/api/v1/cluster', 10);
+  const [id, title, Screen] = shown.find(([known]) => known === (aliases[name] ?? name)) ?? shown[0];
+  const choose = ({ target }) => {
+    sessionStorage.setItem('weir-tenant', target.value);
+    setChosen(target.value);
+    location.hash = href(id);
+  };
   const own = cluster?.members.find(member => member.id === cluster.node);
   useEffect(() => { document.title = `${title} · ${own?.name ?? 'Weir'}`; }, [title, own?.name]);
   return html`
@@ -108,12 +125,21 @@ function Frame() {
     <aside class=${isOpen ? 'open' : ''}>
       <a class="brand" href=${href('flow')}><img src=${icon} alt="" width="26" height="26" />Weir</a>
       <button type="button" class="menu" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>${title}</button>
-      <nav aria-label="Screens">${screens.map(([to, text]) => html`
+      <nav aria-label="Screens">${shown.map(([to, text]) => html`
         <a key=${to} href=${href(to)} aria-current=${to === id ? 'page' : undefined} onClick=${() => setOpen(false)}>
-          ${text}</a>`)}</nav>
+          ${text}</a>`)}
+        ${tenant && html`<select aria-label="Tenant" value=${tenant} onChange=${choose}>
+          ${tenants.map(one => html`<option key=${one} value=${one}>Tenant ${one}</option>`)}</select>`}</nav>
       ${own && html`<p class="node">${own.name}<br />Weir ${own.version}</p>`}
     </aside>
-    <main id="content"><${Screen} key=${id} path=${path} query=${query} cluster=${cluster} /></main>`;
+    <main id="content"><${Screen} key=${`${id} ${tenant}`} path=${path} query=${query} cluster=${cluster} /></main>`;
+}
+
+/** Finds out what a cluster token may see before any screen asks for it. An older writer answers 404. */
+function Session({ lock }) {
+  const { data, failure } = useAnswer(hasClusterToken() ? '/api/v1/tokens/self' : null, 30);
+  useEffect(() => { if (failure?.status === 403) lock(failure.message); }, [failure]);
+  return hasClusterToken() && !data && !failure ? null : html`<${Frame} token=${data} />`;
 }
 
 function App() {
@@ -124,7 +150,8 @@ function App() {
     return () => removeEventListener('weir-locked', lock);
   }, []);
   return html`
-    ${reason === null ? html`<${Frame} />` : html`<${Locked} reason=${reason} unlock=${() => setReason(null)} />`}
+    ${reason === null ? html`<${Session} lock=${setReason} />`
+      : html`<${Locked} reason=${reason} unlock=${() => setReason(null)} />`}
     <${Notices} />`;
 }
 

@@ -17,6 +17,9 @@ internal static class RequestCredentials
     public static byte[]? TokenOf(HttpRequest request) => ParameterOf(request, BearerScheme) is { } token
         ? HashOf(token) : null;
 
+    /// <returns>The bearer token; "" where there is none.</returns>
+    public static string GetBearer(HttpRequest request) => ParameterOf(request, BearerScheme) ?? "";
+
     public static bool IsPassword(HttpRequest request, HttpBasicOptions basic)
     {
         if (ParameterOf(request, BasicScheme) is not { } given) return false;

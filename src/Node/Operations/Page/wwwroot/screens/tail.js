@@ -31,7 +31,7 @@ function Line({ line, cluster }) {
           ${object ? html`<${Tree} value=${object} />` : html`<pre>${line.line}</pre>`}
           ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
           <p class="why">
-            Read by ${cluster?.members.find(member => member.id === line.node)?.name ?? line.node}, goes to
+            Read by ${line.node_name ?? line.node}, goes to
             ${' '}${[...line.destinations].join(' and ')}${line.tenant && `, tenant ${line.tenant}`}.
             ${line.node === cluster?.node && html` <a href=${whyOf(line)}>Why these labels?</a>`}
           </p>

@@ -1,0 +1,135 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Net;
+using System.Security.Cryptography;
+using Grpc.Core;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Terminal;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Commands;
+
+/// <summary><c>weir cluster token</c>. It signs with the cluster key in the writer's folder, and registers a named
+/// token with the running writer.</summary>
+internal sealed class TokenCommand
+{
+    private const int IdLength = 16;
+
+    private static readonly TimeSpan BearerLifeDefault = TimeSpan.FromDays(90);
+    private static readonly TimeSpan RegisterWithin = TimeSpan.FromSeconds(30);
+
+    private readonly Option<string?> _name = new("--name")
+    {
+        Description = "Name the token, so that it can be listed and revoked on its own. The writer must be running.",
+    };
+
+    private readonly Option<bool> _writer = new("--writer") { Description = "For a further writer, not a host." };
+
+    private readonly Option<bool> _operator = new("--operator")
+    {
+        Description = "For commands and the web UI: view and control the fleet from any node.",
+    };
+
+    private readonly Option<bool> _reader = new("--reader")
+    {
+        Description = "Like --operator, but read-only. Needs --name.",
+    };
+
+    private readonly Option<string[]> _tenants = new("--tenant")
+    {
+        Description = "A tenant that the host may send for, or the reader may see; may be given several times. "
+            + "Without it: all.",
+    };
+
+    private readonly Option<string?> _life = new("--expires")
+    {
+        Description = $"How long the token is valid: by default {ClusterTokenCommands.LifeDefault.TotalHours:0}h to "
+            + $"join, and {BearerLifeDefault.TotalHours:0}h for a named operator or reader. Nodes that have joined "
+            + "stay.",
+    };
+
+    private readonly Option<string[]> _addresses =
+        ClusterTokenCommands.AddressOption("Where nodes reach a writer, such as a load balancer");
+
+    private readonly Option<string?> _storage = ClusterCommand.StorageOption();
+
+    public Command Create()
+    {
+        var command = new Command("token", "Print a token for nodes, operators or readers. Run it on a writer.")
+        {
+            _name, _writer, _operator, _reader, _tenants, _life, _addresses, _storage,
+        };
+        command.Validators.Add(Validate);
+        command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, () => PrintAsync(parsed, cancel)));
+        return command;
+    }
+
+    private void Validate(CommandResult parsed)
+    {
+        int Count(params Option[] options) => options.Count(one => parsed.GetResult(one) is { Implicit: false });
+        if (Count(_writer, _operator, _tenants) > 1)
+            parsed.AddError("--writer, --operator and --tenant exclude each other");
+        else if (Count(_writer, _operator, _reader) > 1)
+            parsed.AddError("--writer, --operator and --reader exclude each other");
+        else if (Count(_reader) > Count(_name)) parsed.AddError("--reader needs --name");
+    }
+
+    private async Task<int> PrintAsync(ParseResult parsed, CancellationToken cancel)
+    {
+        var member = ClusterCommand.ReadMembership(InstalledService.StorageOr(parsed.GetValue(_storage)));
+        if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer makes tokens");
+        var role = parsed.GetValue(_writer) ? TokenRole.Writer : parsed.GetValue(_operator) ? TokenRole.Operator
+            : parsed.GetValue(_reader) ? TokenRole.Reader : TokenRole.Host;
+        var (name, tenants) = (parsed.GetValue(_name), parsed.GetValue(_tenants) ?? []);
+        if (name is null && member.Stored.RevokedUnnamed.Contains(TokenRegistry.GetUnnamedId(role)))
+            throw new EnrolmentException($"unnamed {TokenRegistry.GetRoleName(role)} tokens are revoked; add --name");
+
+        var isBearer = role is TokenRole.Operator or TokenRole.Reader;
+        var life = parsed.GetValue(_life) is { } text ? ClusterTokenCommands.LifeOf(text)
+            : isBearer ? BearerLifeDefault : ClusterTokenCommands.LifeDefault;
+        var id = name is null ? "" : RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
+        var token = isBearer ? new Authority(member.Stored.Key).CreateBearer(role, id) : ClusterTokenCommands.Write(
+            member, role == TokenRole.Writer, life, tenants, parsed.GetValue(_addresses), id);
+        if (name is not null)
+        {
+            var now = TimeProvider.System.GetUtcNow();
+            var receipt = await RegisterAsync(member, new TokenRecord
+            {
+                Id = id, Name = name, Role = role, Tenants = { tenants.Distinct() },
+                CreatedAt = now.ToUnixTimeSeconds(), ExpiresAt = (now + life).ToUnixTimeSeconds(),
+            }, cancel);
+            if (receipt.Problem.Length > 0) throw new EnrolmentException(receipt.Problem);
+            if (!receipt.IsStored)
+                await parsed.InvocationConfiguration.Error.WriteLineAsync(ClusterDecisionCommands.NotStored);
+        }
+
+        await parsed.InvocationConfiguration.Output.WriteLineAsync(token);
+        return ExitCodes.Done;
+    }
+
+    private static async Task<DecisionReceipt> RegisterAsync(
+        Membership writer, TokenRecord token, CancellationToken cancel)
+    {
+        var address = WriterAddress.Of(writer.Stored).Listen;
+        if (address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
+            address = new IPEndPoint(IPAddress.Loopback, address.Port);
+        using var channel = new WriterChannel($"{address}", writer.Stored.Authority, writer.CreateCallerContext());
+        try
+        {
+            return await new Peers.PeersClient(channel.Grpc).AddTokenAsync(
+                token, deadline: (TimeProvider.System.GetUtcNow() + RegisterWithin).UtcDateTime,
+                cancellationToken: cancel);
+        }
+        catch (RpcException failure)
+        {
+            throw new EnrolmentException(failure.StatusCode switch
+            {
+                StatusCode.Unimplemented => "the running writer is of a release without named tokens; upgrade it",
+                StatusCode.DeadlineExceeded => $"the writer at {address} is not ready; `weir status` says why",
+                _ => $"the writer at {address} is unreachable ({WriterChannel.Describe(failure)}); start it, because "
+                    + "it has to record a named token",
+            });
+        }
+    }
+}

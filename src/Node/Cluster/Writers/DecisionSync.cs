@@ -1,0 +1,143 @@
+using Grpc.Core;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Exchanges decisions with other writers directly, where gossip would be too late: before this writer serves
+/// anybody, and when a token is created or revoked.</summary>
+internal sealed class DecisionSync(
+    Membership member, HostSide side, WriterCluster cluster, Decisions decisions, KnownWriters writers,
+    JournalHealth journal, IProcessLog log, TimeProvider time)
+{
+    private const string Waiting = "this new writer serves no host until another writer has sent it the cluster's "
+        + "revocations; start another writer, or if all are gone for good, stop this one and run `weir cluster create`";
+
+    /// <summary>After this, a writer with a founding token starts alone, and any other new one is reported.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(2));
+
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly DateTimeOffset _startedAt = time.GetUtcNow();
+    private volatile bool _isLate;
+
+    private enum Reply { None, Self, OlderRelease, Incomplete, Complete }
+
+    /// <summary>Completes when the writer may serve.</summary>
+    public Task Ready => _ready.Task;
+
+    /// <summary>Cause and remedy while a new writer finds no other; else null.</summary>
+    public (string Text, DateTimeOffset Since)? Trouble => _isLate && !Ready.IsCompleted ? (Waiting, _startedAt) : null;
+
+    /// <summary>Whether a new writer can rely on the decisions of this one.</summary>
+    public async Task<bool> HasDecisionsAsync()
+    {
+        await journal.Tried;
+        return Ready.IsCompleted || (member.Stored.FirstStart == FirstStart.Done && journal.Trouble is null);
+    }
+
+    public async Task LoadAsync(CancellationToken cancel)
+    {
+        await journal.Tried.WaitAsync(cancel);
+        var start = member.Stored.FirstStart;
+        for (var (round, began) = (1, time.GetTimestamp()); !await TryFetchAsync(start, cancel); round++)
+        {
+            var isLate = time.GetElapsedTime(began) >= WaitMax;
+            if (isLate && start == FirstStart.Founding)
+            {
+                log.Write(LogSeverity.Warn, "cluster", "no other writer has sent the cluster's decisions, so this one "
+                    + "starts without them; unless the cluster is new, it accepts revoked hosts until it meets one");
+                break;
+            }
+
+            if (isLate && !_isLate) log.Write(LogSeverity.Warn, "cluster", Waiting);
+            _isLate = isLate;
+            await Task.Delay(Pause.Delay(round), time, cancel);
+        }
+
+        // Stored first: an operator may remove the other writers as soon as this one is ready.
+        while (journal.Trouble is null && !await cluster.FlushAsync()) cancel.ThrowIfCancellationRequested();
+        if (start != FirstStart.Done) side.Store(stored => stored.FirstStart = FirstStart.Done);
+        _ready.TrySetResult();
+    }
+
+    /// <summary>Stores decisions that are in force here, and sends them to every known writer.</summary>
+    /// <returns>With the names of the writers that will only learn them by gossip.</returns>
+    public async Task<(bool IsStored, string[] Unreached)> PublishAsync(List<ClusterDecision> decided)
+    {
+        var storing = cluster.FlushAsync();
+        var others = writers.All.Where(one => !one.IsForgotten)
+            .UnionBy(cluster.Members.Select(one => new KnownWriter
+            {
+                Id = one.Id, Name = one.Address, Address = one.Address,
+            }), one => one.Id)
+            .Where(one => one.Id != member.Id && one.Address.Length > 0).ToList();
+        var sent = await Task.WhenAll(others.Select(one => TrySendAsync(one.Address, decided)));
+        return (await storing, [.. others.Where((_, i) => !sent[i]).Select(one => one.Name)]);
+    }
+
+    /// <returns>Whether the writer need not ask again.</returns>
+    private async Task<bool> TryFetchAsync(FirstStart start, CancellationToken cancel)
+    {
+        List<Reply> replies =
+        [
+            .. await Task.WhenAll(
+                member.Addresses.Except([writers.Self.Address]).Select(address => FetchAsync(address, cancel))),
+        ];
+        if (start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
+        if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
+        // The cluster is new when all its writers are. An address that leads back here may be a load balancer.
+        return start == FirstStart.Founding && !replies.Contains(Reply.None)
+            && (replies.Count == 0 || replies.Contains(Reply.Incomplete));
+    }
+
+    private async Task<Reply> FetchAsync(string address, CancellationToken cancel)
+    {
+        using var silent = new CancellationTokenSource(AnswerWithin, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
+        try
+        {
+            var reply = Reply.None;
+            using var call = CreateClient(address).ReadDecisions(
+                new Hello { Protocol = OfferLimits.Protocol }, cancellationToken: ended.Token);
+            await foreach (var page in call.ResponseStream.ReadAllAsync(ended.Token))
+            {
+                if (page.Writer == member.Id) return Reply.Self;
+                foreach (var decision in page.Decisions) decisions.Merge(decision);
+                reply = page.IsComplete ? Reply.Complete : Reply.Incomplete;
+                silent.CancelAfter(AnswerWithin);
+            }
+
+            return reply;
+        }
+        catch (RpcException failure)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return failure.StatusCode == StatusCode.Unimplemented ? Reply.OlderRelease : Reply.None;
+        }
+    }
+
+    private async Task<bool> TrySendAsync(string address, List<ClusterDecision> decided)
+    {
+        try
+        {
+            await CreateClient(address).MergeDecisionsAsync(
+                new ClusterDecisions { Decisions = { decided } },
+                deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime);
+            return true;
+        }
+        catch (RpcException)
+        {
+            return false;
+        }
+    }
+
+    private Peers.PeersClient CreateClient(string address) => new(side.Calls.ChannelTo(address).Grpc);
+}

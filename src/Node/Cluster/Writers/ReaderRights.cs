@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Primitives;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>A reader changes nothing. A reader with tenants reaches only the routes that are listed here, so a new
+/// route is closed to it by default.</summary>
+internal static class ReaderRights
+{
+    private const string TenantParameter = "tenant";
+
+    /// <summary>Filters by the request's <see cref="TenantScope"/>.</summary>
+    private const string TailPath = "/api/v1/tail";
+
+    /// <summary>These read only the one tenant that their parameter names.</summary>
+    private static readonly string[] SearchPaths =
+    [
+        "/api/v1/logs", "/api/v1/logs/counts", "/api/v1/logs/context", "/api/v1/logs/patterns",
+        "/api/v1/logs/patterns/stage",
+    ];
+
+    /// <summary>Restricts the request to the reader's tenants.</summary>
+    /// <param name="path">As on the admin endpoint.</param>
+    /// <returns>Why the request is forbidden; null when it may proceed.</returns>
+    public static string? Confine(HttpRequest request, PathString path, TokenRecord reader)
+    {
+        if (!HttpMethods.IsGet(request.Method)) return $"the token {reader.Name} is read-only; use an operator token";
+        if (path.Value == TokenRoutes.SelfPath) return null;
+        if (path.StartsWithSegments(TokenRoutes.Path, StringComparison.OrdinalIgnoreCase))
+            return "a reader cannot list tokens; use an operator token";
+        if (reader.Tenants.Count == 0) return null;
+
+        var limit = $"the token {reader.Name} is limited to the logs of {string.Join(", ", reader.Tenants)}";
+        var asked = request.Query[TenantParameter].ToString();
+        HashSet<string> tenants = [.. reader.Tenants.Where(tenant => asked.Length == 0 || tenant == asked)];
+        if (tenants.Count == 0) return limit;
+        request.HttpContext.Features.Set(new TenantScope(tenants));
+        if (path.Value == TailPath) return null;
+        if (!SearchPaths.Contains(path.Value ?? ""))
+            return $"{limit}; it works with `weir logs`, `weir tail` and `weir patterns`";
+        if (tenants.Count > 1) return $"{limit}; choose one with --tenant, or the parameter tenant";
+        request.Query = new QueryCollection(
+            new Dictionary<string, StringValues>(request.Query, StringComparer.OrdinalIgnoreCase)
+            {
+                [TenantParameter] = tenants.Single(),
+            });
+        return null;
+    }
+}

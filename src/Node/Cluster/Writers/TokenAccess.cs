@@ -1,0 +1,83 @@
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Checks the bearer tokens of operators and readers on a writer.</summary>
+/// <param name="ready">Completes when the writer knows which tokens are revoked.</param>
+internal sealed class TokenAccess(
+    Authority authority, TokenRegistry tokens, WriterDoor door, Task ready, RefusalEvents refusals, TimeProvider time)
+{
+    /// <summary>Of one request with a named token. A timer cannot wait for more than 49 days.</summary>
+    private static readonly TimeSpan RequestLifeMax = TimeSpan.FromDays(45);
+
+    private static readonly Refusal WrongToken = Refusals.Of("operator_token",
+        "the writer refuses a wrong operator's token or reader's token; copy the whole token, or create one with "
+        + "`weir cluster token --name NAME` and --operator or --reader on a writer");
+
+    private readonly OpenLinks _reading = new();
+
+    /// <summary>Ends the open tails and searches of a token.</summary>
+    public void EndRequests(TokenRecord token) => _reading.End(token.Id);
+
+    /// <summary>Guards the routes of the fleet, to which members forward requests.</summary>
+    public async Task CheckForwardedAsync(HttpContext context, RequestDelegate next)
+    {
+        await ready.WaitAsync(context.RequestAborted);
+        var (caller, refusal) = door.Admit(context);
+        var id = Identify(context.Request);
+        if (caller is not null && id is null) refusals.Refused(refusal = WrongToken, caller.Name);
+        // A forgotten browser tab with an expired token is routine, so that is not counted as a refused host.
+        if ((refusal ?? tokens.Check(id!)) is { } refused)
+        {
+            await ForbidAsync(context, refused.Text);
+            return;
+        }
+
+        var token = tokens.Find(id!)!;
+        var path = new PathString(context.Request.Path.Value![OperatorProxy.Prefix.Length..]);
+        context.Features.Set(token);
+        if (token.Role != TokenRole.Operator && ReaderRights.Confine(context.Request, path, token) is { } reason)
+            await ForbidAsync(context, reason);
+        else if (HttpMethods.IsGet(context.Request.Method)) await ReadWhileValidAsync(context, next, token);
+        else await next(context);
+    }
+
+    /// <summary>Guards the writer's own admin endpoint, whose token may be an operator token, as in the compose and
+    /// Kubernetes files. After its revocation, that token must not work there either.</summary>
+    public async Task CheckLocalAsync(HttpContext context, RequestDelegate next)
+    {
+        if (Identify(context.Request) is not { } id)
+        {
+            await next(context);
+            return;
+        }
+
+        await ready.WaitAsync(context.RequestAborted);
+        await (tokens.Check(id) is { } refusal ? ForbidAsync(context, refusal.Text) : next(context));
+    }
+
+    private async Task ReadWhileValidAsync(HttpContext context, RequestDelegate next, TokenRecord token)
+    {
+        var left = DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt) - time.GetUtcNow();
+        using var expired = new CancellationTokenSource(
+            TokenRegistry.IsUnnamed(token)
+                ? Timeout.InfiniteTimeSpan : TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, RequestLifeMax.Ticks)),
+            time);
+        await _reading.RunAsync(token.Id, async ended =>
+        {
+            await using var abort = ended.Register(context.Abort);
+            // It may have been revoked before this request was registered.
+            await (tokens.Check(token.Id) is { } refusal ? ForbidAsync(context, refusal.Text) : next(context));
+        }, expired.Token);
+    }
+
+    private string? Identify(HttpRequest request) => authority.IdentifyBearer(RequestCredentials.GetBearer(request));
+
+    private static Task ForbidAsync(HttpContext context, string reason) =>
+        AdminServer.TextAsync(context, StatusCodes.Status403Forbidden, reason);
+}

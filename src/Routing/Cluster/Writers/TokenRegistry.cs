@@ -1,0 +1,105 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The tokens of a cluster, without their secrets. They are decisions, so every writer stores them. A token
+/// that is not listed here is not accepted. Any thread.</summary>
+internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, TimeProvider time)
+{
+    public const int ActiveMax = 1000;
+    public const int TenantsMax = 100;
+
+    private const int NameLengthMax = 64;
+    private const string UnnamedPrefix = "unnamed-";
+
+    /// <summary>Each stands for all unnamed tokens of its role.</summary>
+    private static readonly TokenRecord[] Unnamed =
+    [
+        .. new[] { TokenRole.Host, TokenRole.Writer, TokenRole.Operator }
+            .Select(role => new TokenRecord { Id = GetUnnamedId(role), Name = GetUnnamedId(role), Role = role }),
+    ];
+
+    private readonly Lock _adding = new();
+
+    public List<TokenRecord> All =>
+    [
+        .. decisions.All.Select(one => one.Token).OfType<TokenRecord>().UnionBy(Unnamed, token => token.Id)
+            .OrderBy(token => token.Name, StringComparer.Ordinal).ThenBy(token => token.CreatedAt),
+    ];
+
+    public static string GetRoleName(TokenRole role) => role.ToString().ToLowerInvariant();
+
+    public static string GetUnnamedId(TokenRole role) => UnnamedPrefix + GetRoleName(role);
+
+    public static bool IsUnnamed(TokenRecord token) => token.Id == GetUnnamedId(token.Role);
+
+    public TokenRecord? Find(string id) =>
+        decisions.Find($"token/{id}")?.Token ?? Array.Find(Unnamed, token => token.Id == id);
+
+    public bool IsActive(TokenRecord token) =>
+        !token.IsRevoked && (IsUnnamed(token) || token.ExpiresAt > time.GetUtcNow().ToUnixTimeSeconds());
+
+    /// <param name="id">Of a token whose signature is valid.</param>
+    /// <returns>Null when the token is accepted.</returns>
+    public Refusal? Check(string id)
+    {
+        const string Remedy = "create a new one with `weir cluster token --name NAME` on a writer";
+        return Find(id) switch
+        {
+            null => Refusals.Of("unknown_token",
+                $"the writer has no record of this token, as happens after a restore; {Remedy}"),
+            { IsRevoked: true } token => Refusals.Of("revoked_token", $"the token {token.Name} is revoked; {Remedy}"),
+            var token when !IsActive(token) => Refusals.Of("expired_token",
+                $"the token {token.Name} expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}; {Remedy}"),
+            _ => null,
+        };
+    }
+
+    /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
+    public string? DescribeOlderWriter() =>
+        writers.All.Find(one => one is { IsForgotten: false, SupportsTokens: false }) is { } older
+            ? $"the writer {older.Name} runs a release without named tokens and token revocation; upgrade it, or if "
+                + $"it is gone for good, run `weir cluster forget {older.Id}`"
+            : null;
+
+    /// <exception cref="InvalidDataException">The token is rejected. The message has cause and remedy.</exception>
+    public ClusterDecision Add(TokenRecord token)
+    {
+        lock (_adding)
+        {
+            if ((FindMistake(token) ?? DescribeOlderWriter()) is { } problem) throw new InvalidDataException(problem);
+            return decisions.Decide(new ClusterDecision { Token = token });
+        }
+    }
+
+    /// <summary>Revokes every token with this name. Writers that were partitioned may each have created one.</summary>
+    /// <returns>Empty when no token has the name.</returns>
+    /// <exception cref="InvalidDataException">A writer would ignore the revocation.</exception>
+    public List<ClusterDecision> Revoke(string name)
+    {
+        var named = All.FindAll(token => token.Name == name);
+        // An older writer accepts no named token, so one that joins later must not block their revocation.
+        if (named.Exists(IsUnnamed) && DescribeOlderWriter() is { } problem) throw new InvalidDataException(problem);
+        return named.ConvertAll(token =>
+            decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
+    }
+
+    private string? FindMistake(TokenRecord token)
+    {
+        if (token.Name.Length is 0 or > NameLengthMax || !char.IsAsciiLetterOrDigit(token.Name[0])
+            || !token.Name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '@'))
+            return $"--name must have 1 to {NameLengthMax} letters, digits or -_.@, and begin with a letter or digit";
+        if (token.Name.StartsWith(UnnamedPrefix, StringComparison.Ordinal))
+            return $"names that begin with {UnnamedPrefix} are reserved; choose another --name";
+        if (token.Tenants.Count > TenantsMax || token.Tenants.Any(one => one.Length > OfferLimits.NameLengthMax))
+            return $"a token can have up to {TenantsMax} tenants of up to {OfferLimits.NameLengthMax} characters";
+        // In a search, the empty tenant means all tenants.
+        if (token.Role == TokenRole.Reader && token.Tenants.Contains("")) return "--tenant must not be empty";
+        var active = All.FindAll(one => IsActive(one) && !IsUnnamed(one));
+        if (active.Exists(one => one.Name == token.Name))
+            return $"the token {token.Name} exists; choose another name, or `weir cluster tokens revoke {token.Name}`";
+        return active.Count < ActiveMax ? null
+            : $"the cluster has {ActiveMax} active tokens; revoke some of those that `weir cluster tokens` lists";
+    }
+}

@@ -1,0 +1,67 @@
+namespace Weir.Cluster.Tests.Writers;
+
+[Flags]
+internal enum Roles
+{
+    None = 0,
+
+    // By bearer token.
+    Anonymous = 1, NodeToken = 2, Operator = 4, Reader = 8, TenantReader = 16, JoinToken = 32, InvalidToken = 64,
+
+    // By certificate.
+    Host = 128, RevokedHost = 256, Writer = 512,
+}
+
+/// <summary>Who may call each route of the admin endpoint, and each gRPC method of a writer.</summary>
+internal static class AccessTable
+{
+    private const Roles Control = Roles.NodeToken | Roles.Operator;
+    private const Roles View = Control | Roles.Reader;
+    private const Roles Logs = View | Roles.TenantReader;
+    private const Roles Public = Logs | Roles.Anonymous | Roles.JoinToken;
+
+    /// <summary>A pattern without a method accepts any.</summary>
+    public static readonly (string Method, string Pattern, Roles Allowed)[] Routes =
+    [
+        .. Rows(Public, "GET", "/", "-/ready -/healthy ready"),
+        .. Rows(Public, "GET HEAD", "", "/ /page/{**file}"),
+        .. Rows(Logs, "GET", "/api/v1/", "logs logs/counts logs/context tail tokens/self"),
+        .. Rows(View, "GET", "/api/v1/", "overview cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),
+        .. Rows(View, "GET", "/api/v1/", "destinations ledger audit services deadletters deadletters/{id:long}"),
+        .. Rows(Control, "GET", "/api/v1/", "tokens"),
+        .. Rows(Control, "POST", "/api/v1/lanes/{id}/", "pause resume retry discard move"),
+        .. Rows(Control, "POST", "/api/v1/", "nodes/{id}/drain nodes/{id}/files/restart shards/rebalance"),
+        .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
+        .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget tokens/{name}/revoke"),
+        .. Rows(Control, "", "/api/v1/", "hosts/{**rest} tokens/{**rest} tenants/{name}/limit"),
+        .. Rows(Roles.NodeToken, "GET", "/", "metrics targets config service-discovery"),
+        .. Rows(Roles.NodeToken, "GET POST", "/", "-/reload"),
+        .. Rows(Roles.NodeToken, "GET", "/api/v1/", "actors cardinality components components/{**id} configuration"),
+        .. Rows(Roles.NodeToken, "GET", "/api/v1/", "lanes log"),
+        .. Rows(Roles.NodeToken, "POST", "/", "api/v1/xray loki/api/v1/push"),
+        .. Rows(Roles.NodeToken, "GET", "/api/v0/", "web/components web/components/{**id} web/modules/{**id}"),
+        .. Rows(Roles.NodeToken, "GET", "/", "api/v0/component/{**rest}"),
+        .. Rows(Roles.NodeToken, "GET", "/prometheus/api/v1/", "rules alerts"),
+        .. Rows(Roles.NodeToken, "GET", "/loki/api/v1/", "label/{name}/values status/buildinfo tail drilldown-limits"),
+        .. Rows(Roles.NodeToken, "GET POST", "/loki/api/v1/", "labels label series query query_range format_query"),
+        .. Rows(Roles.NodeToken, "GET POST", "/loki/api/v1/", "patterns index/stats index/volume index/volume_range"),
+        .. Rows(Roles.NodeToken, "GET POST", "/loki/api/v1/detected_", "labels fields field/{name}/values"),
+        .. Rows(Roles.NodeToken, "", "/loki/", "{**rest} api/v1/{**rest}"),
+    ];
+
+    /// <summary>Leave is last, because it revokes the host.</summary>
+    public static readonly (string Method, Roles Allowed)[] Calls =
+    [
+        ("Enrolments/Enrol", Roles.JoinToken),
+        ("Offers/Offer", Roles.Host | Roles.Writer),
+        ("Links/Attend", Roles.Host | Roles.Writer),
+        ("Links/Introduce", Roles.Writer),
+        ("Peers/ReadDecisions", Roles.Writer),
+        ("Peers/MergeDecisions", Roles.Writer),
+        ("Peers/AddToken", Roles.Writer),
+        ("Links/Leave", Roles.Host | Roles.Writer),
+    ];
+
+    private static IEnumerable<(string, string, Roles)> Rows(Roles who, string methods, string prefix, string paths) =>
+        methods.Split(' ').SelectMany(method => paths.Split(' ').Select(path => (method, prefix + path, who)));
+}

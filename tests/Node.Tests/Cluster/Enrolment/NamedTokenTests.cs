@@ -1,0 +1,87 @@
+using Weir.Node.Cluster.Enrolment;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Cluster.Enrolment;
+
+public sealed class NamedTokenTests
+{
+    private readonly ManualTime _time = new();
+    private readonly Decisions _decisions;
+    private readonly KnownWriters _writers;
+    private readonly TokenRegistry _tokens;
+
+    public NamedTokenTests()
+    {
+        _decisions = new Decisions(_time);
+        _writers = new KnownWriters(new KnownWriter { Id = "self", SupportsTokens = true }, _decisions);
+        _tokens = new TokenRegistry(_decisions, _writers, _time);
+    }
+
+    [Fact]
+    public void A_name_is_free_again_after_a_revocation_which_no_later_record_undoes()
+    {
+        _tokens.Add(Create("1"));
+        Assert.Throws<InvalidDataException>(() => _tokens.Add(Create("2")));
+
+        _tokens.Revoke("team");
+        _decisions.Merge(new ClusterDecision { AtMs = long.MaxValue, Token = Create("1") });
+        _tokens.Add(Create("2"));
+
+        Assert.Equal("revoked_token", _tokens.Check("1")?.Reason);
+        Assert.Null(_tokens.Check("2"));
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal("expired_token", _tokens.Check("2")?.Reason);
+    }
+
+    [Fact]
+    public void An_older_writer_blocks_named_tokens_and_revocation_by_role_until_it_is_forgotten()
+    {
+        var older = new KnownWriter { Id = "old", Name = "writer-1" };
+        _writers.Announce(older, []);
+        Assert.Contains("forget old", Assert.Throws<InvalidDataException>(() => _tokens.Add(Create("1"))).Message);
+        Assert.Throws<InvalidDataException>(() => _tokens.Revoke("unnamed-host"));
+        Assert.Null(_tokens.Check("unnamed-host"));
+
+        _writers.Forget(older);
+        _tokens.Add(Create("1"));
+        _tokens.Revoke("unnamed-host");
+
+        Assert.Equal(["team", "unnamed-operator", "unnamed-writer"],
+            _tokens.All.Where(_tokens.IsActive).Select(token => token.Name));
+    }
+
+    [Theory]
+    [InlineData("", "a")]
+    [InlineData("..", "a")]
+    [InlineData("a/b", "a")]
+    [InlineData("unnamed-host", "a")]
+    [InlineData("team", "")]
+    public void A_bad_name_or_tenant_is_rejected(string name, string tenant) => Assert.Throws<InvalidDataException>(
+        () => _tokens.Add(new TokenRecord(Create("1")) { Name = name, Tenants = { tenant } }));
+
+    [Fact]
+    public void A_changed_or_foreign_token_is_not_recognised()
+    {
+        var authority = Authority.Create(1);
+        var bearer = authority.CreateBearer(TokenRole.Reader, "abc");
+        var join = authority.CreateToken(["writer:1"], false, _time.GetUtcNow(), [], "abc");
+
+        Assert.Equal("abc", authority.IdentifyBearer(bearer));
+        Assert.Null(Authority.Create(1).IdentifyBearer(bearer));
+        for (var i = 0; i < bearer.Length; i++)
+        {
+            Assert.Null(authority.IdentifyBearer(bearer[..i]));
+            Assert.Null(authority.IdentifyBearer($"{bearer[..i]}x{bearer[(i + 1)..]}"));
+        }
+
+        Assert.Null(authority.Check(join, _time.GetUtcNow()));
+        Assert.NotNull(authority.Check(new TokenContent(join) { Id = "" }, _time.GetUtcNow()));
+    }
+
+    private TokenRecord Create(string id) => new()
+    {
+        Id = id, Name = "team", Role = TokenRole.Reader, ExpiresAt = _time.GetUtcNow().AddHours(1).ToUnixTimeSeconds(),
+    };
+}
