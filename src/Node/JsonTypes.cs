@@ -22,6 +22,7 @@ using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Tenants;
@@ -59,6 +60,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ConfigurationAnswer))]
 [JsonSerializable(typeof(CountsAnswer))]
 [JsonSerializable(typeof(LinesAnswer))]
+[JsonSerializable(typeof(PatternsAnswer))]
+[JsonSerializable(typeof(StageAnswer))]
 [JsonSerializable(typeof(HostRevoked))]
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]

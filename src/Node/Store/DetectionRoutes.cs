@@ -9,7 +9,7 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Node.Store;
 
 /// <summary>What Grafana's Logs Drilldown asks of Loki besides queries and volumes: labels and fields that are there,
-/// patterns, limits.</summary>
+/// and limits.</summary>
 internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimeProvider time) : IAdminRoutes
 {
     private const int LinesDefault = 100;
@@ -30,16 +30,13 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
             {
                 ["values"] = new JsonArray([.. ValuesOf(fields, context).Take(limit)]), ["limit"] = limit,
             }));
-        // Patterns are learned by a part of Loki that this store has not.
-        routes.MapMethods("/loki/api/v1/patterns", ["GET", "POST"], context =>
-            AdminServer.JsonAsync(context, new JsonObject { ["status"] = "success", ["data"] = new JsonArray() }));
         routes.MapGet("/loki/api/v1/drilldown-limits", context => AdminServer.JsonAsync(context, new JsonObject
         {
             ["limits"] = new JsonObject
             {
                 ["max_entries_limit_per_query"] = LinesMax, ["volume_enabled"] = true, ["retention_period"] = "0s",
             },
-            ["pattern_ingester_enabled"] = false,
+            ["pattern_ingester_enabled"] = true,
             ["version"] = NodeVersion.Text,
         }));
     }

@@ -54,6 +54,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         new StatisticsRoutes(reader, time).Map(queries);
         new VolumeRoutes(reader, time).Map(queries);
         new DetectionRoutes(store, reader, time).Map(queries);
+        new LokiPatternRoutes(new StoreSearch(store, labelSets), time).Map(queries);
         new TailRoutes(_tails, reader).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
             $"the embedded store does not answer {context.Request.Path}: query Loki for it"));

@@ -51,6 +51,16 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         }
     }
 
+    public void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel)
+    {
+        var (streams, pushes) = List(query);
+        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
+        var scan = new PushScan(query, labelSets, cancel) { Visit = visit };
+        var wanted = pushes.OrderByDescending(one => one.Newest)
+            .Where(push => !IsRuledOut(push, query, required, cancel));
+        foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, null);
+    }
+
     private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();

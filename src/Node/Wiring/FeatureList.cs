@@ -12,6 +12,7 @@ using Weir.Node.Operations.Ledger;
 using Weir.Node.Operations.LiveTail;
 using Weir.Node.Operations.Monitoring;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Patterns;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Operations.Tenants;
@@ -66,6 +67,7 @@ internal static class FeatureList
         new LedgerFeature(),
         new DeadLettersFeature(),
         new SearchFeature(),
+        new PatternsFeature(),
         new LiveTailFeature(),
         new MonitoringFeature(),
         new ViewsFeature(),

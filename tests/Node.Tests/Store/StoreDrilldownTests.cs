@@ -145,13 +145,18 @@ public sealed class StoreDrilldownTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task There_are_no_patterns_and_some_limits()
+    public async Task Patterns_of_the_tenant_are_counted_by_step_and_select_their_lines()
     {
-        var patterns = await _server.DataAsync("/loki/api/v1/patterns", ("query", """{app="web"}"""));
+        (string, string)[] asked = [("query", """{job="db"}"""), ("step", "1h"), .. Hour];
+        var patterns = await _server.DataAsync("/loki/api/v1/patterns", asked);
+        var foreign = await _server.GetAsync("/loki/api/v1/patterns", "other", asked);
         var limits = await _server.GetAsync("/loki/api/v1/drilldown-limits");
 
-        Assert.Equal("[]", patterns);
-        Assert.Contains("\"pattern_ingester_enabled\":false", limits.Text, StringComparison.Ordinal);
+        Assert.Equal(
+            """[{"pattern":"level=warn rows=<_> msg=slow","level":"warn","samples":[[1704164400,1]]}]""", patterns);
+        Assert.Single(await _server.LinesAsync("""{job="db"} |> `level=warn rows=<_> msg=slow`"""));
+        Assert.Contains("\"data\":[]", foreign.Text, StringComparison.Ordinal);
+        Assert.Contains("\"pattern_ingester_enabled\":true", limits.Text, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -67,6 +67,21 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
                 .Select(host => new NodeCount("", host.Key, host.Value))]);
     }
 
+    /// <summary>Groups the stored lines, or a live sample, into patterns.</summary>
+    /// <inheritdoc cref="FindAsync"/>
+    public async Task<SearchPart> GroupAsync(LineQuery query, GroupLines request, CancellationToken late)
+    {
+        using var scan = new PatternScan(query, request, time);
+        var sample = request.SampleSeconds > 0 ? new LiveSample(delivery, scan.Query, time) : null;
+        var problem = await (sample is null
+            ? ReadAsync(_ => Task.CompletedTask, () => store!.Visit(scan.Query, scan.Visit, late), late)
+            : TryAsync(() => sample.ReadAsync(TimeSpan.FromSeconds(request.SampleSeconds), scan.Visit, late)));
+        return new SearchPart(true, store is not null, problem, Patterns: scan.Complete() with
+        {
+            Oldest = Math.Max(0, store?.Oldest ?? long.MaxValue), IsCopy = isCopy, Scale = sample?.Scale ?? 1,
+        });
+    }
+
     /// <returns>Why not all was read; "" when it was.</returns>
     private async Task<string> ReadAsync(
         Func<CancellationToken, Task> readSpool, Action readStore, CancellationToken late)

@@ -60,7 +60,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
 
     private string? FindRefusal(SearchLines order)
     {
-        var isKnown = order.Buckets > 0
+        var isKnown = order.Group is not null ? PatternScan.IsValid(order.Group)
+            : order.Buckets > 0
             ? order is { Buckets: <= SearchLimits.BucketsMax + 1, Step: > 0, BucketsFrom: >= 0 }
             : order.Limit is > 0 and <= SearchLimits.LinesMax;
         return !isKnown || order.From < 0 ? "does not know such a search"
@@ -85,15 +86,16 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
     {
         using var timeUp = new CancellationTokenSource(SearchLimits.TimeMax, time);
         using var late = CancellationTokenSource.CreateLinkedTokenSource(timeUp.Token, unasked);
-        var turns = order.Buckets > 0 ? _counting : _finding;
+        var turns = order.Buckets > 0 || order.Group is not null ? _counting : _finding;
         var (turn, part) = (turns.WaitAsync(late.Token), search.Unstarted);
         await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             if (!turn.IsCanceled)
             {
-                part = await (order.Buckets > 0
-                    ? search.CountAsync(query, order, late.Token) : search.FindAsync(query, order, late.Token));
+                part = await (order.Group is not null ? search.GroupAsync(query, order.Group, late.Token)
+                    : order.Buckets > 0 ? search.CountAsync(query, order, late.Token)
+                    : search.FindAsync(query, order, late.Token));
             }
         }
         finally

@@ -79,7 +79,7 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
-    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false);
+    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>

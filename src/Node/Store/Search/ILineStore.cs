@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;
@@ -10,6 +11,10 @@ internal sealed record LineQuery(LogFilter Filter, long From, long To, string? T
 {
     public bool Overlaps(long oldest, long newest) => newest >= From && oldest < To;
 }
+
+/// <summary>Gets a line as it was sent. The spans are valid only during the call.</summary>
+internal delegate void LineVisitor(
+    LabelSet stream, long timestamp, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line);
 
 /// <summary>The store as a search reads it. Any thread; calls block.</summary>
 /// <remarks>A search that is cancelled shows what it has by then, so results go to the caller as they are found. The
@@ -26,4 +31,8 @@ internal interface ILineStore
     /// <summary>Counts the lines that match.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     void Count(LineQuery query, LineCounts counts, CancellationToken cancel);
+
+    /// <summary>Passes on each line that matches, the newest blocks first.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel);
 }

@@ -23,12 +23,18 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     /// <summary>Says of each line that matches whether it is counted; null: all are.</summary>
     public Func<LabelSet, long, ReadOnlySpan<byte>, bool>? IsCounted { get; init; }
 
+    /// <summary>Gets each line that matches.</summary>
+    public LineVisitor? Visit { get; init; }
+
     /// <param name="body">A Snappy block of a <c>PushRequest</c>.</param>
     public void Find(ReadOnlySpan<byte> body, in LineOrigin origin, NearestLines lines) =>
         Read(body, origin, lines, null);
 
     /// <inheritdoc cref="Find"/>
     public void Count(ReadOnlySpan<byte> body, LineCounts counts) => Read(body, default, null, counts);
+
+    /// <inheritdoc cref="Find"/>
+    public void Read(ReadOnlySpan<byte> body) => Read(body, default, null, null);
 
     private void Read(ReadOnlySpan<byte> body, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
     {
@@ -63,6 +69,8 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
             if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false
                 || !_matcher.IsMatch(stream, reader.EntryContent, reader.Line)
                 || IsCounted?.Invoke(stream, time, reader.Line) == false) continue;
+            Visit?.Invoke(stream, time, reader.EntryContent, reader.Line);
+            if (lines is null && counts is null) continue;
             var level = _matcher.LevelOf(reader.EntryContent, reader.Line);
             counts?.Add(stream, level, time);
             if (lines is null) continue;

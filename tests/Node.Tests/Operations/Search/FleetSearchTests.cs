@@ -127,5 +127,7 @@ public sealed class FleetSearchTests : SearchTrial
         }
 
         public void Count(LineQuery query, LineCounts counts, CancellationToken cancel) => Find(query, null!, cancel);
+
+        public void Visit(LineQuery query, LineVisitor visit, CancellationToken cancel) => Find(query, null!, cancel);
     }
 }

@@ -9,14 +9,14 @@ import { DeadLetters } from './screens/deadletters.js';
 import { Flow } from './screens/flow.js';
 import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
-import { Logs } from './screens/logs.js';
+import { LogsOrPatterns } from './screens/patterns.js';
 import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
 
 const screens = [
   ['flow', 'Flow', Flow],
-  ['logs', 'Logs', Logs],
+  ['logs', 'Logs', LogsOrPatterns],
   ['tail', 'Tail', Tail],
   ['xray', 'X-ray', XRay],
   ['components', 'Components', Components],

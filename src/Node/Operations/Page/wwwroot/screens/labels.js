@@ -57,7 +57,7 @@ const guardOf = destination => `loki.write "${destination.split('.').at(-1)}" {
 }`;
 
 /** Copies what an element shows. Over plain HTTP a browser gives a page no other way to the clipboard than this. */
-function copy(element) {
+export function copy(element) {
   getSelection().selectAllChildren(element);
   const isDone = document.execCommand('copy');
   say(isDone ? 'Copied.' : 'The browser does not let the page copy. The text is selected: press Ctrl+C.', !isDone);

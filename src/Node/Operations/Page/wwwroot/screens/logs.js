@@ -2,7 +2,7 @@
 import { useAnswer } from '../api.js';
 import { examples, marksOf } from '../filter.js';
 import { count, many } from '../format.js';
-import { Empty, Failure, Title, href } from '../parts.js';
+import { Empty, Failure, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 import { Downloads } from './logs-download.js';
 import { Histogram } from './logs-histogram.js';
@@ -11,6 +11,7 @@ import { OpenLine, placeOf } from './logs-line.js';
 import { LineList } from './logs-list.js';
 import { idOf, indexOf, linesMax, parametersOf, useLines, wantedOf } from './logs-model.js';
 import { useRange } from './logs-range.js';
+import { LogsTabs } from './logs-tabs.js';
 
 /** @typedef {import('./logs-model.js').Wanted} Wanted */
 
@@ -18,7 +19,7 @@ const countFollowedEvery = 10; // seconds
 const day = 86_400;
 
 /**
- * @param {{ wanted: Wanted, isFollowing: boolean, go: (change: Record<string, string>) => void,
+ * @param {{ wanted: Wanted, isFollowing?: boolean, go: (change: Record<string, string>) => void,
  *   again: () => void }} props
  */
 export function Ask({ wanted: { filter, since, until, contains }, isFollowing, go, again }) {
@@ -51,8 +52,8 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
         Whole words</button>
       ${select}
       <button class="primary">Search</button>
-      <button type="button" aria-pressed=${isFollowing}
-        onClick=${() => go({ follow: isFollowing ? '' : 'on', until: '' })}>Follow</button>
+      ${isFollowing !== undefined && html`<button type="button" aria-pressed=${isFollowing}
+        onClick=${() => go({ follow: isFollowing ? '' : 'on', until: '' })}>Follow</button>`}
       ${inputs}
     </form>`;
 }
@@ -91,7 +92,7 @@ export function Logs({ query }) {
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
   return html`
     <div class="logs" onKeyDown=${event => event.key === 'Escape' && opened && close()}>
-      <${Title}>Logs<//>
+      <${LogsTabs} query=${query} current="Lines" />
       <${Ask} wanted=${wanted} isFollowing=${isFollowing} go=${go} again=${() => setTurn(turn + 1)} />
       <${Failure} failure=${found.failure ?? failure} />
       <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />

@@ -1,0 +1,106 @@
+using System.Text;
+using Weir.Node.Operations.Search;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Grouping;
+using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operations.Patterns;
+
+/// <summary>A pattern as the API shows it.</summary>
+/// <param name="Expression">RE2; matches all its lines.</param>
+/// <param name="Share">Of all bytes, from 0 to 1.</param>
+/// <param name="Trend">Stored lines in equal parts of the period.</param>
+/// <param name="Change">"new", "growing" or "".</param>
+internal sealed record PatternAnswer(
+    string Id, string Template, string Expression, long Lines, long Bytes, double Share, double LinesPerSecond,
+    double BytesPerSecond, string Level, long Errors, long[] Trend, long PreviousLines, string Change,
+    IReadOnlyList<string> Services, string Example);
+
+internal sealed record OtherLines(long Lines, long Bytes, double Share);
+
+/// <param name="Source">"store", "live", "mixed" or "file".</param>
+/// <param name="Seconds">The time that the counts cover; 0 for a file.</param>
+/// <param name="Notes">How to read the figures.</param>
+internal sealed record PatternBasis(
+    string Source, double Seconds, IReadOnlyList<string> Notes, SearchReach? Searched = null)
+{
+    public bool IsEstimate => Source is "live" or "mixed";
+}
+
+internal sealed record PatternsAnswer(
+    IReadOnlyList<PatternAnswer> Patterns, OtherLines Other, long Lines, long Bytes, PatternBasis Basis);
+
+/// <param name="Stage">In Alloy syntax.</param>
+/// <param name="Reason">Under which the ledger counts the dropped lines.</param>
+/// <param name="AlsoMatches">Other patterns, with the counts of their matching lines.</param>
+internal sealed record StageAnswer(
+    string Stage, string Reason, StageEffect Effect, IReadOnlyList<PatternAnswer> AlsoMatches,
+    IReadOnlyList<string> Warnings, PatternBasis Basis);
+
+/// <summary>Turns grouped lines into answers.</summary>
+/// <param name="previousSeconds">How much of the preceding period was read; 0 if there is no comparison.</param>
+internal sealed class PatternReport(PatternTable table, PatternBasis basis, double previousSeconds = 0)
+{
+    public const int LimitDefault = 20;
+
+    private const int GrowthFactorMin = 2;
+
+    /// <summary>Fewer lines double by chance.</summary>
+    private const int GrowingLinesMin = 10;
+
+    private readonly List<Pattern> _patterns = table.Complete().FindAll(pattern => pattern.Lines > 0);
+
+    public PatternsAnswer List(int limit)
+    {
+        var (lines, bytes) = Total(_patterns);
+        var other = Total(_patterns.Skip(limit));
+        return new PatternsAnswer(
+            [.. _patterns.Take(limit).Select(pattern => Describe(pattern, bytes))],
+            new OtherLines(other.Lines, other.Bytes, Divide(other.Bytes, bytes)), lines, bytes, basis);
+    }
+
+    /// <summary>For a table of the lines that the stage matches.</summary>
+    public StageAnswer DescribeStage(ReductionStage stage, StageEffect effect)
+    {
+        var (others, warnings) = (_patterns.FindAll(pattern => pattern.Id != stage.Id), new List<string>());
+        if (effect.Errors is > 0 and var errors)
+            warnings.Add($"This stage drops errors: it matches {Amount.Of(errors, "line")} at that level or above.");
+        if (Total(others).Lines is > 0 and var foreign)
+            warnings.Add($"This stage also matches {Amount.Of(foreign, "line")} of other patterns.");
+        if (effect.OutsideFilter > 0)
+            warnings.Add($"This stage also matches {Amount.Of(effect.OutsideFilter, "line")} outside your filter.");
+        if (_patterns.Count == 0)
+            warnings.Add("No matching line was seen, so the effect is unknown, also on errors.");
+        return new StageAnswer(
+            stage.ToAlloy(), stage.Reason, effect,
+            [.. others.Take(LimitDefault).Select(pattern => Describe(pattern, effect.Bytes))], warnings, basis);
+    }
+
+    private (long Lines, long Bytes) Total(IEnumerable<Pattern> patterns) => patterns.Aggregate(
+        (table.Other.Lines, table.Other.Bytes), (sum, one) => (sum.Lines + one.Lines, sum.Bytes + one.Bytes));
+
+    private PatternAnswer Describe(Pattern pattern, long allBytes)
+    {
+        var example = new byte[pattern.Example.Length];
+        return new PatternAnswer(
+            pattern.Id, TemplateText.ToDisplay(pattern.Template), TemplateText.ToExpression(pattern.Template),
+            pattern.Lines, pattern.Bytes, Divide(pattern.Bytes, allBytes), Divide(pattern.Lines, basis.Seconds),
+            Divide(pattern.Bytes, basis.Seconds), LineLevels.NameOf(pattern.Level), pattern.Errors, pattern.Trend,
+            pattern.PreviousLines, GetChange(pattern), pattern.Services,
+            Encoding.UTF8.GetString(example, 0, TerminalEscapes.Strip(pattern.Example, example)));
+    }
+
+    private string GetChange(Pattern pattern)
+    {
+        // The trend holds stored lines only, and a live sample has no past to compare with.
+        var lines = pattern.Trend.Sum(count => (double)count);
+        if (previousSeconds == 0 || lines == 0) return "";
+        // The earlier lines of a small pattern may be in "other".
+        if (pattern.PreviousLines == 0) return lines > table.Other.PreviousLines ? "new" : "";
+        return lines >= GrowingLinesMin
+            && lines / basis.Seconds >= GrowthFactorMin * (pattern.PreviousLines / previousSeconds) ? "growing" : "";
+    }
+
+    private static double Divide(double part, double whole) => whole > 0 ? part / whole : 0;
+}

@@ -1,0 +1,62 @@
+using Weir.Node.Store.Search;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Grouping;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>The patterns of one node.</summary>
+/// <param name="Effect">Null unless a stage was measured. The patterns are then those that it matches.</param>
+/// <param name="Oldest">The time of the oldest stored line, ns.</param>
+/// <param name="IsCopy">The store has everything that the node sends.</param>
+/// <param name="Scale">Above 1 if a live sample skipped lines.</param>
+internal sealed record PatternPart(
+    IReadOnlyList<Pattern> Patterns, Pattern Other, StageEffect? Effect, long Oldest = long.MaxValue,
+    bool IsCopy = false, double Scale = 1);
+
+/// <summary>One pass over lines for a <see cref="GroupLines"/> request: which lines it needs, and its result.</summary>
+internal sealed class PatternScan : IDisposable
+{
+    public const int TrendBuckets = 24;
+
+    /// <summary>Patterns that a node reports: at most about 3 MB, well below the limit of a message.</summary>
+    public const int PatternsMax = 1000;
+
+    public const int SampleSecondsMax = 15;
+
+    private readonly PatternCounter _counter;
+    private readonly StageMeasurement? _stage;
+
+    public PatternScan(LineQuery query, GroupLines request, TimeProvider time)
+    {
+        if (request.Expression.Length > 0)
+        {
+            _counter = new PatternCounter();
+            _stage = new StageMeasurement(new("", request.Expression, request.Keep), query.Filter, _counter, time);
+            Query = query with { Filter = LogFilter.All with { AcceptsHost = query.Filter.AcceptsHost } };
+            Visit = _stage.Add;
+            return;
+        }
+
+        var period = Math.Max(query.From, query.To) - query.From;
+        _counter = new PatternCounter(
+            query.From, period / TrendBuckets + 1, request.SampleSeconds > 0 ? 0 : TrendBuckets);
+        Query = query with { From = Math.Max(0, query.From - period) };
+        Visit = _counter.Add;
+    }
+
+    public LineQuery Query { get; }
+
+    public LineVisitor Visit { get; }
+
+    public static bool IsValid(GroupLines request) =>
+        request is { SampleSeconds: >= 0 and <= SampleSecondsMax, Keep: >= 0 and < 1 }
+        && request.Expression.Length <= TemplateText.ExpressionLengthMax && !request.Expression.Any(char.IsControl)
+        && GoRegex.TryCompile(request.Expression, out _, out _);
+
+    public PatternPart Complete() =>
+        new(_counter.Table.Complete(PatternsMax), _counter.Table.Other, _stage?.Complete());
+
+    public void Dispose() => _stage?.Dispose();
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+using Weir.Routing.Pipeline.Stages;
+
+namespace Weir.Node.Operations.Search;
+
+/// <summary>A stage that drops or samples the lines of a pattern.</summary>
+/// <param name="Id">Of the pattern. It becomes the reason in the ledger and in metrics.</param>
+/// <param name="Expression">RE2, without control characters.</param>
+/// <param name="Keep">The share of matching lines to keep; 0 drops them all.</param>
+internal sealed record ReductionStage(string Id, string Expression, double Keep)
+{
+    public string Reason => $"pattern_{Id}";
+
+    // Alloy needs a label matcher. This one also accepts streams without the label.
+    private string Selector => $"{{job=~\".*\"}} |~ {Quote(Expression)}";
+
+    public IStageOptions ToOptions() => Keep == 0
+        ? new DropOptions { Expression = Expression, Reason = Reason }
+        : new MatchOptions { Selector = Selector, Stages = [new SamplingOptions { Rate = Keep, Reason = Reason }] };
+
+    public string ToAlloy() => Keep == 0
+        ? $$"""
+            stage.drop {
+              expression          = {{QuoteRaw(Expression)}}
+              drop_counter_reason = "{{Reason}}"
+            }
+            """
+        : $$"""
+            stage.match {
+              selector = {{QuoteRaw(Selector)}}
+
+              stage.sampling {
+                rate                = {{Keep.ToString("0.###############", CultureInfo.InvariantCulture)}}
+                drop_counter_reason = "{{Reason}}"
+              }
+            }
+            """;
+
+    private static string QuoteRaw(string text) => text.Contains('`') ? Quote(text) : $"`{text}`";
+
+    private static string Quote(string text) =>
+        $"\"{text.Replace(@"\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+}

@@ -1,0 +1,46 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Routing.Expressions.Grouping;
+
+/// <summary>Counts lines by pattern. Allocates only for a new or wider template; not thread-safe.</summary>
+/// <param name="from">Start of the first bucket, ns. Earlier lines count for the preceding period.</param>
+/// <param name="step">Length of a bucket, ns.</param>
+/// <param name="buckets">0: timestamps are ignored.</param>
+internal sealed class PatternCounter(long from = 0, long step = 1, int buckets = 0)
+{
+    private readonly LineMasker _masker = new();
+    private LabelSet? _stream;
+    private LineLevel? _streamLevel;
+    private string? _service;
+
+    public PatternTable Table { get; } = new();
+
+    public void Add(LabelSet stream, long timestamp, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        var pattern = Table.Add(_masker.Mask(line));
+        if (buckets > 0)
+        {
+            if (timestamp < from)
+            {
+                pattern.PreviousLines++;
+                return;
+            }
+
+            if (pattern.Trend.Length == 0) pattern.Trend = new long[buckets];
+            pattern.Trend[Math.Min((timestamp - from) / step, buckets - 1)]++;
+        }
+
+        if (!ReferenceEquals(stream, _stream))
+            (_stream, _streamLevel, _service) = (stream, LineLevels.OfStream(stream), ServiceName.Find(stream)?.Value);
+        var level = LineLevels.Of(_streamLevel ?? (pattern.TextLevel ??= LineLevels.OfText(line)), metadata, line);
+        if (pattern.Lines++ == 0) pattern.Example = line[..Math.Min(line.Length, Pattern.ExampleBytesMax)].ToArray();
+        pattern.Bytes += line.Length;
+        if (level >= LineLevel.Error) pattern.Errors++;
+        if (level > pattern.Level) pattern.Level = level;
+        if (_service is not null) pattern.AddService(_service);
+    }
+
+    /// <returns>Null if the line was counted as "other".</returns>
+    public Pattern? Find(ReadOnlySpan<byte> line) => Table.Find(_masker.Mask(line));
+}

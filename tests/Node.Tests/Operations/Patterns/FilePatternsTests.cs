@@ -1,0 +1,113 @@
+using System.Text.Json;
+using Weir.Node.Checking.Trials;
+using Weir.Node.Operations.Patterns;
+using Weir.Node.Tests.Terminal;
+
+namespace Weir.Node.Tests.Operations.Patterns;
+
+public sealed class FilePatternsTests : CommandTrial
+{
+    [Fact]
+    public async Task Patterns_are_ranked_by_bytes_and_the_rest_is_other()
+    {
+        var path = Write("app.log", "tick 1\ntick 2\nERROR the disk 7 is full\e[2J\n");
+
+        var text = await RunAsync(0, "--file", path, "--limit", "1");
+
+        Assert.Matches(
+            @"70% +28B +1  error\n  ERROR the disk <\*> is full<\*>\n  example: ERROR the disk 7 is full\n"
+                + "other +30% +12B +2",
+            text);
+    }
+
+    [Fact]
+    public async Task Each_input_line_gets_one_id_also_if_it_is_empty_huge_or_filtered_out()
+    {
+        var path = Write("app.log", $"\uFEFFtick 1\r\n\nskip\ntock {new string('7', 5 << 20)}\ntock 1\ntick 2");
+
+        var ids = (await RunAsync(0, "-skip", "--file", path, "--ids")).Split('\n');
+
+        Assert.Equal([0, 1, 2, 3, 3, 0], ids.Select(id => Array.IndexOf(ids, id)));
+        Assert.Equal("-", ids[2]);
+    }
+
+    [Fact]
+    public async Task A_stage_comes_with_its_saving_and_with_everything_else_that_it_matches()
+    {
+        var path = Write("app.log", "1 2 job done\n3 4 job done\n5 ERROR no job done\nidle\n");
+
+        var text = await RunAsync(0, "-3", "--file", path, "--drop", await ReadFirstIdAsync(path));
+
+        Assert.StartsWith("""
+            // Saves 3 lines and 43 bytes, 91% of 47 bytes.
+            // WARNING: This stage drops errors: it matches 1 line at that level or above.
+            // WARNING: This stage also matches 1 line of other patterns.
+            // WARNING: This stage also matches 1 line outside your filter.
+            stage.drop {
+            """, text, StringComparison.Ordinal);
+        Assert.Contains("<*> ERROR no job done", Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_sampling_stage_saves_the_share_that_it_does_not_keep()
+    {
+        var path = Write("app.log", string.Concat(Enumerable.Repeat("tick\nidle\n", 2000)));
+
+        using var answer = JsonDocument.Parse(
+            await RunAsync(0, "--file", path, "--sample", await ReadFirstIdAsync(path), "--keep", "0.25", "--json"));
+
+        Assert.InRange(answer.RootElement.GetProperty("effect").GetProperty("saved_lines").GetInt32(), 1400, 1600);
+    }
+
+    [Theory]
+    [InlineData("--drop")]
+    [InlineData("--keep", "0.000000000001", "--sample")]
+    public async Task The_printed_stage_loads_and_treats_log_text_as_text(params string[] options)
+    {
+        const string line = "say `\" } stage.drop { |.* \\ ${HOME} {{ .Value }} \u202E 数据 /* (";
+        var path = Write("app.log", line);
+        var stage = await RunAsync(0, ["--file", path, .. options, await ReadFirstIdAsync(path)]);
+        Write("config.alloy", $$"""
+            loki.process "app" {
+              forward_to = [loki.echo.seen.receiver]
+            {{stage}}
+            }
+
+            loki.echo "seen" { }
+            """);
+        var tests = Write("config.test.yaml", $$"""
+            component: loki.process.app
+            labels: {app: shop}
+            tests:
+              - name: only the pattern is dropped
+                lines: [{{JsonSerializer.Serialize(line)}}, say more]
+                expect:
+                  - line: say more
+            """);
+
+        Assert.True(await InvokeAsync([TestCommand.Create()], "test", tests) == 0, $"{Output}{Errors}");
+    }
+
+    [Theory]
+    [InlineData("--ids needs --file", "--ids")]
+    [InlineData("--file cannot be combined with --since", "--file", "a", "--since", "1h")]
+    [InlineData("--keep must be above 0 and below 1", "--file", "a", "--sample", "1", "--keep", "10")]
+    [InlineData("cannot read no-such.log", "--file", "no-such.log")]
+    public async Task Mistakes_are_explained(string message, params string[] arguments)
+    {
+        await RunAsync(2, arguments);
+
+        Assert.Contains(message, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    private async Task<string> ReadFirstIdAsync(string path) =>
+        (await RunAsync(0, "--file", path, "--ids")).Split('\n')[0];
+
+    private async Task<string> RunAsync(int exitCode, params string[] arguments)
+    {
+        Output.GetStringBuilder().Clear();
+        var code = await InvokeAsync([PatternsCommand.Create()], ["patterns", .. arguments]);
+        Assert.True(code == exitCode, $"exit code {code}: {Output}{Errors}");
+        return Output.ToString().TrimEnd();
+    }
+}
