@@ -56,6 +56,8 @@ internal sealed class TemplateWriter
             else if ((char)_bytes[at] is not (':' or ',' or '.' or '-' or '+')) break;
         }
 
+        // The padding of a right-aligned number varies with the number.
+        for (; Written is [.., (byte)' ', (byte)' ']; Length--) wildcard = Template.AnyText;
         _bytes[Length++] = wildcard;
     }
 

@@ -31,6 +31,7 @@ internal sealed class TextMasker(TemplateWriter template)
     private WordKind _previous;
     private int _variableEnd;
     private int _contextEnd;
+    private bool _hasMethod;
 
     [Flags]
     private enum Traits : byte { None = 0, Hex = 1, Letter = 2, Digit = 4, Dot = 8, Joiner = 16, Path = 32, Wide = 64 }
@@ -40,11 +41,12 @@ internal sealed class TextMasker(TemplateWriter template)
 
     public void Add(ReadOnlySpan<byte> text, Keywords keywords)
     {
-        (_previous, _variableEnd, _contextEnd) = (WordKind.Other, -2, 0);
+        (_previous, _variableEnd, _contextEnd, _hasMethod) = (WordKind.Other, -2, 0, false);
         for (var at = 0; at < text.Length && !template.IsClosed;)
         {
             if (TraitsOf[text[at]] is Traits.None or Traits.Dot or Traits.Joiner) at = AddSeparator(text, at, keywords);
-            else if (text[at] == '/' && _previous == WordKind.HttpMethod) at = AddRequest(text, at);
+            else if (text[at] == '/' && _hasMethod && _previous is WordKind.HttpMethod or WordKind.PathField)
+                at = AddRequest(text, at);
             else at = AddWord(text, at, keywords);
         }
     }
@@ -143,8 +145,11 @@ internal sealed class TextMasker(TemplateWriter template)
         var end = FindEnd(text, start, out var traits);
         var word = text[start..end];
         var kind = traits <= (Traits.Hex | Traits.Letter) ? Vocabulary.Find(word) : WordKind.Other;
-        _previous = kind == WordKind.HttpMethod && (word[1] >= 'a' || keywords == Keywords.None) ? default : kind;
-        if (((traits & Traits.Digit) != 0 && !(keywords == Keywords.Identifiers && IsIdentifier(word)))
+        var field = start > 0 && text[start - 1] == '=' ? _previous : WordKind.Other;
+        _previous = kind;
+        _hasMethod |= kind == WordKind.HttpMethod && word[1] < 'a' && keywords != Keywords.None;
+        if (field == WordKind.StatusField && _hasMethod && IsCode(word)) template.AddKeyword(word);
+        else if (((traits & Traits.Digit) != 0 && !(keywords == Keywords.Identifiers && IsIdentifier(word)))
             || word.Length > WordBytesMax || (traits == Traits.Hex && IsHexNumber(text, start, end))
             || (kind == WordKind.Calendar && word[0] < 'a') || (kind == WordKind.Unit && start == _variableEnd + 1)
             || ((traits & Traits.Wide) != 0 && !Utf8.IsValid(word)))
@@ -154,6 +159,7 @@ internal sealed class TextMasker(TemplateWriter template)
         }
         else if (keywords == Keywords.None) template.AddLiteral(word);
         else if (kind == WordKind.Level) template.AddKeyword(word);
+        else if (field == WordKind.MessageField) AddKeyword(word);
         else if (kind == WordKind.Constant || (traits & Traits.Path) != 0 || IsValue(text, start, end)
             || (keywords == Keywords.Prose && (start < _contextEnd || IsDottedName(text[end..], traits))))
             template.AddLiteral(word);
@@ -191,10 +197,12 @@ internal sealed class TextMasker(TemplateWriter template)
         return end;
     }
 
-    /// <summary>An assigned or quoted word, or the host of a syslog line.</summary>
+    /// <summary>An assigned or quoted word, the user of an access log, or the host of a syslog line.</summary>
     private static bool IsValue(ReadOnlySpan<byte> text, int start, int end) => text[..start] switch
     {
         [.., (byte)'='] => true,
+        [.., (byte)'m'] => text[..start].LastIndexOf((byte)0x1B) is > 0 and var colour && text[colour - 1] == '=',
+        [.., (byte)' ', (byte)'-', (byte)' '] => text[end..] is [(byte)' ', (byte)'[', _, _, (byte)'/', ..],
         [.., ((byte)'"' or (byte)'\'') and var quote] =>
             end < text.Length && text[end] == quote && text[end..] is not [_, (byte)':', ..],
         [.., (byte)' '] => start == SyslogHostOffset && text[3] == ' ' && text[9] == ':' && text[12] == ':',

@@ -23,6 +23,9 @@ public sealed class PatternCounterTests
     [InlineData("<*> \"GET /v1/users/<*>\" 200 <*>",
         "10.0.0.1 \"GET /v1/users/7 HTTP/1.1\" 200 5 curl", "10.0.0.2 \"GET /v1/users/8?a=b HTTP/2.0\" 200 9 Safari")]
     [InlineData("closed session <*> now", "closed session x7kq now", "closed session xvkq now")]
+    [InlineData("login user=<*>", "login user=\e[35mann\e[0m", "login user=\e[35mbob\e[0m")]
+    [InlineData("<*> - <*> [<*>] GET /", "10.0.0.1 - ann [27/Dec/2026] GET /", "10.0.0.1 - bob [27/Dec/2026] GET /")]
+    [InlineData("took | <*> |", "took |    1ms |", "took |   20ms |")]
     [InlineData("用户<*>登录失败", "用户12登录失败", "用户345登录失败")]
     [InlineData("<*>ERROR<*> disk full", "\e[31mERROR\e[0m disk full", "ERROR disk full")]
     [InlineData("request failed<*>", "request failed\n  at one", "request failed\n  at two\n  at three")]
@@ -32,6 +35,8 @@ public sealed class PatternCounterTests
     [Theory]
     [InlineData("the server has #", "started", "stopped", "crashed")]
     [InlineData("10:00 7 #connected to the server", "", "not ")]
+    [InlineData("10:00 INFO app: event=# user=ann", "paid", "refunded")]
+    [InlineData("10:00 INFO method=GET path=#", "/health status=200", "/health status=500", "/cart status=200")]
     [InlineData("# the job has ended", "DEBUG", "INFO", "WARN", "ERROR", "FATAL")]
     [InlineData("""{"level":#,"msg":"the job has ended"}""", "10", "20", "30", "40", "50")]
     [InlineData("""{"level":"info","event":"#","a":"b"}""", "user.in", "user.out", "s3_put", "s3_get", "paid")]
