@@ -15,7 +15,7 @@ public sealed class ReaderTests(ITestOutputHelper output)
     private static readonly string[] Animals = ["walrus", "quokka", "zebra"];
 
     [Fact]
-    public Task A_reader_sees_no_line_or_label_of_another_tenant() =>
+    public Task A_reader_sees_no_line_label_pattern_or_example_of_another_tenant() =>
         TrialFleet.TryAsync(output, ReadAsync);
 
     private static async Task ReadAsync(TrialFleet fleet)
@@ -32,12 +32,12 @@ public sealed class ReaderTests(ITestOutputHelper output)
         Task<CommandResult> AskAsync(string token, string words) => Machine.RunAsync(host.Asking(token, words.Split()));
         await FeedAsync(fleet);
         await Eventually.SeeAsync(
-            "the lines of all", () => AskAsync(all, "logs"), said => Animals.All(said.Output.Contains));
+            "the patterns of all", () => AskAsync(all, "patterns"), said => Animals.All(said.Output.Contains));
 
         (await AskAsync(all, "status")).Expect(0);
-        foreach (var command in (string[])["logs", "logs quokka --context 5"])
+        foreach (var command in (string[])["logs", "logs quokka --context 5", "patterns --json"])
             Assert.DoesNotMatch(OtherTenants, (await AskAsync(one, command)).Expect(0, "quokka"));
-        (await AskAsync(one, "logs --tenant t0")).Expect(2, "limited to the logs of t1");
+        (await AskAsync(one, "patterns --tenant t0")).Expect(2, "limited to the logs of t1");
         (await AskAsync(two, "logs")).Expect(2, "choose one with --tenant");
         (await AskAsync(two, "logs --tenant t2")).Expect(0, "zebra");
         using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{host.Port}/api/v1/") };
@@ -51,7 +51,8 @@ public sealed class ReaderTests(ITestOutputHelper output)
     {
         string[] paths =
         [
-            "logs?TENANT=", "logs?tenant=&tenant=", "logs/counts",
+            "logs?TENANT=", "logs?tenant=&tenant=", "logs/counts", "logs/patterns?source=live&seconds=3",
+            "logs/patterns/stage?id=1&expression=fed",
         ];
         foreach (var path in paths)
         {
