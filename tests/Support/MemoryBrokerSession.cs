@@ -29,6 +29,8 @@ internal sealed class MemoryBrokerSession : IBrokerSession
 
     public long ProvedAliveAt { get; private set; }
 
+    public bool HasEnded => _lost is not null;
+
     public long MessagesRead { get; private set; }
 
     public ValueTask ConsumeAsync(string queue, QueueUse use, CancellationToken cancel)

@@ -64,6 +64,8 @@ internal sealed class RabbitMqSession : IBrokerSession
 
     public long ProvedAliveAt => IsAtRest ? _time.GetTimestamp() : Volatile.Read(ref _provedAliveAt);
 
+    public bool HasEnded => Volatile.Read(ref _ended) != 0;
+
     public long MessagesRead => Volatile.Read(ref _messagesRead);
 
     public async ValueTask ConsumeAsync(string queue, QueueUse use, CancellationToken cancel)

@@ -16,7 +16,7 @@ internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
     /// <summary>Time since the last proof.</summary>
     public TimeSpan Unproved => time.GetElapsedTime(session.ProvedAliveAt);
 
-    public bool IsHeld => !_isClosed && Unproved < BrokerLimits.LeaseMax;
+    public bool IsHeld => !_isClosed && !session.HasEnded && Unproved < BrokerLimits.LeaseMax;
 
     /// <summary>A push is running.</summary>
     public bool IsPushing => Volatile.Read(ref _pushes) > 0;
@@ -42,7 +42,7 @@ internal sealed class LaneGate(ShardGate shard, IPushGate next, TimeProvider tim
     public bool IsPushing => Volatile.Read(ref _pushes) > 0;
 
     public bool IsOpen => !_isShut && shard.IsHeld && next.IsOpen && (Volatile.Read(ref _drain) is not { } drain
-        || time.GetElapsedTime(drain.ProvedAliveAt) < BrokerLimits.LeaseMax);
+        || (!drain.HasEnded && time.GetElapsedTime(drain.ProvedAliveAt) < BrokerLimits.LeaseMax));
 
     /// <param name="drain">The session that reads the parked queue. It has to be alive too.
     /// Null: there is none.</param>

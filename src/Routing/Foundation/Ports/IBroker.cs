@@ -102,6 +102,9 @@ public interface IBrokerSession : IAsyncDisposable
     /// may own the queues.</remarks>
     long ProvedAliveAt { get; }
 
+    /// <summary>It is known to be closed or lost, so another session may own the queues already.</summary>
+    bool HasEnded => false;
+
     /// <summary>Starts to consume a queue. The queue delivers to one session at a time, the one that
     /// has waited longest.</summary>
     /// <param name="use">What the queue was declared for. It decides how many messages are

@@ -21,6 +21,8 @@ public sealed class ShardGateTests
         Assert.False(gate.IsOpen);
         session.ProvedAliveAt = _time.GetTimestamp();
         Assert.True(gate.IsOpen);
+        session.HasEnded = true;
+        Assert.False(gate.IsOpen);
     }
 
     [Fact]
@@ -45,6 +47,8 @@ public sealed class ShardGateTests
     private sealed class ProvenSession : IBrokerSession
     {
         public long ProvedAliveAt { get; set; }
+
+        public bool HasEnded { get; set; }
 
         public long MessagesRead => 0;
 
