@@ -100,8 +100,7 @@ internal sealed class BacklogLimiter(
                 || route.GetRule(key.Tenant) == TenantRule.Skip) continue;
             var status = runners.GetStatus(lane);
             var (isStalled, drops) = (IsStalled(status), MayDrop(route, lane));
-            var isAtLimit = _excess.ContainsKey((key.Destination, route.Name))
-                && (isStalled || status.BacklogBytes > route.Limit.BytesMax / FlowingShare);
+            var isAtLimit = _excess.ContainsKey((key.Destination, route.Name)) && IsBehind(status, route);
             var isAtReserve = free <= 0 && (isStalled || status.BacklogBytes > room.Margin || free < -room.Margin);
             if (!(isAtLimit || isAtReserve) || (drops && !lane.CanDrop)) continue;
             found = new FullLane(lane.Key, isStalled && !drops, isAtReserve, IsUrgent: room.Free < -room.Margin);
@@ -110,6 +109,10 @@ internal sealed class BacklogLimiter(
 
         return found;
     }
+
+    /// <summary>A tenant that keeps up is neither blocked nor dropped for the backlog of another one.</summary>
+    private static bool IsBehind(LaneStatus lane, EndpointRoute route) =>
+        IsStalled(lane) || lane.BacklogBytes > route.Limit.BytesMax / FlowingShare;
 
     private bool MayDrop(EndpointRoute route, Lane lane) => route.Limit.DropsOldest
         && route.GetRule(lane.Key.Tenant) == TenantRule.Send && runners.Find(lane.Key) is { MayBePaused: false };
@@ -134,7 +137,8 @@ internal sealed class BacklogLimiter(
                     if (above > 0) excess[(id, route.Name)] = above;
                     else if (room.Free >= room.Margin) continue;
                     drops.AddRange(own.Where(lane => lane.CanDrop && MayDrop(route, lane)
-                        && (above > 0 || WouldFreeRoom(lane, destination, room)))
+                        && ((above > 0 && IsBehind(runners.GetStatus(lane), route))
+                            || (room.Free < room.Margin && WouldFreeRoom(lane, destination, room))))
                         .Select(lane => (lane, above > 0 ? above : room.Margin - room.Free)));
                 }
             }

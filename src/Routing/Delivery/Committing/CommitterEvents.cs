@@ -96,9 +96,9 @@ internal sealed class CommitterEvents(NodeEvents node)
     }
 
     /// <param name="trouble">Why sources are blocked to protect the spool's reserve; null when none is.</param>
-    public void SetReserveTrouble(string? trouble)
+    public void SetReserveTrouble(string? trouble, bool isNew)
     {
-        if (trouble is not null && node.HeldSources.ReserveTrouble is null) _budgetFull.Increment();
+        if (trouble is not null && isNew) _budgetFull.Increment();
         node.HeldSources.ReserveTrouble = trouble;
         UpdateHealth();
     }

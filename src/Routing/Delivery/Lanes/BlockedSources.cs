@@ -11,9 +11,13 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
     // A slow lane with a small max_bytes blocks and releases its sources all the time.
     private static readonly TimeSpan LogGapMin = TimeSpan.FromMinutes(5);
 
+    // While the spool fills, sources are released a few times as their batches shrink by compression.
+    private static readonly TimeSpan SameEventWithin = TimeSpan.FromSeconds(10);
+
     private readonly CommitterEvents _spool = new(events);
     private volatile Dictionary<LaneKey, string[]> _byLane = [];
     private long? _loggedAt;
+    private long? _fullAt;
 
     public IReadOnlyList<string> Get(LaneKey lane) => _byLane.GetValueOrDefault(lane, []);
 
@@ -27,9 +31,11 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
         events.HeldSources.Backlogged = blocked.DistinctBy(one => one.Source)
             .ToDictionary(one => one.Source, one => one.By.Lane.Destination);
         var trouble = blocked.Exists(one => one.By.IsAtReserve) ? Describe(usage) : null;
-        var isNews = trouble is not null ? events.HeldSources.ReserveTrouble is null
-            : _loggedAt is not { } at || time.GetElapsedTime(at) >= LogGapMin;
-        _spool.SetReserveTrouble(trouble);
+        var isNews = trouble is not null
+            ? events.HeldSources.ReserveTrouble is null && IsOlder(_fullAt, SameEventWithin)
+            : IsOlder(_loggedAt, LogGapMin);
+        if (trouble is not null) _fullAt = time.GetTimestamp();
+        _spool.SetReserveTrouble(trouble, isNews);
         if (!isNews || blocked is not [var (source, first), ..]) return;
         _loggedAt = time.GetTimestamp();
         events.Log.Write(LogSeverity.Error, "spool",
@@ -37,6 +43,8 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
             new("destination", first.Lane.Destination), new("endpoint", first.Lane.Endpoint),
             new("tenant", first.Lane.Tenant), new("source", source));
     }
+
+    private bool IsOlder(long? timestamp, TimeSpan age) => timestamp is not { } at || time.GetElapsedTime(at) >= age;
 
     private static string Describe(SpoolUsage usage) =>
         $"its budget is used up ({Amount.Bytes(usage.BytesMax)}"
