@@ -23,5 +23,11 @@ public sealed class LogsShellTests : SinkTrial
         Assert.Empty(piped.Errors);
         terminal.Expect(0, "app.log", "--contains finds 1 more", "2024-01-01 is read as UTC");
         followed.Expect(0, "may fail");
+        foreach (var (term, hint) in new[] { ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value") })
+        {
+            var script = $"TERM=dumb script -qec \"{logs} {term}\" /dev/null < /dev/null";
+            Assert.Contains(hint, (await Machine.RunAsync("sh", "-c", script)).Output);
+            Assert.DoesNotContain(hint, terminal.Output);
+        }
     }
 }

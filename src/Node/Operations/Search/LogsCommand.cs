@@ -116,9 +116,22 @@ internal sealed class LogsCommand
         printer.PrintNotes(answer with { Searched = answer.Searched with { Missing = [.. missing.Distinct()] } });
         if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
             printer.Say("a writer's stored lines belong to a node only if their label host has the node's name.");
+        if (showsHints && FindGrepHint(filter, isEmpty: answer.Lines is []) is { } habit) printer.Say(habit);
         if (showsHints && LogFilter.ToContains(filter) is var wider && wider != filter
             && await FindContainsHintAsync(client, PathOf(wider), answer, cancel) is { } hint) printer.Say(hint);
         return missing.Count > 0 ? ExitCodes.Undecided : answer.Lines.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
+    }
+
+    /// <summary>Explains grep syntax that is valid in a filter but has another meaning there.</summary>
+    private static string? FindGrepHint(string filter, bool isEmpty)
+    {
+        if (filter.StartsWith('{')) return null;
+        if (Array.Find(filter.Split(' '), term => term is ['-', var one] && char.IsAsciiLetter(one)) is { } option)
+            return $"{option} is not an option: it excludes lines with the word {option[1]}.";
+        if (!isEmpty || filter.Contains('~')) return null;
+        if (filter.Contains(".*", StringComparison.Ordinal) || filter.AsSpan().ContainsAny('^', '$'))
+            return "a filter is not a regular expression. For one, use LogQL: '{} |~ \"(?i)failed.*root\"'";
+        return filter.Contains('=') ? "name=value matches the whole value. For a part, use name=~\".*part.*\"." : null;
     }
 
     private static SearchTime? Parse(string? time, TimeZoneInfo? zone) =>
