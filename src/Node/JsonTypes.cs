@@ -42,6 +42,7 @@ using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
@@ -163,6 +164,7 @@ internal sealed partial class JsonTypes : JsonSerializerContext
             WriteAsText<LaneState>(options);
             WriteAsText<LedgerGrouping>(options);
             WriteAsText<LedgerKind>(options);
+            WriteAsText<LineLevel>(options);
             WriteAsText<MemberCondition>(options);
             WriteAsText<ProblemLevel>(options);
         }

@@ -30,6 +30,12 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
             return;
         }
 
+        if (string.IsNullOrEmpty(request.Query))
+        {
+            await SucceedAsync(context, []);
+            return;
+        }
+
         try
         {
             var query = LogQlParser.Parse(request.Query) as LogQuery
@@ -37,16 +43,16 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
             var filter = new LogFilter { Query = query, DetectsLevel = request.DetectsLevel };
             var lines = new LineQuery(
                 filter, Math.Max(0, request.From), Math.Max(0, request.To), StoreRoutes.TenantOf(context));
-            await AdminServer.JsonAsync(context, new JsonObject
-            {
-                ["status"] = "success", ["data"] = Group(lines, request.Step, context.RequestAborted),
-            });
+            await SucceedAsync(context, Group(lines, request.Step, context.RequestAborted));
         }
         catch (LogQlException malformed)
         {
             await LokiAnswer.RefuseAsync(context, malformed.Message);
         }
     }
+
+    private static Task SucceedAsync(HttpContext context, JsonArray patterns) =>
+        AdminServer.JsonAsync(context, new JsonObject { ["status"] = "success", ["data"] = patterns });
 
     private JsonArray Group(LineQuery query, long wantedStep, CancellationToken cancel)
     {

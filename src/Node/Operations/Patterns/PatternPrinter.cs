@@ -77,14 +77,16 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
         Comment($"Saves {Amount.Of(effect.SavedLines, "line")} and {Amount.Bytes(effect.SavedBytes)}, "
             + $"{Readable.Share((double)effect.SavedBytes / Math.Max(1, effect.Bytes))} of "
             + $"{Amount.Bytes(effect.Bytes)}{DescribePeriod(answer.Basis)}."
-            + (seconds > 0 ? $" About {Amount.Bytes(effect.SavedBytes / seconds * SecondsPerDay)} a day." : ""));
+            + (seconds > 0
+                ? $" About {Amount.Bytes(effect.SavedBytes / seconds * SecondsPerDay)} a day at this rate." : ""));
         foreach (var warning in answer.Warnings) Comment($"WARNING: {warning}");
         if (answer.Warnings.Count == 0) Comment("It matched no errors and no other pattern.");
         screen.Output.WriteLine(answer.Stage);
         foreach (var one in answer.AlsoMatches)
             errors.WriteLine(Readable.Line($"Also matches {Amount.Of(one.Lines, "line")} of {one.Id}: {one.Template}"));
         errors.WriteLine(
-            "Nothing was changed. Add the stage at the end of your loki.process block, then run `weir reload`.");
+            "Nothing was changed. Add the stage at the end of your loki.process block, then run `weir reload`. "
+            + "If you have no such block, put one between your sources and loki.write.");
     }
 
     private int PrintNotes(PatternBasis basis, int exitCode)
