@@ -3,6 +3,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Operations.Ledger;
@@ -65,9 +66,10 @@ internal static class LedgerCommand
             screen.WriteLine($"dropped by rules, {reason}: {Readable.Count(lines)}");
         foreach (var (reason, lines) in MissedIn(answer))
         {
-            screen.WriteLine(
-                $"missed, {reason}: {Readable.Count(lines)}; their source could not wait and cannot read them again",
-                Tone.Bad);
+            var meaning = reason == MissedLines.FileRemoved
+                ? "this counts files that were removed unread, because their number of lines is unknown"
+                : "their source could not wait and cannot read them again";
+            screen.WriteLine($"missed, {reason}: {Readable.Count(lines)}; {meaning}", Tone.Bad);
         }
 
         if (DifferenceOf(answer) > 0) screen.WriteLine(Remedy);

@@ -163,6 +163,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
                 ? _causes[id].FirstOrDefault(lane.LastError) : lane.LastError,
             lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
         {
+            IsWriterError = lane.LastError.Contains(AskAWriter, StringComparison.Ordinal),
             RefusedEntries = lane.RefusedEntries,
             RefusedLately = lane.RefusedLately,
             LookupsOffForSeconds = Seconds(lane.LookupsOffForMs),

@@ -54,6 +54,9 @@ public sealed record LaneView(
     /// <summary>Of these, in the last five minutes.</summary>
     public long RefusedLately { get; init; }
 
+    /// <summary>The error is a writer's, so the endpoint is configured there and not on the lane's node.</summary>
+    internal bool IsWriterError { get; init; }
+
     /// <summary>Until the endpoint, which let nobody read, is asked again what it has stored; 0: it is asked.</summary>
     public double LookupsOffForSeconds { get; init; }
 

@@ -11,12 +11,14 @@ internal static class BacklogAdvice
 
     /// <param name="parts">Of one lane, on all nodes.</param>
     public static (ProblemLevel Level, string Cause, string Remedy) AddConsequences(
-        LaneView[] parts, ProblemLevel level, string cause, string remedy)
+        ClusterFacts facts, LaneView[] parts, ProblemLevel level, string cause, string remedy)
     {
         if (parts.SelectMany(part => part.BlockedSources).Distinct().ToList() is [_, ..] sources)
         {
             var more = sources.Count > SourcesMax ? " and other sources" : "";
             var discard = $"`weir lanes discard {parts[0].Id} --force`";
+            if (CanDrop(facts, parts[0]))
+                remedy += "; to keep other endpoints current, give this one backlog { when_full = \"drop_oldest\" }";
             return (ProblemLevel.Error,
                 $"{cause}; its backlog is full and blocks {string.Join(", ", sources.Take(SourcesMax))}{more}",
                 remedy.Contains(discard, StringComparison.Ordinal) || parts[0].Endpoint == LaneKey.Broker
@@ -36,10 +38,17 @@ internal static class BacklogAdvice
 
     public static string GetOrphanRemedy(ClusterFacts facts, LaneView lane)
     {
-        var endpoints = facts.Destinations.FirstOrDefault(one => one.Id == lane.Destination)?.Endpoints ?? [];
+        var endpoints = GetEndpoints(facts, lane);
         var move = facts.HasBroker || endpoints.Count == 0 ? ""
             : endpoints is [var only] ? $"send the backlog to {only} with `weir lanes move {lane.Id}`, "
             : $"send the backlog to {string.Join(" or ", endpoints)} with `weir lanes move {lane.Id} ENDPOINT`, ";
         return $"configure the endpoint again, {move}or delete the backlog with `weir lanes discard {lane.Id}`";
     }
+
+    private static bool CanDrop(ClusterFacts facts, LaneView lane) =>
+        lane is { State: "retrying", IsPaused: false, DroppedEntries: 0, Endpoint: not ['@', ..] } && !facts.HasBroker
+        && GetEndpoints(facts, lane).Count > 1;
+
+    private static IReadOnlyList<string> GetEndpoints(ClusterFacts facts, LaneView lane) =>
+        facts.Destinations.FirstOrDefault(one => one.Id == lane.Destination)?.Endpoints ?? [];
 }

@@ -62,7 +62,8 @@ internal sealed class LaneProblems : IProblemKind
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var (level, cause, remedy) = Judge(lane, oldest, parts.Sum(part => part.RefusedLately));
         if (lane is { State: "orphaned", IsPaused: false }) remedy = BacklogAdvice.GetOrphanRemedy(facts, lane);
-        (level, cause, remedy) = BacklogAdvice.AddConsequences(parts, level, cause, remedy);
+        if (lane.IsWriterError) remedy = RemedyCommands.ReloadOnWriters(remedy);
+        (level, cause, remedy) = BacklogAdvice.AddConsequences(facts, parts, level, cause, remedy);
         var nodes = parts.Select(part => part.Node).Distinct().Count();
         return new Problem(
             level, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}", cause, remedy,

@@ -9,7 +9,7 @@ internal sealed class MissedLines : IProblemKind
     private const string Syslog = "loki.source.syslog";
 
     /// <summary>Counts files: the number of their unread lines is unknown.</summary>
-    private const string FileRemoved = "file_removed";
+    public const string FileRemoved = "file_removed";
 
     public IEnumerable<Problem> Find(ClusterFacts facts) => (facts.Lines?.Sources ?? [])
         .Where(source => source.Missed.Count > 0)

@@ -4,10 +4,13 @@ namespace Weir.Routing.Cluster.Overview;
 internal static class RemedyCommands
 {
     private const string OfNode = "`weir nodes NODE`";
+    private const string Reload = "`weir reload`";
 
     /// <summary>They concern the node that is asked, not the cluster.</summary>
-    private static readonly string[] Local =
-        ["`weir reload`", "`weir doctor`", "`weir status --tree`", "`weir support`"];
+    private static readonly string[] Local = [Reload, "`weir doctor`", "`weir status --tree`", "`weir support`"];
+
+    public static string ReloadOnWriters(string remedy) =>
+        remedy.Replace(Reload, $"{Reload} (on each writer)", StringComparison.Ordinal);
 
     /// <param name="self">Name of the node that answers.</param>
     public static Problem Complete(Problem problem, string self)
@@ -16,7 +19,11 @@ internal static class RemedyCommands
         var remedy = problem.Remedy.Replace(OfNode, $"`weir nodes {problem.Node}`", StringComparison.Ordinal);
         var place = problem.MoreNodes > 0 ? "each of these nodes" : problem.Node;
         foreach (var command in place == self ? [] : Local)
-            remedy = remedy.Replace(command, $"{command} (on {place})", StringComparison.Ordinal);
+        {
+            if (!remedy.Contains($"{command} (on ", StringComparison.Ordinal))
+                remedy = remedy.Replace(command, $"{command} (on {place})", StringComparison.Ordinal);
+        }
+
         return problem with { Remedy = remedy };
     }
 }

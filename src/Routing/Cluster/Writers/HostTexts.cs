@@ -20,7 +20,7 @@ internal static partial class HostTexts
         State = trouble.State.ToString().ToLowerInvariant(),
         NextAttemptInMs = (long)Math.Max(((trouble.NextAttemptAt ?? now) - now).TotalMilliseconds, 0),
         Text = Status().Match(trouble.LastError) is { Success: true } status
-            ? $"{status.Value}: the endpoint answers the writer so; {ClusterView.AskAWriter}"
+            ? $"{status.Value}: the endpoint rejects the writer's push; {ClusterView.AskAWriter}"
             : trouble.LastError.StartsWith(TenantList.NoEntry, StringComparison.Ordinal)
                 ? $"the writer has no entry for this tenant at the endpoint; {ClusterView.AskAWriter}"
             : trouble.State == LaneState.Throttled

@@ -32,7 +32,8 @@ internal sealed record TenantList(
         var others = $"run `weir lanes move {laneId} ENDPOINT` or `weir lanes discard {laneId} --force`";
         return tenant.Length == 0
             ? $"{NoEntry} for data without a tenant; give the endpoint a tenant_id that has an entry, or {others}"
-            : $"{NoEntry} for \"{tenant}\"; add it to the endpoint as a tenant block or in tenants_file, or {others}";
+            : $"{NoEntry} for \"{tenant}\"; add it to the endpoint as a tenant block or in tenants_file, or if it "
+                + $"does not belong there, set other_tenants = \"skip\" and {others}";
     }
 }
 

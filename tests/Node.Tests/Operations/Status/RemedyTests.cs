@@ -30,6 +30,9 @@ public sealed partial class RemedyTests
         Assert.Equal(
             "`weir lanes resume 1f --addr web-1:9 --token-file '/a b'`, `weir reload` (on b), `timedatectl`",
             options.AddTo(problem).Remedy);
+        Assert.Equal(
+            "`weir cluster forget w2 --addr web-1:9 --token-file '/a b'`, `weir cluster create`",
+            options.AddTo(problem with { Remedy = "`weir cluster forget w2`, `weir cluster create`" }).Remedy);
     }
 
     [Fact]

@@ -38,6 +38,21 @@ public sealed class FleetOverviewTests
         Assert.Equal(remedy, Assert.Single(Of(members).Problems).Remedy);
     }
 
+    [Theory]
+    [InlineData("status 404; " + ClusterView.AskAWriter, "`weir reload` (on each writer): ")]
+    [InlineData("status 404", "`weir reload` (on b): ")]
+    public void A_wrong_url_is_corrected_on_the_node_that_pushes(string error, string remedy)
+    {
+        var host = Node("b");
+        host.State.Lanes.Add(new LaneState
+        {
+            Destination = "loki.write.default", Endpoint = "eu", State = "misconfigured", BacklogFragments = 1,
+            LastError = error,
+        });
+
+        Assert.Contains(remedy, Assert.Single(Of(Node("a"), host).Problems).Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void What_waited_on_a_node_that_went_silent_is_told()
     {
