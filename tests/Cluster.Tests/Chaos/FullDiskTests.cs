@@ -35,8 +35,8 @@ public sealed class FullDiskTests(ITestOutputHelper output) : NumberedTrial(outp
             Assert.Equal(HttpStatusCode.InternalServerError, health.Status);
             Assert.Contains($"spool: {DiskIsFull}", health.Text, StringComparison.Ordinal);
             Assert.Equal("blocked", blocked.GetProperty("health").GetProperty("state").GetString());
-            var file = blocked.GetProperty("status")[0];
-            Assert.InRange(file.GetProperty("position").GetInt64(), 1, file.GetProperty("size").GetInt64() - 1);
+            var position = blocked.GetProperty("status")[0].GetProperty("position").GetInt64();
+            Assert.InRange(position, 1, new FileInfo(Path.Combine(Folder, "a.log")).Length - 1);
             await weir.KillAsync();
         }
 

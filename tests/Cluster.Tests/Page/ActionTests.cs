@@ -40,7 +40,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await Expect(services.Locator("tbody").Filter(new() { HasText = "shop" })).ToContainTextAsync("100 %");
         await services.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
 
-        await Expect(_page.GetByRole(AriaRole.Textbox)).ToHaveValueAsync("service=shop");
+        await Expect(_page.GetByRole(AriaRole.Textbox, new() { Name = "Filter" })).ToHaveValueAsync("service=shop");
     }
 
     [Fact]
@@ -106,8 +106,9 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         var lane = _page.Locator("tbody").Filter(new() { HasText = trial.DeadEndpoint });
         await Expect(lane).ToContainTextAsync("Trying again");
         var text = await File.ReadAllTextAsync(trial.Configuration);
+        // Another account, so the new endpoint does not inherit the backlog.
         await File.WriteAllTextAsync(trial.Configuration, text.Replace(
-            trial.DeadEndpoint, trial.Sink.PushUrl.Authority, StringComparison.Ordinal));
+            trial.DeadEndpoint, $"other:secret@{trial.Sink.PushUrl.Authority}", StringComparison.Ordinal));
         await _page.GotoAsync($"{node}#/configuration");
         await Button(_page, "Reload").ClickAsync();
         await Expect(Notice).ToContainTextAsync("in force now");

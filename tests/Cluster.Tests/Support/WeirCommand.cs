@@ -7,9 +7,13 @@ public static class WeirCommand
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(params string[] arguments)
+    public static Task<(int ExitCode, string Output, string Errors)> RunAsync(params string[] arguments) =>
+        RunProgramAsync(WeirProcess.Binary, arguments);
+
+    public static async Task<(int ExitCode, string Output, string Errors)> RunProgramAsync(
+        string program, params string[] arguments)
     {
-        var start = new ProcessStartInfo(WeirProcess.Binary, arguments)
+        var start = new ProcessStartInfo(program, arguments)
         {
             RedirectStandardError = true,
             RedirectStandardOutput = true,

@@ -31,10 +31,13 @@ public sealed class IgnoredSettingsTests : IDisposable
             }
             """);
 
-        var created = await WeirCommand.RunAsync(
+        var created = await WeirCommand.RunProgramAsync(
+            FleetNode.OrdinaryBuild,
             "cluster", "create", file, "--no-start", $"--storage.path={_folder}/w", $"--cluster.listen-addr={address}",
             $"--cluster.advertise-addr={address}", $"--cluster.actor-port={LoopbackPort.Pick()}");
-        await using var writer = WeirProcess.Start(file, $"{_folder}/w");
+        await using var writer = WeirProcess.RunAs(
+            FleetNode.OrdinaryBuild, _folder, "run", file, $"--storage.path={_folder}/w",
+            "--server.http.listen-addr=127.0.0.1:0");
         await writer.SaidAsync("this node is a writer");
         var token = (await WeirCommand.RunAsync("cluster", "token", $"--storage.path={_folder}/w")).Output.Trim();
         var joined = await WeirCommand.RunAsync(

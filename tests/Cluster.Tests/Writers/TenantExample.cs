@@ -104,8 +104,12 @@ internal sealed class TenantExample : IAsyncDisposable
 
     private WeirProcess StartNode(string name, string configuration, string role, params string[] flags)
     {
-        string[] all = [$"--cluster.node-name={name}", $"--cluster.token-file={Folder}/tokens/{role}/token", .. flags];
-        var node = WeirProcess.Start(configuration, $"{Folder}/{name}", all);
+        var node = WeirProcess.RunAs(
+            role == "writers" ? FleetNode.OrdinaryBuild : WeirProcess.Binary, Folder,
+            [
+                "run", configuration, $"--storage.path={Folder}/{name}", "--server.http.listen-addr=127.0.0.1:0",
+                $"--cluster.node-name={name}", $"--cluster.token-file={Folder}/tokens/{role}/token", .. flags,
+            ]);
         _started.Add(node);
         return node;
     }

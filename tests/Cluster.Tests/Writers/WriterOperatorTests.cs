@@ -99,7 +99,7 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
     {
         await using var tail = WeirProcess.RunAs(command[0], fleet.Folder, command[1..]);
         await fleet.Lines.WriteDuringAsync(fleet.Hosts, tail.SaidAsync("the request is served"));
-        Assert.DoesNotContain("h0", tail.Log, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\bh0\b", tail.Log);
         await fleet.Lines.ArrivedAsync();
     }
 

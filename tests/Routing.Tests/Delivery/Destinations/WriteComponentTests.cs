@@ -284,7 +284,7 @@ public sealed class WriteComponentTests
             _asked.Add(address);
             return new ScriptedLogQuery(() => []) { Instead = _ => ScriptedLogQuery.Status(403) };
         },
-        isUndefined: _ => _isUndefined);
+        isUndefined: _isUndefined ? _ => true : null);
 
     /// <summary>What the component says of its health after some looks.</summary>
     private async Task<string> HealthAsync(WriteComponent component)
