@@ -24,15 +24,15 @@ internal sealed class LokiPatternRoutes(ILineStore store, TimeProvider time) : I
     private async Task AnswerAsync(HttpContext context)
     {
         var request = await QueryRequest.ReadAsync(context, time, 3600 * Second);
-        if (!request.TryCheckRange(out var fault))
+        if (request.Query.Length == 0)
         {
-            await LokiAnswer.RefuseAsync(context, fault);
+            await SucceedAsync(context, []);
             return;
         }
 
-        if (string.IsNullOrEmpty(request.Query))
+        if (!request.TryCheckRange(out var fault))
         {
-            await SucceedAsync(context, []);
+            await LokiAnswer.RefuseAsync(context, fault);
             return;
         }
 
