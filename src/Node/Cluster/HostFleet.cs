@@ -94,10 +94,17 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public void TakeCertificate(ByteString certificate) => _side.Renew(certificate);
 
-    public ValueTask LeaveAsync() => ValueTask.CompletedTask;
+    public ValueTask LeaveAsync()
+    {
+        using var certificate = _member.OpenCertificate();
+        _delivery!.IsLastChance =
+            NodeCertificates.Read(certificate, _member.Stored.Authority) is { Lifetime: HostLifetime.Ephemeral };
+        return ValueTask.CompletedTask;
+    }
 
     public async ValueTask DisposeAsync()
     {
+        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(_delivery.BytesLeft);
         await _loops.DisposeAsync();
         _side.Dispose();
     }

@@ -34,6 +34,7 @@ internal sealed class WriterFleet : IFleet
     private readonly X509Certificate2 _certificate;
     private readonly HostSide _side;
     private readonly Decisions _decisions;
+    private readonly HostInventory _hosts;
     private readonly JournalHealth _journal;
     private readonly ShardedSlots _slots;
     private readonly WriterCluster _cluster;
@@ -64,6 +65,7 @@ internal sealed class WriterFleet : IFleet
         _certificate = member.OpenCertificate()!;
         var database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
+        _hosts = new HostInventory(_decisions, time);
         _journal = new JournalHealth(database.Remedy, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
@@ -98,11 +100,15 @@ internal sealed class WriterFleet : IFleet
         var directories = new Directories(intake, _known, _authority.Hide);
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
-        WriterGauges.Register(_events.Metrics, intake, router, _cluster);
+        WriterGauges.Register(_events.Metrics, intake, router, _cluster, _hosts);
         return new ClusterLinks(router, Shards: intake)
         {
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
-            Routes = [new DecisionRoutes(_decisions, _known, _cluster.FlushAsync), new TokenRoutes(_tokens, _sync)],
+            Routes =
+            [
+                new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
+                new TokenRoutes(_tokens, _sync),
+            ],
             Troubles = FindTroubles,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             IsUndefined = destination => !directories.Defines(destination),
@@ -115,6 +121,7 @@ internal sealed class WriterFleet : IFleet
     {
         var (delivery, intake, directories, router, loops) = _attached!;
         _members = node.Participation.Members;
+        _hosts.Follow(_members);
         var peers = new PeerLinks(
             _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _time);
         FollowCluster(peers, node.Participation.Presence);
@@ -122,13 +129,14 @@ internal sealed class WriterFleet : IFleet
         _server = new WriterServer(
             _address.Listen, _certificate, _door, new OfferService(_door, intake, _sync.Ready),
             new LinkService(_door, router, _open, _cluster, _decisions, Refusals, _time),
-            new EnrolmentService(_authority, _decisions, _tokens, directories, Refusals, _events.Log, _time),
+            new EnrolmentService(_authority, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
             new PeerService(_member.Id, _door, _decisions, _tokens, _sync), _access, node.Routes);
         await _server.StartAsync(stop);
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
         loops.Start("directory", cancel => _side.FollowAsync(delivery, _time, cancel));
         _ = _journal.Tried.ContinueWith(_ => directories.Start(), TaskScheduler.Default);
+        _ = _sync.Ready.ContinueWith(_ => _hosts.NoteReady(), TaskScheduler.Default);
         loops.Start("decisions", _sync.LoadAsync);
         loops.Start("other writers", peers.RunAsync);
         _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(

@@ -140,7 +140,19 @@ internal sealed class NodeProcess(
             Committed = new GarbagePace(_time).Look,
             ServedPath = Path.Combine(settings.StoragePath, StorageFolder.Served),
         };
-        return await builder.BuildAsync(node => ServeAsync(node, events, state, server, access, store, stop.Token));
+        return await RunToEndAsync(builder, node => ServeAsync(node, events, state, server, access, store, stop.Token));
+    }
+
+    private async Task<int> RunToEndAsync(NodeBuilder builder, Func<BuiltNode, Task<int>> serve)
+    {
+        var (code, delivery) = await builder.BuildAsync(async node => (await serve(node), node.Delivery));
+        if (code == 0 && delivery.BytesLeft > 0)
+        {
+            log.Write(LogSeverity.Warn, Part, "stopped with undelivered data: keep the storage folder, and the next "
+                + "start sends it", new("bytes", delivery.BytesLeft), new("path", settings.StoragePath));
+        }
+
+        return code;
     }
 
     private async Task<int> ServeAsync(

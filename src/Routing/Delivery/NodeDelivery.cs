@@ -103,6 +103,12 @@ public sealed class NodeDelivery : IAsyncDisposable
 
     public SpoolUsage SpoolUsage => _spool.Usage;
 
+    /// <summary>A drain also waits for lanes in trouble, because the spool will not outlast the process.</summary>
+    internal bool IsLastChance { get; set; }
+
+    /// <summary>Compressed bytes that stay in the spool; known once this is disposed.</summary>
+    internal long BytesLeft { get; private set; }
+
     internal bool UsesBroker => _context.Cluster?.Placeholder == LaneKey.Broker;
 
     public BacklogReader Backlogs => new(_spool);
@@ -263,6 +269,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _context.Refusals.Dispose();
         _context.Committer.Stop();
         await _committing;
+        BytesLeft = Lanes.Sum(lane => lane.BacklogBytes);
         _stop.Cancel();
         await Supervision.EndedAsync(_watching);
         foreach (var gauge in _gauges) gauge.Dispose();
@@ -324,7 +331,8 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             lock (_gate)
             {
-                if (!_runners.IsDraining(destination)) return;
+                if (!_runners.IsDraining(destination) && !(IsLastChance
+                    && _lanes.All.Values.Any(lane => lane.Key.Destination == destination && !lane.IsEmpty))) return;
             }
 
             await Task.Delay(DrainPoll, _context.Time, cancel);

@@ -16,16 +16,20 @@ internal static class ClusterDecisionCommands
     public static Command CreateHosts()
     {
         var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
-        return Asking(new Command("hosts", "List the hosts that have joined, and those that are revoked.") { json },
+        return Asking(new Command("hosts", "List the enrolled hosts with their status and last backlog.") { json },
             async (parsed, client, cancel) =>
             {
                 const string Path = "/api/v1/hosts";
                 if (parsed.GetValue(json)) return await client.PrintAsync(Path, cancel);
-                var table = new TextTable("host", new Column("id") { IsWhole = true }, "state", "since");
+                var table = new TextTable(
+                    "host", new Column("id") { IsWhole = true }, "state", "since", "status", "last seen", "backlog");
                 foreach (var host in await client.GetAsync<List<EnrolledHost>>(Path, cancel))
                 {
                     var state = host.IsRevoked ? new Cell("revoked", Tone.Bad) : "enrolled";
-                    table.Add(host.Name, host.Id, state, $"{host.Since:u}");
+                    table.Add(
+                        host.Name, host.Id, state, $"{host.Since:u}", host.Status ?? "-",
+                        host.LastSeen is { } seen ? $"{seen:u}" : "-",
+                        host.BacklogBytes > 0 ? Readable.Bytes(host.BacklogBytes) : "-");
                 }
 
                 table.Print(client.Screen);
@@ -94,12 +98,18 @@ internal static class ClusterDecisionCommands
     public static Command CreateForget()
     {
         var node = new Argument<string>("NODE") { Description = "Its name or id." };
-        return Asking(new Command("forget", "Forget a writer that is gone for good, and its endpoints.") { node },
+        return Asking(new Command("forget", "Forget a host or writer that is gone for good.") { node },
             async (parsed, client, cancel) =>
             {
                 var forgotten = await client.PostAsync<NodeForgotten>(
                     $"/api/v1/hosts/{Uri.EscapeDataString(parsed.GetValue(node)!)}/forget", null, cancel);
                 client.Output.WriteLine(Readable.Line($"{forgotten.Name} ({forgotten.Id}) is forgotten"));
+                if (forgotten.BacklogBytes > 0)
+                {
+                    client.Output.WriteLine(
+                        $"its backlog of {Readable.Bytes(forgotten.BacklogBytes)} is lost unless the host returns");
+                }
+
                 if (!forgotten.IsStored) client.Errors.WriteLine(NotStored);
                 return ExitCodes.Done;
             });

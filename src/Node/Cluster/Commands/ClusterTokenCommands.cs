@@ -27,10 +27,11 @@ internal static class ClusterTokenCommands
         };
         var (life, addresses) = (LifeOption(PreparedLifeDefault), AddressOption("Where nodes will reach a writer"));
         addresses.Required = true;
+        var ephemeral = EphemeralOption();
         var command =
             new Command("prepare", "Make the tokens of a cluster before any node runs, for compose and Kubernetes.")
         {
-            folder, addresses, life,
+            folder, addresses, life, ephemeral,
         };
         command.SetAction((parsed, _) => ClusterCommand.RunAsync(parsed, async () =>
         {
@@ -45,7 +46,8 @@ internal static class ClusterTokenCommands
             await SaveAsync(Path.Combine(root, "writers", "operator-token"), authority.OperatorToken);
             await SaveAsync(
                 Path.Combine(root, "hosts", "token"),
-                JoinToken.Write(authority.CreateToken(named, false, expiresAt, [])));
+                JoinToken.Write(authority.CreateToken(
+                    named, false, expiresAt, [], lifetime: GetLifetime(parsed.GetValue(ephemeral)))));
             await parsed.InvocationConfiguration.Output.WriteLineAsync(
                 $"Give {founding} to writers, and to nobody else: it is the cluster's key.\n"
                 + $"Give {Path.Combine(root, "hosts", "token")} to hosts. It expires at {expiresAt:u}.\n"
@@ -66,13 +68,21 @@ internal static class ClusterTokenCommands
     /// <param name="addresses">Null or none: those of this writer and of others that it knows.</param>
     public static string Write(
         Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null,
-        string id = "")
+        string id = "", HostLifetime lifetime = HostLifetime.Permanent)
     {
         var named = addresses is [_, ..] ? Complete(addresses)
             : writer.Addresses.Prepend(WriterAddress.Of(writer.Stored).Advertised).Distinct().Take(AddressesMax);
         return JoinToken.Write(new Authority(writer.Stored.Key).CreateToken(
-            named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? [], id));
+            named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? [], id, lifetime));
     }
+
+    public static Option<bool> EphemeralOption() => new("--ephemeral")
+    {
+        Description = "For autoscaled hosts: one that goes without a backlog retires and is not reported as missing.",
+    };
+
+    public static HostLifetime GetLifetime(bool isEphemeral) =>
+        isEphemeral ? HostLifetime.Ephemeral : HostLifetime.Permanent;
 
     private static string[] Complete(string[] addresses) =>
         Array.ConvertAll(addresses, address => WriterAddress.Complete(address, WriterAddress.PortDefault));

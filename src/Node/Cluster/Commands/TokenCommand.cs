@@ -36,6 +36,8 @@ internal sealed class TokenCommand
         Description = "Like --operator, but read-only. Needs --name.",
     };
 
+    private readonly Option<bool> _ephemeral = ClusterTokenCommands.EphemeralOption();
+
     private readonly Option<string[]> _tenants = new("--tenant")
     {
         Description = "A tenant that the host may send for, or the reader may see; may be given several times. "
@@ -58,7 +60,7 @@ internal sealed class TokenCommand
     {
         var command = new Command("token", "Print a token for nodes, operators or readers. Run it on a writer.")
         {
-            _name, _writer, _operator, _reader, _tenants, _life, _addresses, _storage,
+            _name, _writer, _operator, _reader, _ephemeral, _tenants, _life, _addresses, _storage,
         };
         command.Validators.Add(Validate);
         command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, () => PrintAsync(parsed, cancel)));
@@ -72,6 +74,7 @@ internal sealed class TokenCommand
             parsed.AddError("--writer, --operator and --tenant exclude each other");
         else if (Count(_writer, _operator, _reader) > 1)
             parsed.AddError("--writer, --operator and --reader exclude each other");
+        else if (Count(_writer, _operator, _reader, _ephemeral) > 1) parsed.AddError("--ephemeral is for hosts only");
         else if (Count(_reader) > Count(_name)) parsed.AddError("--reader needs --name");
     }
 
@@ -90,7 +93,8 @@ internal sealed class TokenCommand
             : isBearer ? BearerLifeDefault : ClusterTokenCommands.LifeDefault;
         var id = name is null ? "" : RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
         var token = isBearer ? new Authority(member.Stored.Key).CreateBearer(role, id) : ClusterTokenCommands.Write(
-            member, role == TokenRole.Writer, life, tenants, parsed.GetValue(_addresses), id);
+            member, role == TokenRole.Writer, life, tenants, parsed.GetValue(_addresses), id,
+            ClusterTokenCommands.GetLifetime(parsed.GetValue(_ephemeral)));
         if (name is not null)
         {
             var now = TimeProvider.System.GetUtcNow();

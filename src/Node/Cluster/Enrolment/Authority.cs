@@ -96,12 +96,13 @@ internal sealed class Authority
     /// <param name="id">"" for an unnamed token.</param>
     public TokenContent CreateToken(
         IEnumerable<string> addresses, bool isForWriters, DateTimeOffset expiresAt, IEnumerable<string> tenants,
-        string id = "")
+        string id = "", HostLifetime lifetime = HostLifetime.Permanent)
     {
         var token = new TokenContent
         {
             Protocol = OfferLimits.Protocol, Addresses = { addresses }, Authority = PublicKey, Id = id,
             IsForWriters = isForWriters, ExpiresAt = expiresAt.ToUnixTimeSeconds(), Tenants = { tenants },
+            Lifetime = isForWriters ? HostLifetime.Unspecified : lifetime,
         };
         token.Signature = ByteString.CopyFrom(SignatureOf(token));
         return token;

@@ -2,13 +2,18 @@ namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A host that has joined the cluster.</summary>
 /// <param name="Since">When it joined, or was revoked.</param>
-internal sealed record EnrolledHost(string Id, string Name, bool IsRevoked, DateTimeOffset Since);
+/// <param name="Status">alive, stopped, missing, retired or unknown. Null from a writer of release 0.2.</param>
+/// <param name="BacklogBytes">Compressed, at its last report before it went.</param>
+internal sealed record EnrolledHost(
+    string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
+    DateTimeOffset? LastSeen = null, long BacklogBytes = 0);
 
 /// <param name="IsStored">False: it is in force, and the writer's database has not taken it yet.</param>
 internal sealed record HostRevoked(string Id, string Name, bool IsStored);
 
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
-internal sealed record NodeForgotten(string Id, string Name, bool IsStored);
+/// <param name="BacklogBytes">Of a host: what it had not delivered at its last report.</param>
+internal sealed record NodeForgotten(string Id, string Name, bool IsStored, long BacklogBytes = 0);
 
 /// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>

@@ -38,6 +38,8 @@ internal sealed record ClusterSettings(
           split-brain-resolver { active-strategy = keep-majority, stable-after = 5s }
           down-removal-margin = 1s
           distributed-data { gossip-interval = 3s, notify-subscribers-interval = 1s, delta-crdt.enabled = off }
+          # Sets in one message. All 64 exceed the frame size from about 200,000 enrolments on.
+          distributed-data.max-delta-elements = 16
           sharding {
             state-store-mode = ddata
             passivate-idle-entity-after = off

@@ -9,7 +9,9 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary><c>/api/v1/hosts</c> and the limits of tenants: what operators decide for the whole cluster.</summary>
 /// <param name="flush">Returns whether all decisions are stored.</param>
-internal sealed class DecisionRoutes(Decisions decisions, KnownWriters writers, Func<Task<bool>> flush) : IAdminRoutes
+internal sealed class DecisionRoutes(
+    Decisions decisions, KnownWriters writers, HostInventory inventory, DecisionSync sync, Func<Task<bool>> flush)
+    : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -21,17 +23,26 @@ internal sealed class DecisionRoutes(Decisions decisions, KnownWriters writers, 
 
     private List<EnrolledHost> Hosts() =>
     [
-        .. decisions.All.Where(one => one is not { Enrolled: null, Revoked: null })
-            .Select(one => new EnrolledHost(
-                one.Enrolled?.Id ?? one.Revoked.Id, one.Enrolled?.Name ?? one.Revoked.Name, one.Revoked is not null,
-                DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs)))
+        .. decisions.All.Where(one => one is not { Enrolled: null, Revoked: null }).Select(Describe)
             .OrderBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Since),
     ];
+
+    private EnrolledHost Describe(ClusterDecision decision)
+    {
+        var host = inventory.Describe(decision);
+        var since = decision.Enrolled is { JoinedAtMs: > 0 } record ? record.JoinedAtMs : decision.AtMs;
+        return new EnrolledHost(
+            host.Id, host.Name, decision.Revoked is not null, DateTimeOffset.FromUnixTimeMilliseconds(since),
+            HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes);
+    }
+
+    private List<EnrolledHost> FindHosts(string wanted) =>
+        Hosts().FindAll(one => one.Id == wanted || one.Name == wanted || $"{one.Name}@{one.Id}" == wanted);
 
     private async Task RevokeAsync(HttpContext context)
     {
         var wanted = (string)context.Request.RouteValues["id"]!;
-        var named = Hosts().FindAll(one => one.Id == wanted || one.Name == wanted || $"{one.Name}@{one.Id}" == wanted);
+        var named = FindHosts(wanted);
         if (named.Exists(one => !one.IsRevoked)) named.RemoveAll(one => one.IsRevoked);
         if (named is [] or [{ IsRevoked: false }, _, ..])
         {
@@ -54,16 +65,39 @@ internal sealed class DecisionRoutes(Decisions decisions, KnownWriters writers, 
     {
         var wanted = (string)context.Request.RouteValues["id"]!;
         var named = writers.All.FindAll(one => one.Id == wanted || one.Name == wanted);
-        if (named.FindAll(one => !writers.IsRunning(one.Id)) is not [var first, ..] stopped)
+        if (named.FindAll(one => !writers.IsRunning(one.Id)) is [var first, ..] stopped)
         {
-            await AdminServer.TextAsync(
-                context, named.Count == 0 ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
-                named.Count == 0 ? $"no writer {wanted} is known" : $"the writer {wanted} is running: stop it first");
-            return;
+            stopped.ForEach(writers.Forget);
+            await AdminServer.JsonAsync(context, new NodeForgotten(first.Id, first.Name, await flush()));
         }
+        else await ForgetHostAsync(context, wanted, isRunningWriter: named.Count > 0);
+    }
 
-        stopped.ForEach(writers.Forget);
-        await AdminServer.JsonAsync(context, new NodeForgotten(first.Id, first.Name, await flush()));
+    /// <summary>A name stands for all hosts of that name that are not running: a reinstalled host has a new id.
+    /// </summary>
+    private async Task ForgetHostAsync(HttpContext context, string wanted, bool isRunningWriter)
+    {
+        var named = FindHosts(wanted);
+        var (alive, retired) = (HostInventory.GetName(HostStatus.Alive), HostInventory.GetName(HostStatus.Retired));
+        var gone = named.FindAll(one => one.Status != alive && one.Status != retired);
+        if (gone.Count == 0 && (isRunningWriter || named.Exists(one => one.Status == alive)))
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
+                $"the {(isRunningWriter ? "writer" : "host")} {wanted} is running: stop it first");
+        }
+        else if (named.Count == 0)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
+                $"no writer or host {wanted} is known; see `weir nodes` and `weir cluster hosts`");
+        }
+        else
+        {
+            var (isStored, _) =
+                await sync.PublishAsync([.. gone.Select(one => inventory.Forget(one.Id)).OfType<ClusterDecision>()]);
+            var host = gone.FirstOrDefault(named[^1]);
+            await AdminServer.JsonAsync(
+                context, new NodeForgotten(host.Id, host.Name, isStored, gone.Sum(one => one.BacklogBytes)));
+        }
     }
 
     private async Task LimitAsync(HttpContext context)

@@ -11,8 +11,8 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Gives a certificate to a node that has a token.</summary>
 internal sealed class EnrolmentService(
-    Authority authority, Decisions decisions, TokenRegistry tokens, Directories directories, RefusalEvents refusals,
-    IProcessLog log, TimeProvider time) : Enrolments.EnrolmentsBase
+    Authority authority, Decisions decisions, TokenRegistry tokens, HostInventory hosts, Directories directories,
+    RefusalEvents refusals, IProcessLog log, TimeProvider time) : Enrolments.EnrolmentsBase
 {
     public override Task<EnrolmentAnswer> Enrol(EnrolmentRequest request, ServerCallContext context)
     {
@@ -34,6 +34,7 @@ internal sealed class EnrolmentService(
         var grant = new Caller
         {
             Name = request.Name, IsWriter = request.Token.IsForWriters, Tenants = { request.Token.Tenants },
+            Lifetime = request.Token.Lifetime,
         };
         var answer = new EnrolmentAnswer
         {
@@ -41,8 +42,7 @@ internal sealed class EnrolmentService(
             // The endpoints come with the first link, when the host has said what its own ones were.
             Directory = new FleetDirectory { Writers = { directories.For([]).Writers } },
         };
-        if (!grant.IsWriter)
-            decisions.Decide(new ClusterDecision { Enrolled = new() { Id = grant.Id, Name = grant.Name } });
+        if (!grant.IsWriter) hosts.Enrol(grant);
         log.Write(LogSeverity.Info, "cluster", grant.IsWriter ? "a writer has joined" : "a host has joined",
             new("node", grant.Id), new("name", grant.Name), new("from", from),
             new("token_name", tokens.Find(GetId(request.Token))!.Name));

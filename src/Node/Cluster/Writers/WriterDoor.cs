@@ -63,7 +63,8 @@ internal sealed class WriterDoor(
         if (decisions.Find($"host/{host.Id}") is not null) return;
         decisions.Merge(new ClusterDecision
         {
-            AtMs = issuedAt.ToUnixTimeMilliseconds(), Enrolled = new() { Id = host.Id, Name = host.Name },
+            AtMs = issuedAt.ToUnixTimeMilliseconds(),
+            Enrolled = new() { Id = host.Id, Name = host.Name, Lifetime = host.Lifetime },
         });
     }
 

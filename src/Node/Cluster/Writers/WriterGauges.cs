@@ -1,3 +1,4 @@
+using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
@@ -7,7 +8,8 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>What a writer shows of itself in its metrics, for as long as the node runs.</summary>
 internal static class WriterGauges
 {
-    public static void Register(MetricRegistry metrics, Intake intake, MessageRouter router, WriterCluster cluster)
+    public static void Register(
+        MetricRegistry metrics, Intake intake, MessageRouter router, WriterCluster cluster, HostInventory inventory)
     {
         var hosts = metrics.Gauge("weir_fleet_hosts", "Hosts that report to this writer.").With();
         var members = metrics.Gauge("weir_fleet_members", "Writers in this writer's cluster; 0: it is in none.").With();
@@ -19,5 +21,21 @@ internal static class WriterGauges
             held.Set(intake.Context.Budget.BytesHeld);
         });
         LaneGauges.Register(metrics, () => intake.Lanes);
+        Register(metrics, inventory);
+    }
+
+    private static void Register(MetricRegistry metrics, HostInventory inventory)
+    {
+        var hosts = metrics.Gauge("weir_fleet_inventory_hosts", "Hosts of the whole fleet, by status.", "status");
+        var stranded = metrics.Gauge(
+            "weir_fleet_stranded_bytes", "Compressed backlog of stopped and missing hosts, at their last report.")
+            .With();
+        metrics.OnCollect(() =>
+        {
+            var current = inventory.Current.ToList();
+            foreach (var status in (HostStatus[])[HostStatus.Alive, HostStatus.Stopped, HostStatus.Missing])
+                hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
+            stranded.Set(current.Sum(host => (double)host.BacklogBytes));
+        });
     }
 }

@@ -56,20 +56,12 @@ internal sealed class ClusterLedger(Participation cluster)
                 .. second.Errors,
                 .. silent.Select(node => $"node {cluster.Members.Names.Of(node)} is not there: "
                     + "what it read is not counted, what writers delivered of it is"),
-                .. cluster.Members.AreLinked ? GoneHosts()
+                .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster)
                     : JoinedLedger.IsSettled(second.Ledgers) ? [] : second.Ledgers.SilentWriters.Select(
                         writer => $"writer {second.Writers[writer]} is not there: "
                             + "what it delivered counts as with the broker"),
             ],
             first.Began);
-    }
-
-    /// <summary>Without a broker, a node has all of its own account.</summary>
-    private IEnumerable<string> GoneHosts()
-    {
-        var names = cluster.Members.Names;
-        return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
-            .Select(member => $"node {names.Of(member.Id)} is not there: its lines are not counted");
     }
 
     private async Task<Reading> AskAsync(

@@ -64,7 +64,21 @@ internal static class NodeAnswers
         }, cancel);
         return (
             [.. answers.Where(one => !one.Answer.IsError).Select(one => Read<StreamCounts>(one.Answer))],
-            [.. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error)]);
+            [
+                .. answers.Where(one => one.Answer.IsError).Select(one => one.Answer.Error),
+                .. cluster.Members.AreLinked ? DescribeAbsent(cluster) : [],
+            ]);
+    }
+
+    /// <summary>Names the nodes whose counts are missing from a sum. Without a broker, no other node has them.
+    /// </summary>
+    public static IEnumerable<string> DescribeAbsent(Participation cluster)
+    {
+        var names = cluster.Members.Names;
+        return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
+            .Select(member => (member.Id, Name: names.Of(member.Id)))
+            .UnionBy((cluster.Members.Inventory?.FindProblems() ?? []).Select(one => (one.Id, one.Name)), one => one.Id)
+            .Select(node => $"node {node.Name} is not there: its lines are not counted");
     }
 
     public static T Read<T>(in NodeAnswer answer) =>

@@ -28,9 +28,11 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
     {
         var lines = await ReadLinesAsync().WaitAsync(context.RequestAborted);
-        await AdminServer.JsonAsync(
-            context, ClusterOverview.Of(cluster.Self.Id, cluster.Members.All, cluster.Pauses, time.GetUtcNow(), lines),
-            JsonText.PageAnswers);
+        var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
+        {
+            Lines = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
+        };
+        await AdminServer.JsonAsync(context, ClusterOverview.Of(cluster.Self.Id, facts), JsonText.PageAnswers);
     });
 
     private Task<RecentLines?> ReadLinesAsync()

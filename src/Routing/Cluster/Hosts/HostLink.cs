@@ -31,6 +31,9 @@ internal sealed class HostLink(
 
     private static readonly Backoff Pause = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
+    /// <summary>How long a host waits for the writer to confirm its goodbye. One of release 0.2 never does.</summary>
+    private static readonly TimeSpan ConfirmedWithin = TimeSpan.FromSeconds(2);
+
     /// <summary>A notice is repeated while it holds.</summary>
     private static readonly TimeSpan NoticeShownFor = TimeSpan.FromMinutes(1);
 
@@ -38,7 +41,9 @@ internal sealed class HostLink(
     private readonly StateNews _news = new(time);
     private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateBounded<ReadOnlyMemory<byte>>(InboxMax);
     private readonly Dictionary<string, long> _peers = new(StringComparer.Ordinal); // with their starts
+    private readonly ChangeSignal _ended = new();
     private Outbox? _outbox;
+    private NodeMessage? _goodbye;
     private LinkMessage? _state; // the newest, whether it was reported or not
     private (string Text, DateTimeOffset Since)? _trouble = ("no writer has answered yet", time.GetUtcNow());
     private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
@@ -82,6 +87,7 @@ internal sealed class HostLink(
         lock (_gate)
         {
             if (told is not null) _state = told.State is null ? null : wrapped;
+            if (told?.Goodbye is not null) _goodbye = told;
             if (told?.State is { } state && !_news.TryReport(state)) return true;
             outbox = _outbox;
             if (outbox is null || !outbox.TryPost(wrapped)) return false;
@@ -92,6 +98,30 @@ internal sealed class HostLink(
     }
 
     public ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(CancellationToken cancel) => _inbox.Reader.ReadAsync(cancel);
+
+    /// <summary>Repeats the goodbye after the host's last push, and waits until the writer has read it. Best effort.
+    /// </summary>
+    /// <param name="backlogBytes">What stays in the spool.</param>
+    public async Task ConfirmGoodbyeAsync(long backlogBytes)
+    {
+        var version = _ended.Version;
+        lock (_gate)
+        {
+            if (_goodbye is null || _outbox is null) return;
+            var last = new NodeMessage(_goodbye) { Goodbye = new Goodbye { BacklogBytes = backlogBytes } };
+            if (!_outbox.TryPost(new LinkMessage { Envelope = new Envelope { Message = last.ToByteString() } })) return;
+        }
+
+        using var late = new CancellationTokenSource(ConfirmedWithin, time);
+        try
+        {
+            await _ended.WaitAsync(version, late.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // If the writer has read neither goodbye, it reports the host as missing.
+        }
+    }
 
     /// <summary>Tells the writer that the host's own endpoints have changed. It answers with the directory.</summary>
     public void Greet(IHostLinkEvents host)
@@ -161,6 +191,7 @@ internal sealed class HostLink(
         {
             addresses.Failed -= End;
             lock (_gate) _outbox = null;
+            _ended.Set();
         }
     }
 

@@ -25,6 +25,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     /// is there for as long as it speaks.</summary>
     internal bool AreLinked { get; init; }
 
+    /// <summary>Null unless this node is a writer of a fleet without a broker.</summary>
+    internal IHostInventory? Inventory { get; set; }
+
     public IReadOnlyList<string> Writers => Volatile.Read(ref _writers);
 
     public IReadOnlyList<string> FormerNodes => Volatile.Read(ref _former);
@@ -151,6 +154,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         }
 
         if (isNew && message.From != self.Id) _events.MemberJoined(message.From, state.Name, state.Version);
+        if (isNew) Record(message.From);
         return isNew;
     }
 
@@ -161,18 +165,29 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     /// <summary>A node said goodbye, or its link has broken.</summary>
     public void Leave(NodeMessage message)
     {
+        long? backlogBytes = message.Goodbye is { HasBacklogBytes: true } last ? last.BacklogBytes : null;
         KnownNode? known;
+        bool wasHere;
         lock (_gate)
         {
-            if (!_known.TryGetValue(message.From, out known) || known.StartedAtMs != message.StartedAtMs
-                || !known.IsHere) return;
+            if (!_known.TryGetValue(message.From, out known) || known.StartedAtMs != message.StartedAtMs) return;
+            wasHere = known.IsHere;
+            if (!wasHere && backlogBytes is null) return;
             known.Unlink(time);
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
             RecountFor(known);
         }
 
-        if (message.From != self.Id) _events.MemberLost(message.From, known.State.Name, hasLeft: true);
+        if (wasHere && message.From != self.Id) _events.MemberLost(message.From, known.State.Name, hasLeft: true);
+        Record(message.From, backlogBytes);
+    }
+
+    /// <summary>Stops showing a node that went silent, because it is not expected back.</summary>
+    internal void Dismiss(string id)
+    {
+        lock (_gate)
+            if (_known.TryGetValue(id, out var known) && known is { IsGone: true, HasLeft: false }) Forget(known);
     }
 
     /// <summary>Gives up nodes that were silent for too long.</summary>
@@ -206,7 +221,12 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
             Recount();
         }
 
-        foreach (var known in gone) _events.MemberLost(known.Id, known.State.Name, hasLeft: false);
+        foreach (var known in gone)
+        {
+            _events.MemberLost(known.Id, known.State.Name, hasLeft: false);
+            Record(known.Id);
+        }
+
         return next;
     }
 
@@ -235,6 +255,11 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 
     /// <summary>Nobody can be heard, or could be until some moments ago.</summary>
     private bool IsDeaf => _deafAt != 0 && time.GetElapsedTime(_deafAt) < MembershipLimits.HeardAgainWithin;
+
+    private void Record(string id, long? backlogBytes = null)
+    {
+        if (Inventory is { } inventory && Find(id) is { IsWriter: false } host) inventory.Record(host, backlogBytes);
+    }
 
     private void NoteSelf(NodeState state)
     {

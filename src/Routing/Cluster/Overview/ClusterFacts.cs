@@ -69,6 +69,9 @@ internal sealed class ClusterFacts
     /// <summary>Null where not all nodes have told.</summary>
     public RecentLines? Lines { get; init; }
 
+    /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
+    public IReadOnlyList<InventoryHost> AbsentHosts { get; init; } = [];
+
     public IEnumerable<ComponentTrouble> TroublesOf(TroubleKind kind) => _troubles[kind];
 
     public bool HasBrokerTrouble(string node) => _withBrokerTrouble.Contains(node);

@@ -23,17 +23,20 @@ public sealed record ClusterOverview(
     [
         new LedgerProblems(), new MissedLines(), new SpoolProblems(), new FileProblems(), new LaneProblems(),
         new ShardProblems(), new FormerWriterProblems(), new BrokerProblems(), new NodeProblems(),
-        new ComponentProblems(), new ConfigurationProblems(), new ClockProblems(), new LookupProblems(),
-        new DeadLetterProblems(),
+        new HostProblems(), new ComponentProblems(), new ConfigurationProblems(), new ClockProblems(),
+        new LookupProblems(), new DeadLetterProblems(),
     ];
 
     /// <param name="self">Id of the node that answers.</param>
     /// <param name="members">Of <see cref="Members.All"/>.</param>
     /// <param name="lines">Null where not all nodes have told.</param>
     public static ClusterOverview Of(
-        string self, IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now, RecentLines? lines)
+        string self, IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now, RecentLines? lines) =>
+        Of(self, new ClusterFacts(members, pauses, now) { Lines = lines });
+
+    internal static ClusterOverview Of(string self, ClusterFacts facts)
     {
-        var facts = new ClusterFacts(members, pauses, now) { Lines = lines };
+        var (now, lines) = (facts.Now, facts.Lines);
         var found = Kinds.Select(kind => (Kind: kind, Problems: kind.Find(facts).ToList()))
             .Where(one => one.Problems.Count > 0)
             .OrderByDescending(one => one.Problems.Max(problem => problem.Level)).ToList();

@@ -3,11 +3,13 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Nodes that went silent without a goodbye.</summary>
+/// <summary>Nodes that went silent without a goodbye, other than the hosts of <see cref="HostProblems"/>.
+/// </summary>
 internal sealed class NodeProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Members
         .Where(member => member.Condition == MemberCondition.Gone)
+        .ExceptBy(facts.AbsentHosts.Select(host => host.Id), member => member.Id)
         .Select(member => new Problem(
             ProblemLevel.Error, facts.Names.Of(member.Id), "node", $"nodes/{member.Id}",
             $"nothing is heard of it: it crashed, or its host or network is down{WaitingOf(member)}",

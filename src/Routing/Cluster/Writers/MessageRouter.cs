@@ -162,6 +162,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
                     next.TryPost(envelope.To, envelope.Message);
         }
         else if (Deliver(link, message) is { } bytes) await HandOnAsync(bytes);
+
+        // The host waits for this: a call that it ends itself may be reset before the writer has read it.
+        if (message.Goodbye is { HasBacklogBytes: true } && !link.Peer.IsWriter)
+            throw new CallException("the host has stopped");
     }
 
     /// <summary>Waits while this writer is behind with what nodes say.</summary>
@@ -198,8 +202,8 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         lock (_gate)
         {
             var arrival = message.State is not null ? _routes.Take(link, message)
-                : message.Goodbye is null || _routes.TryRemove(link, message) ? NodeRoutes.Arrival.Known
-                : NodeRoutes.Arrival.Stale;
+                : message.Goodbye is null || _routes.TryRemove(link, message) || message.Goodbye.HasBacklogBytes
+                    ? NodeRoutes.Arrival.Known : NodeRoutes.Arrival.Stale;
             if (arrival == NodeRoutes.Arrival.Stale) return null;
             if (arrival == NodeRoutes.Arrival.Twin)
                 foreach (var twin in _hosts.Where(host => host.Peer.Id == message.From)) Notify(twin, Refusals.Twin);

@@ -1,0 +1,29 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Cluster.Overview;
+
+/// <summary>Hosts of the inventory that are missing, or that stopped with a backlog.</summary>
+internal sealed class HostProblems : IProblemKind
+{
+    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => new Problem(
+        ProblemLevel.Error, facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node",
+        $"nodes/{host.Id}", DescribeCause(host),
+        "start Weir on the host, which then sends its backlog; if the host is gone for good, "
+        + $"`weir cluster forget {host.Id}` acknowledges the loss", host.LastSeen));
+
+    public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
+    {
+        var stopped = facts.AbsentHosts.Count(host => host.Status == HostStatus.Stopped);
+        var missing = $"{Amount.Of(found.Count - stopped, "node")} went silent";
+        return stopped == 0 ? missing
+            : $"{Amount.Of(stopped, "host")} stopped with a backlog{(stopped < found.Count ? $", and {missing}" : "")}";
+    }
+
+    private static string DescribeCause(InventoryHost host) => host.Status == HostStatus.Stopped
+        ? $"the host stopped with {Amount.Bytes(host.BacklogBytes)} of undelivered data in its spool"
+        : "nothing is heard of it: it crashed, or its host or network is down"
+            + (host.BacklogBytes > 0
+                ? $"; at its last report {Amount.Bytes(host.BacklogBytes)} waited in its spool" : "");
+}

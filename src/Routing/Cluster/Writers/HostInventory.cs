@@ -1,0 +1,166 @@
+using System.Collections.Concurrent;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>The status of every enrolled host. Changes of status are decisions, so every writer stores them; reports
+/// in between are not. A host that this writer hears is alive, whatever its record says. Any thread.</summary>
+internal sealed class HostInventory : IHostInventory
+{
+    private const int KeepingUpMsMax = 5000;
+
+    private readonly Decisions _decisions;
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+
+    /// <summary>Ids of the hosts that are alive, stopped or missing: few among years of retired ones.</summary>
+    private readonly ConcurrentDictionary<string, bool> _current = new(StringComparer.Ordinal);
+
+    private volatile Members? _members;
+    private long _readyAt; // 0: hosts cannot connect yet
+
+    /// <param name="decisions">Still empty.</param>
+    public HostInventory(Decisions decisions, TimeProvider time)
+    {
+        (_decisions, _time) = (decisions, time);
+        decisions.Changed += decision =>
+        {
+            if ((decision.Enrolled?.Id ?? decision.Revoked?.Id) is not { } id) return;
+            var status = FindRecord(id)?.Status ?? HostStatus.Retired;
+            if (status is HostStatus.Unknown or HostStatus.Retired) _current.TryRemove(id, out _);
+            else _current[id] = true;
+            if (status == HostStatus.Retired) _members?.Dismiss(id);
+            if (status == HostStatus.Unknown && _members?.Find(id) is { IsLive: true } early) Record(early);
+        };
+    }
+
+    /// <summary>The hosts that have reported at some time and are not retired.</summary>
+    public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}")!)
+        .Select(Describe).Where(host => host.Status != HostStatus.Retired);
+
+    /// <summary>Hosts have had the time to reconnect since this writer started.</summary>
+    private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
+        && _time.GetElapsedTime(at) >= MembershipLimits.HeardAgainWithin;
+
+    public static string GetName(HostStatus status) => status.ToString().ToLowerInvariant();
+
+    public void Follow(Members members)
+    {
+        _members = members;
+        members.Inventory = this;
+    }
+
+    /// <summary>The writer has the cluster's decisions and accepts hosts.</summary>
+    public void NoteReady()
+    {
+        Volatile.Write(ref _readyAt, _time.GetTimestamp());
+        // Other writers passed on their hosts meanwhile.
+        foreach (var member in _members?.All ?? [])
+            if (member is { IsWriter: false, IsLive: true }) Record(member);
+    }
+
+    public IReadOnlyList<InventoryHost> FindProblems() =>
+        [.. Current.Where(host => host.IsProblem).OrderBy(host => (host.Name, host.Id))];
+
+    /// <param name="decision">An enrolment or a revocation.</param>
+    public InventoryHost Describe(ClusterDecision decision)
+    {
+        if (decision.Enrolled is not { } record)
+            return new(decision.Revoked.Id, decision.Revoked.Name, HostStatus.Retired, null, 0);
+        if (_members?.Find(record.Id) is { IsLive: true } live)
+            return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, 0);
+        DateTimeOffset? seen =
+            record.LastSeenMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(record.LastSeenMs) : null;
+        // It went while no writer was there to record that.
+        var status = record.Status != HostStatus.Alive ? record.Status
+            : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
+        if (IsRetiring(record, status)) status = HostStatus.Retired;
+        return new(record.Id, record.Name, status, seen, record.BacklogBytes);
+    }
+
+    /// <summary>Records an enrolment. A host that joins again keeps its status.</summary>
+    public void Enrol(Caller host)
+    {
+        lock (_gate)
+        {
+            var record = FindRecord(host.Id)?.Clone() ?? new HostRecord { Id = host.Id };
+            (record.Name, record.Lifetime, record.JoinedAtMs) = (host.Name, host.Lifetime, 0);
+            _decisions.Decide(new ClusterDecision { Enrolled = record });
+        }
+    }
+
+    public void Record(Member member, long? backlogBytes = null)
+    {
+        lock (_gate)
+        {
+            if (_decisions.Find($"host/{member.Id}") is not { Enrolled: { } before } decision)
+            {
+                // The host is revoked, or is recorded when its enrolment arrives from another writer.
+                if (!member.IsLive && _decisions.IsRevoked(member.Id)) _members?.Dismiss(member.Id);
+                return;
+            }
+
+            var status = member.IsLive ? HostStatus.Alive
+                : member.Condition == MemberCondition.Left ? HostStatus.Stopped : HostStatus.Missing;
+            var record = new HostRecord(before)
+            {
+                Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
+                LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(),
+                BacklogBytes = Math.Max(backlogBytes ?? SumBacklog(member, status), 0),
+            };
+            if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
+            if (IsNews(record, before, isLastWord: backlogBytes is not null)) Decide(record, decision);
+            else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);
+        }
+    }
+
+    /// <summary>Retires a host, which acknowledges the loss of its backlog. If it returns, it is listed again.
+    /// </summary>
+    /// <returns>Null when it is revoked, and so retired already.</returns>
+    public ClusterDecision? Forget(string id)
+    {
+        lock (_gate)
+        {
+            return _decisions.Find($"host/{id}") is { Enrolled: { } before } decision
+                ? Decide(new HostRecord(before) { Status = HostStatus.Retired }, decision) : null;
+        }
+    }
+
+    /// <summary>Every writer sees a host come and go. Only the first has to record it, and one that missed the
+    /// goodbye must not contradict one that heard it.</summary>
+    private static bool IsNews(HostRecord record, HostRecord before, bool isLastWord)
+    {
+        if (record.StartedAtMs != before.StartedAtMs)
+            return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
+        if (isLastWord) return (record.Status, record.BacklogBytes) != (before.Status, before.BacklogBytes);
+        return record.Status != before.Status
+            && (record.Status == HostStatus.Alive || before.Status is HostStatus.Alive or HostStatus.Unknown
+                || (record.Status, before.Status) == (HostStatus.Stopped, HostStatus.Missing));
+    }
+
+    /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
+    private static long SumBacklog(Member member, HostStatus status) => status == HostStatus.Alive ? 0
+        : member.State.Lanes.Where(lane => status == HostStatus.Missing || lane.State is not ("idle" or "sending")
+                || lane.OldestAgeMs > KeepingUpMsMax)
+            .Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
+
+    /// <summary>Only a host that is not expected back, and that left no data behind, retires by itself.</summary>
+    private bool IsRetiring(HostRecord record, HostStatus status) =>
+        status is HostStatus.Stopped or HostStatus.Missing && record.BacklogBytes == 0 && record.Lifetime switch
+        {
+            HostLifetime.Ephemeral => true,
+            HostLifetime.Unspecified => _time.GetUtcNow().ToUnixTimeMilliseconds() - record.LastSeenMs
+                >= MembershipLimits.ShownAfter.TotalMilliseconds,
+            _ => false,
+        };
+
+    private ClusterDecision Decide(HostRecord record, ClusterDecision before)
+    {
+        if (record.JoinedAtMs == 0) record.JoinedAtMs = before.AtMs;
+        return _decisions.Decide(new ClusterDecision { Enrolled = record });
+    }
+
+    private HostRecord? FindRecord(string id) => _decisions.Find($"host/{id}")?.Enrolled;
+}
