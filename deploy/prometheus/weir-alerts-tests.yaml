@@ -254,6 +254,21 @@ tests:
               runbook: docs/runbook.md#weirhostcutoff
   - interval: 1m
     input_series:
+      - series: 'weir_fleet_inventory_hosts{instance="logs-1", job="weir", status="missing"}'
+        values: '0x5 1x3 0x10 1x20'
+      - series: 'weir_fleet_inventory_hosts{instance="logs-1", job="weir", status="stopped"}'
+        values: '3x40'
+    alert_rule_test:
+      - {eval_time: 18m, alertname: WeirHostMissing}
+      - eval_time: 35m
+        alertname: WeirHostMissing
+        exp_alerts:
+          - exp_labels: {job: 'weir', severity: 'critical'}
+            exp_annotations:
+              summary: 'A host is missing, or stopped with undelivered data: weir status names it'
+              runbook: docs/runbook.md#weirhostmissing
+  - interval: 1m
+    input_series:
       - series: 'weir_fleet_members{instance="logs-1", job="weir"}'
         values: '2x10 1x15'
       - series: 'weir_fleet_members{instance="logs-2", job="weir"}'

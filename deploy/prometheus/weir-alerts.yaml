@@ -115,6 +115,14 @@ groups:
           summary: '{{ $labels.instance }} has no link to a writer: its spool keeps what comes'
           runbook: docs/runbook.md#weirhostcutoff
 
+      - alert: WeirHostMissing
+        expr: max by (job) (weir_fleet_inventory_hosts{status="missing"}) > 0 or max by (job) (weir_fleet_stranded_bytes) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'A host is missing, or stopped with undelivered data: weir status names it'
+          runbook: docs/runbook.md#weirhostmissing
+
       - alert: WeirWritersSplit
         # Fewer members than writers that run. With several clusters, give each a job of its own.
         expr: weir_fleet_members < on (job) group_left count by (job) (weir_fleet_members)

@@ -66,6 +66,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(HostRevoked))]
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
+[JsonSerializable(typeof(List<HistoryEntry>))]
 [JsonSerializable(typeof(TenantLimited))]
 [JsonSerializable(typeof(List<ListedToken>))]
 [JsonSerializable(typeof(TokenRevoked))]

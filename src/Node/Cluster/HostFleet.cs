@@ -81,6 +81,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             + AdminToken.Variable);
         routes.Map("/api/v1/hosts/{**rest}", refuse);
         routes.Map("/api/v1/tokens/{**rest}", refuse);
+        routes.Map("/api/v1/history", refuse);
         routes.Map("/api/v1/tenants/{name}/limit", refuse);
     }
 

@@ -42,6 +42,7 @@ internal sealed class WriterFleet : IFleet
     private readonly DecisionSync _sync;
     private readonly TokenRegistry _tokens;
     private readonly WriterDoor _door;
+    private readonly HistoryRoutes _history;
     private readonly TokenAccess _access;
     private readonly TenantGates _gates;
     private readonly OpenLinks _open = new();
@@ -77,7 +78,8 @@ internal sealed class WriterFleet : IFleet
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _journal, events.Log, time);
         _tokens = new TokenRegistry(_decisions, _known, time);
         _door = new WriterDoor(_authority, _decisions, _sync.Ready, Refusals, time);
-        _access = new TokenAccess(_authority, _tokens, _door, _sync.Ready, Refusals, time);
+        _history = new HistoryRoutes(new ActionHistory(_known.Self, _decisions));
+        _access = new TokenAccess(_authority, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }
@@ -107,7 +109,7 @@ internal sealed class WriterFleet : IFleet
             Routes =
             [
                 new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
-                new TokenRoutes(_tokens, _sync),
+                new TokenRoutes(_tokens, _sync), _history,
             ],
             Troubles = FindTroubles,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,

@@ -21,6 +21,7 @@ internal static class ClusterCommand
         ClusterDecisionCommands.CreateRevoke(),
         ClusterDecisionCommands.CreateForget(),
         ClusterDecisionCommands.CreateLimit(),
+        ClusterDecisionCommands.CreateHistory(),
         ClusterLeaveCommand.Create(),
     };
 

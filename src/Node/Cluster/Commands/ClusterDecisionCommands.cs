@@ -37,6 +37,22 @@ internal static class ClusterDecisionCommands
             });
     }
 
+    public static Command CreateHistory()
+    {
+        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        return Asking(new Command("history", "List who paused, discarded, revoked or forgot what, and when.") { json },
+            async (parsed, client, cancel) =>
+            {
+                const string Path = "/api/v1/history";
+                if (parsed.GetValue(json)) return await client.PrintAsync(Path, cancel);
+                var table = new TextTable(new Column("time") { IsWhole = true }, "token", "writer", "action", "target");
+                foreach (var one in await client.GetAsync<List<HistoryEntry>>(Path, cancel))
+                    table.Add($"{one.Time:u}", one.Actor is "" ? "-" : one.Actor, one.Writer, one.Action, one.Target);
+                table.Print(client.Screen);
+                return ExitCodes.Done;
+            });
+    }
+
     public static Command CreateRevoke()
     {
         var host = new Argument<string>("HOST") { Description = "Its name or id, as `weir cluster hosts` lists it." };

@@ -18,3 +18,7 @@ internal sealed record NodeForgotten(string Id, string Name, bool IsStored, long
 /// <param name="RateBytes">Of lines, a second; 0: as the configuration says.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 internal sealed record TenantLimited(string Tenant, long RateBytes, long BurstBytes, bool IsStored);
+
+/// <param name="Actor">The name of the token; "" for the writer's own admin endpoint.</param>
+/// <param name="Writer">The name of the writer that served the request.</param>
+internal sealed record HistoryEntry(DateTimeOffset Time, string Actor, string Writer, string Action, string Target);

@@ -22,7 +22,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static readonly string[] FleetPaths =
     [
         "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
-        "services", "hosts", "logs", "tokens",
+        "services", "hosts", "logs", "tokens", "history",
     ];
 
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>
@@ -38,7 +38,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static bool IsPublic(PathString path) => PagePaths.Contains(path) || ProbePaths.All.Contains(path.Value);
 
     // Routing ignores case, so this must too.
-    private static bool IsAboutFleet(PathString path) =>
+    public static bool IsAboutFleet(PathString path) =>
         path.Value?.ToLowerInvariant().Split('/') is ["", "api", "v1", var first, .. var rest]
         && !rest.Contains("..") && (FleetPaths.Contains(first) || (first == "lanes" && rest.Length > 0));
 

@@ -29,6 +29,8 @@ internal static class ReaderRights
         if (path.Value == TokenRoutes.SelfPath) return null;
         if (path.StartsWithSegments(TokenRoutes.Path, StringComparison.OrdinalIgnoreCase))
             return "a reader cannot list tokens; use an operator token";
+        if (path.StartsWithSegments(HistoryRoutes.Path, StringComparison.OrdinalIgnoreCase))
+            return "a reader cannot see the history; use an operator token";
         if (reader.Tenants.Count == 0) return null;
 
         var limit = $"the token {reader.Name} is limited to the logs of {string.Join(", ", reader.Tenants)}";

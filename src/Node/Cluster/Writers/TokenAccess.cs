@@ -10,7 +10,8 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>Checks the bearer tokens of operators and readers on a writer.</summary>
 /// <param name="ready">Completes when the writer knows which tokens are revoked.</param>
 internal sealed class TokenAccess(
-    Authority authority, TokenRegistry tokens, WriterDoor door, Task ready, RefusalEvents refusals, TimeProvider time)
+    Authority authority, TokenRegistry tokens, WriterDoor door, HistoryRoutes history, Task ready,
+    RefusalEvents refusals, TimeProvider time)
 {
     /// <summary>Of one request with a named token. A timer cannot wait for more than 49 days.</summary>
     private static readonly TimeSpan RequestLifeMax = TimeSpan.FromDays(45);
@@ -44,7 +45,7 @@ internal sealed class TokenAccess(
         if (token.Role != TokenRole.Operator && ReaderRights.Confine(context.Request, path, token) is { } reason)
             await ForbidAsync(context, reason);
         else if (HttpMethods.IsGet(context.Request.Method)) await ReadWhileValidAsync(context, next, token);
-        else await next(context);
+        else await history.ServeAsync(context, next, path, token.Name);
     }
 
     /// <summary>Guards the writer's own admin endpoint, whose token may be an operator token, as in the compose and
@@ -53,7 +54,7 @@ internal sealed class TokenAccess(
     {
         if (Identify(context.Request) is not { } id)
         {
-            await next(context);
+            await history.ServeAsync(context, next, context.Request.Path, "");
             return;
         }
 

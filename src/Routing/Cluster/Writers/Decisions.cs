@@ -30,6 +30,7 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Revoked => $"host/{decision.Revoked.Id}",
         ClusterDecision.WhatOneofCase.Writer => $"writer/{decision.Writer.Id}",
         ClusterDecision.WhatOneofCase.Token => $"token/{decision.Token.Id}",
+        ClusterDecision.WhatOneofCase.Action => $"action/{decision.Action.WriterId}/{decision.Action.Place}",
         ClusterDecision.WhatOneofCase.Moved =>
             $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
         _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on

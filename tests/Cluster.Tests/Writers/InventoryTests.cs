@@ -1,0 +1,76 @@
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+using Xunit.Abstractions;
+
+namespace Weir.Cluster.Tests.Writers;
+
+/// <summary>Hosts that stop, die and are forgotten.</summary>
+[Needs(Need.Namespaces)]
+public sealed class InventoryTests(ITestOutputHelper output)
+{
+    private const string Hosts = "/api/v1/hosts";
+
+    [Fact]
+    public Task A_backlog_that_is_left_behind_is_reported_until_an_operator_forgets_the_host() =>
+        TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartAsync(writers: 1, hosts: 2);
+        var (writer, clean, behind) = (fleet.Writers[0], fleet.Hosts[0], fleet.Hosts[1]);
+        (await writer.AskAsync("cluster", "forget", "h1")).Expect(1, "is running");
+        await clean.StopAsync();
+        await BreakEndpointAsync(fleet, behind);
+        await behind.StopAsync();
+        await fleet.Sinks[0].ReturnAsync();
+        await writer.ShowsAsync(Hosts, "name", "h1", "status", "stopped");
+        await writer.StopAsync();
+        await writer.StartAsync();
+
+        await writer.ShowsAsync(Hosts, "name", "h0", "status", "stopped", "backlog_bytes", "0");
+        var id = $"{(await writer.ShowsAsync(Hosts, "name", "h1", "status", "stopped"))["id"]}";
+        Assert.Contains("stopped with undelivered data", behind.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("stopped with undelivered data", clean.Log, StringComparison.Ordinal);
+        (await writer.AskAsync("status", "--check")).Expect(1, "1 host stopped with a backlog", id);
+        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is not there");
+        Assert.Equal(2, await writer.Process.MetricAsync("""weir_fleet_inventory_hosts{status="stopped"}"""));
+        Assert.True(await writer.Process.MetricAsync("weir_fleet_stranded_bytes") > 0);
+
+        var token = (await writer.ClusterAsync("token", "--operator", "--name=ana")).Expect(0);
+        (await Machine.RunAsync(writer.Asking(token, "cluster", "forget", id))).Expect(0, "is lost unless");
+        await Eventually.SeeAsync("no problem", () => writer.AskAsync("status", "--check"), it => it.ExitCode == 0);
+        var done = Assert.Single(await writer.ListAsync("/api/v1/history"))!;
+        Assert.Equal(("ana", "forget", $"hosts/{id}"), ($"{done["actor"]}", $"{done["action"]}", $"{done["target"]}"));
+        (await writer.AskAsync("cluster", "history")).Expect(0, "ana", "forget");
+
+        await behind.StartAsync();
+        await writer.ShowsAsync(Hosts, "name", "h1", "status", "alive");
+        await fleet.Lines.ArrivedOnceAsync();
+    });
+
+    [Fact]
+    public Task An_ephemeral_host_keeps_retrying_at_a_stop_and_then_retires() =>
+        TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartAsync(writers: 1, hosts: 0);
+        var (writer, host) = (fleet.Writers[0], await fleet.AddGuestAsync("spot"));
+        await host.JoinAsync((await writer.ClusterAsync("token", "--ephemeral")).Expect(0));
+        await fleet.Lines.FlowAsync(host);
+        await BreakEndpointAsync(fleet, host);
+
+        var stopping = host.StopAsync();
+        await host.Process.SaidAsync("stopping");
+        await writer.ShowsAsync(Hosts, "name", "spot", "status", "stopped");
+        await fleet.Sinks[0].ReturnAsync();
+        await stopping;
+
+        await fleet.Lines.ArrivedOnceAsync();
+        await writer.ShowsAsync(Hosts, "name", "spot", "status", "retired", "backlog_bytes", "0");
+    });
+
+    private static async Task BreakEndpointAsync(TrialFleet fleet, FleetNode host)
+    {
+        await fleet.Sinks[0].LeaveAsync();
+        fleet.Lines.Write(host.Name, 100);
+        var id = $"{(await fleet.Writers[0].ShowsAsync(Hosts, "name", host.Name))["id"]}";
+        await fleet.Writers[0].ShowsAsync("lanes", "node", id, "state", "retrying");
+    }
+}

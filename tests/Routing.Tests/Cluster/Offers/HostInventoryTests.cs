@@ -1,0 +1,207 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Routing.Tests.Cluster.Offers;
+
+public sealed class HostInventoryTests
+{
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData(HostLifetime.Permanent, true, 0, HostStatus.Missing, HostStatus.Missing)]
+    [InlineData(HostLifetime.Permanent, false, 0, HostStatus.Stopped, HostStatus.Stopped)]
+    [InlineData(HostLifetime.Permanent, false, 9, HostStatus.Stopped, HostStatus.Stopped)]
+    [InlineData(HostLifetime.Ephemeral, true, 0, HostStatus.Retired, HostStatus.Retired)]
+    [InlineData(HostLifetime.Ephemeral, false, 0, HostStatus.Retired, HostStatus.Retired)]
+    [InlineData(HostLifetime.Ephemeral, true, 9, HostStatus.Missing, HostStatus.Missing)]
+    [InlineData(HostLifetime.Ephemeral, false, 9, HostStatus.Stopped, HostStatus.Stopped)]
+    [InlineData(HostLifetime.Unspecified, true, 0, HostStatus.Missing, HostStatus.Retired)]
+    [InlineData(HostLifetime.Unspecified, true, 9, HostStatus.Missing, HostStatus.Missing)]
+    internal void A_host_that_goes_has_its_status_at_once_and_a_day_after_a_restart_of_the_writer(
+        HostLifetime lifetime, bool crashes, long backlog, HostStatus atOnce, HostStatus later)
+    {
+        var writer = StartWithHost(lifetime, backlog);
+
+        if (crashes) writer.Lose();
+        else writer.HearGoodbye(backlog);
+        var (first, problems) = (writer.Host, writer.Problems);
+        var restarted = new Writer(_time, writer);
+        _time.Advance(TimeSpan.FromDays(1));
+
+        Assert.Equal((atOnce, later, backlog), (first.Status, restarted.Host.Status, restarted.Host.BacklogBytes));
+        Assert.Equal(atOnce == HostStatus.Missing || backlog > 0 ? 1 : 0, problems.Count);
+        Assert.Equal(later == HostStatus.Missing || backlog > 0 ? 1 : 0, restarted.Problems.Count);
+    }
+
+    [Fact]
+    public void A_restarted_writer_gives_hosts_time_to_reconnect_and_then_misses_them()
+    {
+        var restarted = new Writer(_time, StartWithHost());
+        Assert.Empty(restarted.Problems);
+
+        _time.Advance(MembershipLimits.HeardAgainWithin);
+        Assert.Equal("web-1", Assert.Single(restarted.Problems).Node);
+
+        restarted.Hear();
+        Assert.Empty(restarted.Problems);
+    }
+
+    [Fact]
+    public void The_remedy_clears_the_problem_and_a_forgotten_host_that_returns_is_listed_again()
+    {
+        var writer = StartWithHost(backlog: 9);
+        writer.Lose();
+        Assert.Contains("`weir cluster forget h`", Assert.Single(writer.Problems).Remedy);
+
+        writer.Inventory.Forget("h");
+        Assert.Empty(writer.Problems);
+        Assert.Empty(writer.Inventory.Current);
+
+        writer.Hear();
+        Assert.Equal(HostStatus.Alive, Assert.Single(writer.Inventory.Current).Status);
+    }
+
+    [Theory]
+    [InlineData(9, 0)]
+    [InlineData(0, 9)]
+    public void The_last_goodbye_replaces_the_backlog_of_the_last_report(long reported, long left)
+    {
+        var writer = StartWithHost(backlog: reported);
+
+        writer.HearGoodbye(left);
+
+        Assert.Equal((left, left > 0), (writer.Host.BacklogBytes, writer.Problems.Count > 0));
+    }
+
+    [Fact]
+    public void A_writer_that_missed_the_goodbye_does_not_contradict_one_that_heard_it()
+    {
+        var one = StartWithHost();
+        var other = new Writer(_time, one);
+        other.Hear();
+
+        one.HearGoodbye(0);
+        foreach (var decision in one.Decisions.All) other.Decisions.Merge(decision);
+        other.Lose();
+
+        Assert.Equal(HostStatus.Stopped, other.Host.Status);
+        Assert.Empty(other.Problems);
+    }
+
+    [Fact]
+    public void Reports_and_reconnections_are_not_journaled()
+    {
+        var writer = new Writer(_time, StartWithHost());
+        var decided = 0;
+        writer.Decisions.Changed += _ => decided++;
+
+        for (var backlog = 0; backlog < 5; backlog++) writer.Hear(backlog);
+
+        Assert.Equal(0, decided);
+    }
+
+    [Fact]
+    public void A_host_that_had_gone_before_the_upgrade_raises_no_alarm()
+    {
+        var writer = new Writer(_time);
+
+        writer.Decisions.Decide(new ClusterDecision { Enrolled = new() { Id = "h", Name = "web-1" } });
+        _time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(HostStatus.Unknown, writer.Host.Status);
+        Assert.Empty(writer.Problems);
+    }
+
+    [Fact]
+    public void A_host_that_reports_before_its_enrolment_has_arrived_is_recorded_then()
+    {
+        var writer = new Writer(_time);
+        writer.Hear();
+
+        writer.Decisions.Merge(new ClusterDecision { AtMs = 1, Enrolled = new() { Id = "h", Name = "web-1" } });
+
+        Assert.Equal(HostStatus.Alive, writer.Decisions.Find("host/h")!.Enrolled.Status);
+    }
+
+    [Fact]
+    public void A_revoked_host_is_not_missed()
+    {
+        var writer = StartWithHost();
+
+        writer.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "h", Name = "web-1" } });
+        writer.Lose();
+
+        Assert.Empty(writer.Problems);
+    }
+
+    private Writer StartWithHost(HostLifetime lifetime = HostLifetime.Permanent, long backlog = 0)
+    {
+        var writer = new Writer(_time);
+        writer.Inventory.Enrol(new Caller { Id = "h", Name = "web-1", Lifetime = lifetime });
+        writer.Hear(backlog);
+        return writer;
+    }
+
+    private sealed class Writer
+    {
+        private const long HostStartedAt = 1;
+
+        private readonly ManualTime _time;
+        private readonly Members _members;
+
+        /// <param name="journal">Whose decisions it starts with.</param>
+        public Writer(ManualTime time, Writer? journal = null)
+        {
+            (_time, Decisions) = (time, new Decisions(time));
+            Inventory = new HostInventory(Decisions, time);
+            _members = new Members(
+                new NodeSelf("w", "w", [NodeSelf.Writer], "1", time.GetUtcNow()),
+                new NodeEvents(new RecordingLog(), new MetricRegistry()), time) { AreLinked = true };
+            Inventory.Follow(_members);
+            foreach (var decision in journal?.Decisions.All ?? []) Decisions.Merge(decision);
+            Inventory.NoteReady();
+        }
+
+        public Decisions Decisions { get; }
+
+        public HostInventory Inventory { get; }
+
+        public InventoryHost Host => Inventory.Describe(Decisions.Find("host/h")!);
+
+        public IReadOnlyList<Problem> Problems => ClusterOverview.Of(
+            "w", new ClusterFacts(_members.All, new LanePauses(_time), _time.GetUtcNow())
+            {
+                AbsentHosts = Inventory.FindProblems(),
+            }).Problems.Where(problem => problem.Subject == "node").ToList();
+
+        public void Hear(long backlog = 0) => _members.Take(new NodeMessage
+        {
+            From = "h", StartedAtMs = HostStartedAt,
+            State = new NodeState
+            {
+                Name = "web-1", Roles = { NodeSelf.Agent },
+                Lanes = { new Protocol.Cluster.LaneState { State = "retrying", BacklogBytes = backlog } },
+            },
+        }, 100);
+
+        public void HearGoodbye(long backlog)
+        {
+            foreach (var goodbye in (Goodbye[])[new(), new() { BacklogBytes = backlog }])
+                _members.Leave(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, Goodbye = goodbye });
+        }
+
+        public void Lose()
+        {
+            _members.Leave(Members.LossOf("h", HostStartedAt));
+            for (var second = 0; second <= MembershipLimits.GoneAfter.TotalSeconds; second++)
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                _members.Expire();
+            }
+        }
+    }
+}
