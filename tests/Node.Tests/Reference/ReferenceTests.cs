@@ -65,11 +65,12 @@ public sealed partial class ReferenceTests
     }
 
     [Fact]
-    public void Examples_of_the_first_hour_and_for_those_who_come_from_other_programs_are_valid()
+    public void Examples_of_the_readme_and_the_guides_are_valid()
     {
         var docs = Path.Combine(Repository.Root, "docs");
         var pages = Directory.GetFiles(Path.Combine(docs, "coming-from"), "*.md")
-            .Append(Path.Combine(docs, "first-hour.md"));
+            .Concat(Directory.GetFiles(docs, "*.md"))
+            .Append(Path.Combine(Repository.Root, "README.md"));
         var examples = pages.SelectMany(page => Example().Matches(File.ReadAllText(page))).ToList();
 
         Assert.NotEmpty(examples);

@@ -33,6 +33,20 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
+    public void Links_to_sections_lead_to_a_heading()
+    {
+        var missing =
+            from document in Documents().Append(Path.Combine(Root, "CHANGELOG.md"))
+            from link in LinkToSection().Matches(File.ReadAllText(document))
+            let target = link.Groups[1].Length == 0
+                ? document : Path.Combine(Path.GetDirectoryName(document)!, link.Groups[1].Value)
+            where !File.ReadLines(target).Any(line => line.StartsWith('#') && GetAnchor(line) == link.Groups[2].Value)
+            select $"{Path.GetRelativePath(Root, document)}: {link.Value}";
+
+        Assert.Empty(missing);
+    }
+
+    [Fact]
     public void The_architecture_names_every_folder_of_the_source()
     {
         var rows = File.ReadAllLines(Path.Combine(Root, "ARCHITECTURE.md"));
@@ -61,6 +75,11 @@ public sealed partial class DocumentTests
         Assert.Empty(absent);
     }
 
+    /// <summary>As GitHub derives it from a heading.</summary>
+    private static string GetAnchor(string heading) => string.Concat(
+        heading.TrimStart('#', ' ').ToLowerInvariant().Replace(' ', '-')
+            .Where(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_'));
+
     /// <summary>What describes the present; the changelog names what there was.</summary>
     private static IEnumerable<string> Documents() =>
         Directory.GetFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
@@ -77,4 +96,7 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"\]\((?!https?:)([^)#\s]+)[^)]*\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\]\((?!https?:)([^)#\s]*)#([^)]+)\)")]
+    private static partial Regex LinkToSection();
 }
