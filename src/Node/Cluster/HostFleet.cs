@@ -28,6 +28,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     private readonly HostSide _side;
     private readonly HostLink _link;
     private readonly FleetLoops _loops;
+    private readonly TaskCompletionSource _enrolled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeDelivery? _delivery;
     private volatile FleetDirectory? _told;
 
@@ -35,7 +36,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         Membership member, FleetSettings settings, IMaterializer streams, NodeEvents events, TimeProvider time)
     {
         (_member, _settings, _events, _time) = (member, settings, events, time);
-        _side = new HostSide(member, streams, () => _link!.Trouble?.Text, events, time);
+        _side = new HostSide(member, streams, () => _link!.Trouble?.Text, events, time, settings.Proxy);
         _link = new HostLink(_side.Calls, _side.Route.Addresses, _side.Route.Refusals, time, Random.Shared);
         _loops = new FleetLoops(new Supervisor("writers", "link", events, time));
     }
@@ -68,8 +69,10 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         _loops.Start("link", async cancel =>
         {
             await EnrolAsync(cancel);
+            _enrolled.TrySetResult();
             await _link.RunAsync(this, cancel);
         });
+        if (_settings.HasToken) _loops.Start("token", WatchTokenAsync);
         return Task.CompletedTask;
     }
 
@@ -116,7 +119,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         {
             try
             {
-                await Enroller.EnrolAsync(_member, _settings.ReadToken(), _settings.NodeName, _time, cancel);
+                await Enroller.EnrolAsync(
+                    _member, _settings.ReadToken(), _settings.NodeName, _time, cancel, _settings.Proxy);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -129,6 +133,15 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         }
 
         _side.Route.Addresses.Replace(_member.Addresses);
+    }
+
+    private async Task WatchTokenAsync(CancellationToken cancel)
+    {
+        await _enrolled.Task.WaitAsync(cancel);
+        var watcher = new TokenWatcher(
+            _member, _settings, () => _link.Trouble is null,
+            () => _side.Learn(_member.Stored.Directory ?? new FleetDirectory()), _events.Log, _time);
+        await watcher.RunAsync(cancel);
     }
 
     /// <summary>Its lines go to those of the writers, whatever its own configuration has.</summary>

@@ -9,12 +9,13 @@ using Weir.Node.Settings;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Destinations;
 
 namespace Weir.Node.Hosting;
 
 /// <summary><c>weir cluster create</c> and <c>weir cluster join</c>: each makes a node a member, and then does what
-/// <c>weir run</c> does. Given again, they only start the node.</summary>
+/// <c>weir run</c> does. On an enrolled host, <c>join</c> applies the addresses and tenants of the token.</summary>
 internal static class ClusterStartCommands
 {
     private const string ServiceConfiguration = "/etc/weir/config.alloy";
@@ -154,21 +155,34 @@ internal static class ClusterStartCommands
         }
 
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
-        if (member.IsEnrolled) await member.SaveAsync();
+        if (member.IsWriter) await member.SaveAsync();
+        else await EnrolAsync(member, token, settings.Fleet, cancel);
+        return $"This node is a {(member.IsWriter ? "writer" : "host")} of the cluster at {token.Addresses[0]}.";
+    }
+
+    /// <summary>An enrolled host gets a new certificate, with the tenants and addresses of the token.</summary>
+    private static async Task EnrolAsync(
+        Membership member, TokenContent token, FleetSettings fleet, CancellationToken cancel)
+    {
         var time = TimeProvider.System;
-        for (var began = time.GetTimestamp(); !member.IsEnrolled;)
+        var isRepeated = TokenMismatch.IsApplied(member, token) && !member.IsExpired(time.GetUtcNow());
+        for (var began = time.GetTimestamp(); ;)
         {
             try
             {
-                await Enroller.EnrolAsync(member, token, settings.Fleet.NodeName, time, cancel);
+                await Enroller.EnrolAsync(member, token, fleet.NodeName, time, cancel, fleet.Proxy);
+                return;
+            }
+            catch (EnrolmentException failure) when (isRepeated && failure.Refusal?.Reason != Refusals.Revoked.Reason)
+            {
+                // A container repeats its join command at each start, also with an expired token or without writers.
+                return;
             }
             catch (EnrolmentException away) when (away.MayPass && time.GetElapsedTime(began) < JoinWithin)
             {
                 await Task.Delay(AskAgainAfter, time, cancel);
             }
         }
-
-        return $"This node is a {(member.IsWriter ? "writer" : "host")} of the cluster at {token.Addresses[0]}.";
     }
 
     private static int SlotsOf(NodeSettings settings) => settings.Cluster.Shards is not { } text

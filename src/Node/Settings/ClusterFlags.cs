@@ -31,8 +31,11 @@ internal sealed class ClusterFlags
         "--cluster.password-file", "Holds the user's password; read anew for each connection.");
 
     private readonly Option<string?> _tokenFile = Text(
-        "--cluster.token-file", "Holds a token with which a node joins a cluster of writers, unless it is a member "
-        + "already. WEIR_CLUSTER_TOKEN may hold the token itself.");
+        "--cluster.token-file", "Holds a token with which a node joins a cluster of writers. An enrolled host uses it "
+        + "only if its certificate has expired or its writers now belong to the token's cluster. "
+        + "WEIR_CLUSTER_TOKEN may hold the token itself.");
+
+    private readonly Option<string?> _proxy = Text(WriterProxy.Flag, WriterProxy.Description);
 
     private readonly Option<string?> _listen = Text(
         "--cluster.listen-addr",
@@ -53,8 +56,8 @@ internal sealed class ClusterFlags
     {
         foreach (var option in (Option[])
         [
-            _tokenFile, _nodeName, _listen, _advertise, _actorPort, _database, _shards, _broker, _roles, _name,
-            _username, _passwordFile,
+            _tokenFile, _proxy, _nodeName, _listen, _advertise, _actorPort, _database, _shards, _broker, _roles,
+            _name, _username, _passwordFile,
         ])
             command.Add(option);
     }
@@ -66,14 +69,16 @@ internal sealed class ClusterFlags
         var port = Of(_actorPort);
         var isPort = ushort.TryParse(port, out var number) && number > 0;
         var token = parsed.GetValue(_tokenFile) is null ? Variable("WEIR_CLUSTER_TOKEN") : null;
+        var isProxyValid = WriterProxy.TryRead(parsed.GetValue(_proxy), out var proxy);
         fleet = new FleetSettings
         {
             Token = token is null ? null : new Secret(token), TokenFile = Of(_tokenFile),
             NodeName = nodeName ?? Environment.MachineName, ListenAddress = Of(_listen),
             AdvertiseAddress = Of(_advertise), ActorPort = isPort ? number : null,
-            Database = Of(_database) is { } database ? new Secret(database) : null,
+            Database = Of(_database) is { } database ? new Secret(database) : null, Proxy = proxy,
         };
         problem = port is null || isPort ? "" : $"--cluster.actor-port {port} is no port from 1 to 65535";
+        if (!isProxyValid) problem = WriterProxy.Invalid;
         return problem.Length == 0;
 
         string? Of(Option<string?> option) => parsed.GetValue(option) is { Length: > 0 } text ? text

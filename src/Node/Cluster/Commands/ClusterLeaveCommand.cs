@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
@@ -11,6 +12,15 @@ namespace Weir.Node.Cluster.Commands;
 /// <summary><c>weir cluster leave</c>: a node gives up its membership, and works alone from its next start.</summary>
 internal static class ClusterLeaveCommand
 {
+    private enum Outcome
+    {
+        Done,
+        Unreachable,
+
+        /// <summary>Another host uses the same certificate.</summary>
+        Shared,
+    }
+
     public static Command Create()
     {
         var storage = ClusterCommand.StorageOption();
@@ -19,15 +29,22 @@ internal static class ClusterLeaveCommand
             Description = "Also when lines wait for the writers. They stay in the spool, and are sent if the node "
                 + "joins this cluster again.",
         };
+        var proxyUrl = new Option<string?>(WriterProxy.Flag) { Description = WriterProxy.Description };
         var command =
             new Command("leave", "Take this node out of its cluster. Stop it first, unless it is the service.")
         {
-            force, storage,
+            force, storage, proxyUrl,
         };
         command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, async () =>
         {
+            if (!WriterProxy.TryRead(parsed.GetValue(proxyUrl), out var proxy))
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync($"weir: {WriterProxy.Invalid}");
+                return ExitCodes.Misused;
+            }
+
             var folder = InstalledService.StorageOr(parsed.GetValue(storage));
-            Task<string> Leave() => LeaveAsync(folder, parsed.GetValue(force), cancel);
+            Task<string> Leave() => LeaveAsync(folder, parsed.GetValue(force), proxy, cancel);
             var isService = parsed.GetValue(storage) is null && InstalledService.Exists;
             await parsed.InvocationConfiguration.Output.WriteLineAsync(
                 isService ? await WithoutServiceAsync(Leave) : await Leave());
@@ -52,7 +69,8 @@ internal static class ClusterLeaveCommand
         }
     }
 
-    private static async Task<string> LeaveAsync(string storage, bool isForced, CancellationToken cancel)
+    private static async Task<string> LeaveAsync(
+        string storage, bool isForced, ConfiguredProxy? proxy, CancellationToken cancel)
     {
         var member = ClusterCommand.ReadMembership(storage);
         var path = Path.Combine(storage, "spool");
@@ -64,33 +82,46 @@ internal static class ClusterLeaveCommand
                 + "--force leaves all the same");
         }
 
-        var isTold = member.IsWriter || await TellAsync(member, cancel);
+        var outcome = member.IsWriter ? Outcome.Done : await RevokeAsync(member, proxy, cancel);
         Directory.Delete(member.Folder, recursive: true);
-        return "This node has left its cluster. It needs endpoints of its own, or another cluster."
-            + (isTold ? "" : $"\nNo writer answers. On one of them: weir cluster revoke {member.Id}");
+        return "This node has left its cluster. It needs endpoints of its own, or another cluster." + outcome switch
+        {
+            Outcome.Unreachable => $"\nNo writer answers. On one of them: weir cluster revoke {member.Id}",
+            Outcome.Shared => "\nIts certificate is not revoked, because a copy of its storage folder uses it too. "
+                + $"If no host needs it any more, run on a writer: weir cluster revoke {member.Id}",
+            _ => "",
+        };
     }
 
-    /// <returns>Whether a writer has revoked the host's certificate.</returns>
-    private static async Task<bool> TellAsync(Membership member, CancellationToken cancel)
+    /// <summary>Has a writer revoke the host's certificate, unless another host uses it.</summary>
+    private static async Task<Outcome> RevokeAsync(Membership member, ConfiguredProxy? proxy, CancellationToken cancel)
     {
+        if (MembershipMarks.IsCopied(member)) return Outcome.Shared;
         var own = member.CreateCallerContext();
-        foreach (var address in member.Addresses)
+        string[] addresses = [.. member.Addresses];
+        // The other host may be linked to any writer, so all are asked before one revokes.
+        var checks = await Task.WhenAll(addresses.Select(address => AskAsync(address, isCheck: true)));
+        if (checks.Contains(Outcome.Shared)) return Outcome.Shared;
+        foreach (var address in addresses.Where((_, index) => checks[index] == Outcome.Done))
+            if (await AskAsync(address, isCheck: false) is not Outcome.Unreachable and var outcome) return outcome;
+        return Outcome.Unreachable;
+
+        async Task<Outcome> AskAsync(string address, bool isCheck)
         {
-            using var channel = new WriterChannel(address, member.Stored.Authority, own);
+            using var channel = new WriterChannel(address, member.Stored.Authority, own, proxy);
             try
             {
-                await new Links.LinksClient(channel.Grpc).LeaveAsync(
-                    new Hello { Protocol = OfferLimits.Protocol },
+                var answer = await new Links.LinksClient(channel.Grpc).LeaveAsync(
+                    new Hello { Protocol = OfferLimits.Protocol, IsLeaveCheck = isCheck },
                     deadline: (TimeProvider.System.GetUtcNow() + OfferLimits.TurnMax).UtcDateTime,
                     cancellationToken: cancel);
-                return true;
+                return answer.Reason == Refusals.Twin.Reason ? Outcome.Shared : Outcome.Done;
             }
             catch (RpcException)
             {
                 cancel.ThrowIfCancellationRequested();
+                return Outcome.Unreachable;
             }
         }
-
-        return false;
     }
 }

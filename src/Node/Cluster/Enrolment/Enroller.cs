@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 
@@ -8,12 +9,16 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>Exchanges a token for a certificate.</summary>
 internal static class Enroller
 {
-    /// <summary>Enrols a node, and stores its membership.</summary>
-    /// <param name="name">What people call the node.</param>
+    /// <summary>Enrols a node, and stores its membership. An enrolled host keeps its key, so its id and any
+    /// revocation still apply.</summary>
+    /// <param name="name">What people call the node. An enrolled node keeps the name that it has.</param>
+    /// <param name="proxy">Null: none. Writers never use it.</param>
     /// <exception cref="IOException">No writer has let it in, or the disk takes nothing.</exception>
     public static async Task EnrolAsync(
-        Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel)
+        Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel,
+        ConfiguredProxy? proxy = null)
     {
+        name = member.ReadGrant()?.Name ?? name;
         var answer = token.Key is { } key
             ? new EnrolmentAnswer
             {
@@ -21,9 +26,11 @@ internal static class Enroller
                 Certificate = new Authority(key).Issue(
                     member.PublicKey, new Caller { Name = name, IsWriter = true }, time.GetUtcNow()),
             }
-            : await AskAsync(member, token, name, time, cancel);
+            : await AskAsync(member, token, name, token.IsForWriters ? null : proxy, time, cancel);
         member.Change(stored =>
         {
+            // Without the endpoints of a former cluster, their backlog is orphaned until an operator moves it.
+            if (stored.Authority != token.Authority) stored.Directory = null;
             (stored.Authority, stored.Certificate, stored.Key) = (token.Authority, answer.Certificate, answer.Key);
             if (token.IsForWriters) stored.FirstStart = token.Key is null ? FirstStart.Joining : FirstStart.Founding;
             stored.TokenAddresses.Clear();
@@ -34,7 +41,8 @@ internal static class Enroller
     }
 
     private static async Task<EnrolmentAnswer> AskAsync(
-        Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel)
+        Membership member, TokenContent token, string name, ConfiguredProxy? proxy, TimeProvider time,
+        CancellationToken cancel)
     {
         var request = new EnrolmentRequest
         {
@@ -44,7 +52,7 @@ internal static class Enroller
         var failures = new List<(string Address, string Why)>();
         foreach (var address in token.Addresses)
         {
-            using var channel = new WriterChannel(address, token.Authority, own: null);
+            using var channel = new WriterChannel(address, token.Authority, own: null, proxy);
             try
             {
                 var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
@@ -56,7 +64,7 @@ internal static class Enroller
             {
                 cancel.ThrowIfCancellationRequested();
                 failures.Add((address, WriterChannel.Describe(failure)));
-                if (failures[^1].Why == WriterChannel.Foreign) await KnockAsync(address, time, cancel);
+                if (failures[^1].Why == WriterChannel.Foreign) await KnockAsync(address, proxy, time, cancel);
             }
         }
 
@@ -72,9 +80,10 @@ internal static class Enroller
 
     /// <summary>Asks a writer of another cluster without the token, so that it logs and counts the refusal too.
     /// </summary>
-    private static async Task KnockAsync(string address, TimeProvider time, CancellationToken cancel)
+    private static async Task KnockAsync(
+        string address, ConfiguredProxy? proxy, TimeProvider time, CancellationToken cancel)
     {
-        using var channel = new WriterChannel(address, authority: null, own: null);
+        using var channel = new WriterChannel(address, authority: null, own: null, proxy);
         using var call = new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
             new EnrolmentRequest { Protocol = OfferLimits.Protocol },
             deadline: (time.GetUtcNow() + OfferLimits.TurnMax).UtcDateTime, cancellationToken: cancel);

@@ -1,3 +1,4 @@
+using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Values;
 
@@ -6,7 +7,7 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>What the command line and the environment say of a fleet. Null: nothing.</summary>
 internal sealed record FleetSettings
 {
-    /// <summary>Lets the node join when it is no member yet.</summary>
+    /// <summary>Lets the node join when it is no member yet; see also <see cref="TokenWatcher"/>.</summary>
     public Secret? Token { get; init; }
 
     /// <summary>Holds that token. It may come later than the node starts.</summary>
@@ -22,6 +23,9 @@ internal sealed record FleetSettings
 
     /// <summary>PostgreSQL, in the place of the writer's own SQLite file.</summary>
     public Secret? Database { get; init; }
+
+    /// <summary>The HTTP proxy through which a host reaches the writers.</summary>
+    public ConfiguredProxy? Proxy { get; init; }
 
     public bool HasToken => Token is not null || TokenFile is not null;
 
@@ -40,6 +44,10 @@ internal sealed record FleetSettings
                 $"there is no token in {TokenFile}; put one of `weir cluster token` there", mayPass: true);
         }
     }
+
+    /// <summary>For a member, whose token file may have been removed after the enrolment.</summary>
+    /// <exception cref="IOException">The token is unreadable or invalid.</exception>
+    public TokenContent? ReadTokenIfPresent() => Token is not null || File.Exists(TokenFile) ? ReadToken() : null;
 
     /// <summary>A writer keeps where it listens, so that a plain <c>weir run</c> starts it again.</summary>
     public void ApplyTo(StoredMembership stored)

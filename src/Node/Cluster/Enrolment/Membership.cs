@@ -90,6 +90,21 @@ internal sealed class Membership
         return certificate.CopyWithPrivateKey(key);
     }
 
+    /// <returns>The name and rights in the certificate; null before the enrolment.</returns>
+    public Caller? ReadGrant()
+    {
+        if (_stored is not { Certificate.IsEmpty: false } stored) return null;
+        using var certificate = X509CertificateLoader.LoadCertificate(stored.Certificate.Span);
+        return NodeCertificates.Read(certificate, stored.Authority);
+    }
+
+    /// <remarks>The node is enrolled.</remarks>
+    public bool IsExpired(DateTimeOffset now)
+    {
+        using var certificate = X509CertificateLoader.LoadCertificate(_stored.Certificate.Span);
+        return certificate.NotAfter.ToUniversalTime() < now.UtcDateTime;
+    }
+
     /// <summary>What an enrolled node shows when it calls a writer.</summary>
     public SslStreamCertificateContext CreateCallerContext() =>
         SslStreamCertificateContext.Create(OpenCertificate()!, null, offline: true);

@@ -15,6 +15,7 @@ internal static class MembershipFinder
         string storage, FleetSettings settings, IProcessLog log, TimeProvider time, CancellationToken cancel)
     {
         var member = Membership.Read(storage);
+        if (member is { IsWriter: true }) CheckWriterToken(member, settings, log);
         if (member is not null || !settings.HasToken) return member;
         member = Membership.Create(storage);
         for (var (failures, said) = (1, ""); ; failures++)
@@ -31,6 +32,23 @@ internal static class MembershipFinder
                 said = away.Message;
                 await Task.Delay(Pause.Delay(failures), time, cancel);
             }
+        }
+    }
+
+    public static void WarnOfUnusedToken(IProcessLog log, string reason) =>
+        log.Write(LogSeverity.Warn, "cluster", $"the configured cluster token is not used: {reason}");
+
+    /// <summary>A token never replaces a writer's membership, which may hold the only copy of the key.</summary>
+    private static void CheckWriterToken(Membership writer, FleetSettings settings, IProcessLog log)
+    {
+        try
+        {
+            if (settings.ReadTokenIfPresent() is { } token && TokenMismatch.Find(writer, token) is { } mismatch)
+                WarnOfUnusedToken(log, mismatch);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            WarnOfUnusedToken(log, failure.Message);
         }
     }
 }

@@ -24,20 +24,32 @@ internal sealed class WriterChannel : IDisposable
 
     /// <param name="authority">Its public key. Null: any server will do, so nothing secret is sent.</param>
     /// <param name="own">Null before the enrolment.</param>
-    public WriterChannel(string address, ByteString? authority, SslStreamCertificateContext? own)
+    /// <param name="proxy">Null: the connection is direct.</param>
+    public WriterChannel(
+        string address, ByteString? authority, SslStreamCertificateContext? own, ConfiguredProxy? proxy = null)
+        : this(shown => authority is null || IsWriterOf(shown, authority), address, own, proxy)
+    {
+    }
+
+    private WriterChannel(
+        Func<X509Certificate?, bool> accepts, string address, SslStreamCertificateContext? own, ConfiguredProxy? proxy)
     {
         Http = new HttpClient(new SocketsHttpHandler
         {
-            UseProxy = false, ConnectTimeout = ConnectWithin, EnableMultipleHttp2Connections = true,
-            ConnectCallback = Dialer.DialAsync,
+            UseProxy = proxy is not null, Proxy = proxy,
+            ConnectTimeout = ConnectWithin, EnableMultipleHttp2Connections = true,
+            ConnectCallback = (context, cancel) =>
+            {
+                proxy?.AuthorizeTunnel(context.InitialRequestMessage);
+                return Dialer.DialAsync(context, cancel);
+            },
             KeepAlivePingDelay = PingAfter, KeepAlivePingTimeout = PongWithin,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = new SslClientAuthenticationOptions
             {
                 ClientCertificateContext = own, CertificateChainPolicy = NodeCertificates.NoChain,
                 AllowTlsResume = false, // a resumed session would have the certificate before the last
-                RemoteCertificateValidationCallback = (_, shown, _, _) => authority is null
-                    || NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true },
+                RemoteCertificateValidationCallback = (_, shown, _, _) => accepts(shown),
             },
         })
         {
@@ -54,6 +66,25 @@ internal sealed class WriterChannel : IDisposable
 
     public GrpcChannel Grpc { get; }
 
+    /// <summary>Finds the cluster of the writer at an address from the TLS handshake. Sends no request.</summary>
+    /// <returns>One of the authorities; null when the server is unreachable or a writer of none of them.</returns>
+    public static async Task<ByteString?> IdentifyAsync(
+        string address, ByteString[] authorities, ConfiguredProxy? proxy, CancellationToken cancel)
+    {
+        ByteString? found = null;
+        using var channel = new WriterChannel(Inspect, address, own: null, proxy);
+        using var request = new HttpRequestMessage { Version = System.Net.HttpVersion.Version20 };
+        await ((Task)channel.Http.SendAsync(request, cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        return found;
+
+        bool Inspect(X509Certificate? shown)
+        {
+            found = Array.Find(authorities, authority => IsWriterOf(shown, authority));
+            return false;
+        }
+    }
+
     /// <summary>Why a call has failed, in a few words.</summary>
     public static string Describe(RpcException failure)
     {
@@ -68,4 +99,7 @@ internal sealed class WriterChannel : IDisposable
     }
 
     public void Dispose() => Grpc.Dispose();
+
+    private static bool IsWriterOf(X509Certificate? shown, ByteString authority) =>
+        NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true };
 }

@@ -1,5 +1,6 @@
 using Akka.Streams;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;
@@ -20,10 +21,11 @@ internal sealed class HostSide : IDisposable
 
     /// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
     public HostSide(
-        Membership member, IMaterializer streams, Func<string?> linkTrouble, NodeEvents events, TimeProvider time)
+        Membership member, IMaterializer streams, Func<string?> linkTrouble, NodeEvents events, TimeProvider time,
+        ConfiguredProxy? proxy = null)
     {
         (_member, _saved, _events) = (member, member.Stored, events);
-        Calls = new WriterCalls(member, streams, time);
+        Calls = new WriterCalls(member, streams, time, proxy);
         Route = new WritersRoute(Calls, new WriterAddresses(time, Random.Shared), new RefusalEvents(events, time))
         {
             LinkTrouble = linkTrouble,

@@ -3,13 +3,14 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Hosts;
 
 /// <summary>A node's calls to writers: gRPC, over one connection for each address. Any thread.</summary>
-internal sealed class WriterCalls(Membership member, IMaterializer streams, TimeProvider time)
+internal sealed class WriterCalls(Membership member, IMaterializer streams, TimeProvider time, ConfiguredProxy? proxy)
     : IWriterCalls, IDisposable
 {
     /// <summary>With more addresses, all channels are made anew: writers in containers have new ones all the
@@ -24,8 +25,12 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
     public ICall<HostMessage, WriterMessage> Offer(string address) =>
         Of(new Offers.OffersClient(ChannelTo(address).Grpc).Offer());
 
-    public ICall<LinkMessage, LinkMessage> Attend(string address) =>
-        Of(new Links.LinksClient(ChannelTo(address).Grpc).Attend());
+    public ICall<LinkMessage, LinkMessage> Attend(string address)
+    {
+        var call = new Links.LinksClient(ChannelTo(address).Grpc).Attend();
+        return new GrpcCall<LinkMessage, LinkMessage>(
+            call.RequestStream, new MarkingReader(call.ResponseStream, member), call);
+    }
 
     public Task ForwardAsync(Func<Task<IOfferAttempt>> readSpoolAsync) =>
         HostGraph.Create(readSpoolAsync).RunWith(Sink.Ignore<IOfferAttempt>(), streams);
@@ -43,7 +48,11 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
             }
 
             if (!_channels.TryGetValue(address, out var channel))
-                _channels[address] = channel = new WriterChannel(address, stored.Authority, _certificate.Value.Context);
+            {
+                channel = new WriterChannel(address, stored.Authority, _certificate.Value.Context, proxy);
+                _channels[address] = channel;
+            }
+
             return channel;
         }
     }
@@ -56,4 +65,18 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
 
     private static GrpcCall<TSent, TReceived> Of<TSent, TReceived>(AsyncDuplexStreamingCall<TSent, TReceived> call) =>
         new(call.RequestStream, call.ResponseStream, call);
+
+    /// <summary>Passes a writer's refusals and notices to <see cref="MembershipMarks"/>.</summary>
+    private sealed class MarkingReader(IAsyncStreamReader<LinkMessage> inner, Membership member)
+        : IAsyncStreamReader<LinkMessage>
+    {
+        public LinkMessage Current => inner.Current;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            if (!await inner.MoveNext(cancellationToken)) return false;
+            if ((Current.Refusal ?? Current.Notice) is { } refusal) MembershipMarks.Record(member, refusal);
+            return true;
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
@@ -13,6 +14,11 @@ internal sealed class LinkService(
 {
     /// <summary>Then a node calls again, which is when its certificate is renewed.</summary>
     private static readonly TimeSpan LinkLife = TimeSpan.FromDays(7);
+
+    /// <summary>How long the link of a host that has just stopped may take to end.</summary>
+    private static readonly TimeSpan LinkEndWithin = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<Task, string> _links = new(); // with the ids of their nodes
 
     public override async Task Attend(
         IAsyncStreamReader<LinkMessage> requestStream, IServerStreamWriter<LinkMessage> responseStream,
@@ -31,8 +37,8 @@ internal sealed class LinkService(
                 late.CancelAfter(LinkLife);
                 if ((refusal = Refusals.OfHello(hello)) is null)
                 {
-                    await open.RunAsync(
-                        caller.Id, stop => router.ServeAsync(call, caller, hello, door.Renew(http), stop), ended.Token);
+                    await TrackAsync(caller.Id, open.RunAsync(
+                        caller.Id, end => router.ServeAsync(call, caller, hello, door.Renew(http), end), ended.Token));
                     return;
                 }
 
@@ -59,8 +65,31 @@ internal sealed class LinkService(
     {
         var (caller, refusal) = door.Admit(context.GetHttpContext());
         if (caller is not { IsWriter: false }) return refusal ?? new Refusal();
+        if (await IsLinkedAsync(caller.Id, context.CancellationToken)) return Refusals.Twin;
+        if (request.IsLeaveCheck) return new Refusal();
         decisions.Decide(new ClusterDecision { Revoked = new() { Id = caller.Id, Name = caller.Name } });
         await cluster.FlushAsync();
         return new Refusal();
+    }
+
+    private async Task TrackAsync(string node, Task link)
+    {
+        _links[link] = node;
+        try
+        {
+            await link;
+        }
+        finally
+        {
+            _links.TryRemove(link, out _);
+        }
+    }
+
+    /// <summary>A host is stopped before it leaves, so a link that stays open is that of another copy.</summary>
+    private async Task<bool> IsLinkedAsync(string node, CancellationToken cancel)
+    {
+        var ended = Task.WhenAll(_links.Where(link => link.Value == node).Select(link => link.Key));
+        await ended.WaitAsync(LinkEndWithin, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !ended.IsCompleted;
     }
 }

@@ -1,0 +1,27 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>Compares a token with the membership of an enrolled node.</summary>
+internal static class TokenMismatch
+{
+    /// <returns>The difference and its remedy; null when the token matches.</returns>
+    public static string? Find(Membership member, TokenContent token)
+    {
+        const string Leave = "to use it, run `weir cluster leave` first";
+        const string Join = "to apply them, run `weir cluster join` with it";
+        if (token.Authority != member.Stored.Authority) return $"it belongs to another cluster; {Leave}";
+        if (token.IsForWriters != member.IsWriter)
+            return $"it is for {(token.IsForWriters ? "writers" : "hosts")}; {Leave}";
+        if (member.IsWriter) return null;
+        if (!HasSameTenants(member, token)) return $"it has other tenants than this host's certificate; {Join}";
+        return token.Addresses.Intersect(member.Addresses).Any() ? null : $"it has other writer addresses; {Join}";
+    }
+
+    /// <summary>Whether a host already has the addresses and tenants of a token of its own cluster.</summary>
+    public static bool IsApplied(Membership member, TokenContent token) =>
+        HasSameTenants(member, token) && member.Stored.TokenAddresses.ToHashSet().SetEquals(token.Addresses);
+
+    private static bool HasSameTenants(Membership member, TokenContent token) =>
+        member.ReadGrant() is { } grant && grant.Tenants.ToHashSet().SetEquals(token.Tenants);
+}

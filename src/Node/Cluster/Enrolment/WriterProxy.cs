@@ -1,0 +1,33 @@
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>Parses the URL of the HTTP CONNECT proxy through which a host reaches the writers.</summary>
+internal static class WriterProxy
+{
+    public const string Flag = "--cluster.proxy-url";
+
+    public const string Variable = "WEIR_CLUSTER_PROXY_URL";
+
+    public const string Description = "HTTP CONNECT proxy through which a host reaches the writers, as "
+        + $"http://user:password@host:port. Use {Variable} if it contains a password.";
+
+    /// <summary>Never quotes the URL, which may contain a password.</summary>
+    public const string Invalid = $"{Flag} is invalid: expected http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, "
+        + "with special characters in the password percent-encoded";
+
+    /// <param name="given">The value of the flag. Without one, the variable is read.</param>
+    /// <param name="proxy">Null when neither is set.</param>
+    public static bool TryRead(string? given, out ConfiguredProxy? proxy)
+    {
+        proxy = null;
+        var text = string.IsNullOrEmpty(given) ? Environment.GetEnvironmentVariable(Variable) : given;
+        if (string.IsNullOrEmpty(text)) return true;
+        // After an unescaped / ? or # in a password, its start would be parsed as the port, and appear in errors.
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
+            || url is not { Scheme: "http", PathAndQuery: "/", Fragment: "" }) return false;
+        proxy = ConfiguredProxy.From(new ProxyOptions { Url = text });
+        return true;
+    }
+}
