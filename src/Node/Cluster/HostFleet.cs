@@ -100,9 +100,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public ValueTask LeaveAsync()
     {
-        using var certificate = _member.OpenCertificate();
-        _delivery!.IsLastChance =
-            NodeCertificates.Read(certificate, _member.Stored.Authority) is { Lifetime: HostLifetime.Ephemeral };
+        _delivery!.IsLastChance = _member.ReadGrant() is { Lifetime: HostLifetime.Ephemeral };
         return ValueTask.CompletedTask;
     }
 

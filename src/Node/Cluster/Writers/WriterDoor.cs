@@ -27,7 +27,7 @@ internal sealed class WriterDoor(
             : expiresAt >= time.GetUtcNow() ? null
             : Refusals.Of("expired_certificate",
                 $"the writer refuses the host, whose certificate expired at {expiresAt:u}; if the writer's clock is "
-                + "right: `weir cluster leave --force` and `weir cluster join` on the host");
+                + "right: `weir cluster join` with a new token on the host");
         if (refusal is null && caller is { IsWriter: false }) Record(caller, expiresAt - Authority.CertificateLife);
         if (refusal is null) return (caller, null);
         refusals.Refused(refusal, caller?.Name ?? AddressOf(context));

@@ -10,7 +10,7 @@
   vars:
     weir_members: "{{ weir_asked.results | selectattr('stat', 'defined') | selectattr('stat.exists') | map(attribute='item') | list }}"
     weir_is_writer: "{{ inventory_hostname in weir_writers }}"
-    weir_flags: "{{ (weir_options | join(' ')).split() | select('match', '--cluster[.](listen-addr|advertise-addr|actor-port|node-name|shards)=') | list
+    weir_flags: "{{ (weir_options | join(' ')).split() | select('match', '--cluster[.](listen-addr|advertise-addr|actor-port|node-name|shards|proxy-url)=') | list
       + (['--cluster.advertise-addr=' ~ weir_advertise_address] if weir_advertise_address else []) }}"
   block:
     - name: Look for a writer that is a member
