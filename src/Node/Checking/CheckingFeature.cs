@@ -22,10 +22,12 @@ internal static class CheckingFeature
         NodeSettings settings, ConfigurationReader reader, ConfigurationState state,
         Func<IReadOnlyList<ComponentState>> running)
     {
+        var roles = new FleetRoles(settings, state);
         yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader);
         yield return new XRayRoutes(running, state, reader, () =>
             settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);
 
-        ConfigurationReader CreateReader() => new(settings.Stability, settings.Format, new HostInspection());
+        ConfigurationReader CreateReader() =>
+            new(settings.Stability, settings.Format, new HostInspection()) { Role = roles.GetRole() };
     }
 }

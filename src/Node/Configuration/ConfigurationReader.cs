@@ -110,6 +110,9 @@ internal sealed class ConfigurationReader
         _loader = new ConfigurationLoader(catalog, library, least, format.SkipsUnsupported);
     }
 
+    /// <summary>The role of the node whose configuration is checked.</summary>
+    public FleetRole Role { get; init; }
+
     /// <summary>Whether the last file was one of Promtail.</summary>
     public bool IsPromtail { get; private set; }
 
@@ -136,7 +139,7 @@ internal sealed class ConfigurationReader
     {
         IReadOnlyList<SyntaxTree> trees = [.. files.Select(Parser.Parse)];
         var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees);
-        if (_host is not null) ConfigurationDoctor.Examine(understood, trees, _host, diagnostics, _isRunning);
+        if (_host is not null) ConfigurationDoctor.Examine(understood, trees, _host, diagnostics, _isRunning, Role);
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
         {
             Plan = exportsOf => Plan(trees, exportsOf), Disabled = loaded?.Disabled ?? [],

@@ -20,11 +20,17 @@ public static class ConfigurationDoctor
     /// </param>
     public static void Examine(
         IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written, IHostInspection host,
-        DiagnosticBag diagnostics, bool isRunning = false)
+        DiagnosticBag diagnostics, bool isRunning = false) =>
+        Examine(blocks, written, host, diagnostics, isRunning, FleetRole.None);
+
+    /// <summary>Examines the configuration of a node whose role is known.</summary>
+    internal static void Examine(
+        IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written, IHostInspection host,
+        DiagnosticBag diagnostics, bool isRunning, FleetRole role)
     {
         var findings = new Findings(written.Select(tree => tree.Source).ToHashSet(), diagnostics);
         var configuration = ConfigurationView.Of(blocks, written);
-        foreach (var check in isRunning ? RunningChecksOn(host) : ChecksOn(host))
+        foreach (var check in isRunning ? RunningChecksOn(host) : ChecksOn(host, role))
             check.Examine(configuration, findings);
     }
 
@@ -35,11 +41,11 @@ public static class ConfigurationDoctor
     private static IReadOnlyList<IConfigurationCheck> RunningChecksOn(IHostInspection host) =>
         [new EmptySourceCheck(), new UnsetVariableCheck(host)];
 
-    private static IReadOnlyList<IConfigurationCheck> ChecksOn(IHostInspection host) =>
+    private static IReadOnlyList<IConfigurationCheck> ChecksOn(IHostInspection host, FleetRole role) =>
     [
         new LabelCardinalityCheck(), new LabelNameCheck(), new ContainerFormatCheck(), new PushPathCheck(),
         new PlaceholderHostCheck(), new EmptySourceCheck(),
-        new DeadEndCheck(), new NeverMatchingCheck(), new UnanchoredCheck(), new DuplicateEndpointCheck(),
+        new DeadEndCheck(role), new NeverMatchingCheck(), new UnanchoredCheck(), new DuplicateEndpointCheck(),
         new PlainSecretCheck(), new OpenListenerCheck(), new PortClashCheck(), new NamelessSeriesCheck(),
         new OtlpEndpointCheck(),
         new DockerSocketCheck(host), new JournalAccessCheck(host), new PathMatchCheck(host),

@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Values;
 namespace Weir.Routing.Configuration.Doctor;
 
 /// <summary>Components that nothing feeds, or that feed nothing.</summary>
-internal sealed class DeadEndCheck : IConfigurationCheck
+internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
 {
     public const string Code = "dead-end";
 
@@ -19,7 +19,7 @@ internal sealed class DeadEndCheck : IConfigurationCheck
         foreach (var component in configuration.Components) Examine(component, cluster, findings);
     }
 
-    private static void Examine(ComponentView component, ComponentView? cluster, Findings findings)
+    private void Examine(ComponentView component, ComponentView? cluster, Findings findings)
     {
         var body = component.Body;
         var isUnused = component.FedBy.Count == 0 && component.UsedBy.Count == 0 && !component.IsMentioned;
@@ -28,11 +28,9 @@ internal sealed class DeadEndCheck : IConfigurationCheck
                 EmptySourceCheck.Receivers);
         // A writer's destination is fed by the agents of its cluster.
         var isFedByAgents = (component.IsDestination || component.Name.StartsWith(Exporters, StringComparison.Ordinal))
-            && cluster?.Body.Texts("roles").Contains("writer") == true;
+            && (role.HasFlag(FleetRole.Writer) || cluster?.Body.Texts("roles").Contains("writer") == true);
         if (isUnused && Receives(component.Name) && !isFedByAgents)
-            findings.Add(Code, body.Header, $"nothing sends to {component.Id}", TakesTelemetry(component.Name)
-                ? $"name {component.Id}.input in the output of a receiver or processor, or remove the component"
-                : $"add {component.Id}.receiver to the forward_to of a source or pipeline, or remove the component");
+            findings.Add(Code, body.Header, $"nothing sends to {component.Id}", GetRemedyForUnused(component));
         if (body.Blocks.FirstOrDefault(block => block.Name == "output") is { } output && !Signals.Any(output.Gives))
             findings.Add(Code, output.Header, "output names nobody: what comes here is dropped",
                 "name who takes it: traces = [otelcol.exporter.otlp.NAME.input]");
@@ -41,16 +39,31 @@ internal sealed class DeadEndCheck : IConfigurationCheck
                 $"name it in the targets of a source: targets = {component.Id}."
                 + (component.Name == "discovery.relabel" ? "output" : "targets"));
         // An agent of a cluster only names its destination: writers have the endpoints.
-        if (component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp" && cluster is null
+        if (cluster is not null || role.HasFlag(FleetRole.Host)) return;
+        if (component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp"
             && body.Blocks.All(block => block.Name != "client"))
             findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait",
                 "add client { endpoint = … }; only an agent of a cluster leaves it out");
-        if (component.IsDestination && cluster is null && !PushPathCheck.EndpointsOf(component).Any())
+        if (component.IsDestination && !PushPathCheck.EndpointsOf(component).Any())
             findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait or leave it out, "
                 + "unless this node is an agent of a cluster whose writers have endpoints for it",
                 component.Name == "loki.write"
                     ? "add endpoint { url = \"http://HOST:3100/loki/api/v1/push\" }"
                     : "add endpoint { url = \"http://HOST:9090/api/v1/write\" }");
+    }
+
+    /// <summary>A file does not show whether it is a writer's, and removing a writer's destination stops its hosts.
+    /// </summary>
+    private string GetRemedyForUnused(ComponentView component)
+    {
+        var connect = TakesTelemetry(component.Name)
+            ? $"name {component.Id}.input in the output of a receiver or processor"
+            : $"add {component.Id}.receiver to the forward_to of a source or pipeline";
+        var mayServeHosts = role == FleetRole.None && (component.IsDestination
+            || component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp");
+        return mayServeHosts
+            ? $"{connect}; on a writer of a cluster, keep it as it is: hosts send to it"
+            : $"{connect}, or remove the component";
     }
 
     private static bool IsEmpty(BodyView body, string list) =>
