@@ -112,6 +112,8 @@ internal sealed class NodeService(
         var (labels, sets) = (new List<Label>(), new LabelSets());
         return Answer(counts with
         {
+            TopologySinceMs = delivery.History.TopologySinceMs,
+            HasEarlierLines = delivery.History.HasEarlierLines,
             Streams = [.. counts.Streams.Where(stream =>
                 LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
                 && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels))))],

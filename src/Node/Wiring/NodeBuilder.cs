@@ -62,6 +62,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         var links = fleet.Attach(delivery);
+        delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
         copy?.Follow(delivery, Address);
         var kept = Store is null ? null : new StoreSearch(Store, Labels);
         await using var searches = new OpenSearches(

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
@@ -128,6 +129,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Shown each fragment when it is durable. It must not wait, and must not keep it.</summary>
     internal Action<Fragment>? Stored { get; set; }
 
+    /// <summary>Where lines were sent, for audits. Replace it before the first destination is applied.</summary>
+    internal DeliveryHistory History { get; set; } = new();
+
     /// <summary>Destinations of the configuration.</summary>
     public IReadOnlyList<(string Id, DestinationSettings Settings)> Destinations
     {
@@ -172,6 +176,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         var before = DestinationOf(destination).Settings;
         _context.Cluster?.Declare(destination, settings);
         DestinationOf(destination).Apply(settings);
+        History.Record(destination, settings, _context.Time.GetUtcNow());
         await _runners.FollowAsync(destination, before, settings);
         // A commit that is under way still has the old routes.
         if (before.Endpoints.Count > 0 && settings.Successors.Count + before.Tenants.Count > 0)

@@ -72,18 +72,22 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var from = (int)(since - DateTimeOffset.UnixEpoch).TotalHours;
         var to = StreamCount.HourOf(UnixNanoseconds.Of(now));
         var problems = new List<string>();
-        var streams = await CountAsync(selector, from, problems, cancel);
+        var counts = await CountAsync(selector, from, problems, cancel);
+        var (streams, doubts, periods) = (Sum(counts), new AuditDoubts(counts), delivery.History.GetPeriods());
         var (findings, lines) = (new List<AuditFinding>(), 0L);
         foreach (var lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant)))
         {
             foreach (var endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems))
             {
-                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant);
-                var result = await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel);
+                var coverage = periods.GetCoverage(lane.Key.Destination, endpoint, lane.Key.Tenant);
+                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant) { Coverage = coverage };
+                var (result, unknown) = doubts.Separate(
+                    await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel), lane.Key.Tenant, coverage);
                 findings.AddRange(result.Findings);
                 lines += result.Lines;
                 var tenant = endpoint.Tenants is null ? "" : $", tenant \"{endpoint.ResolveTenant(lane.Key.Tenant)}\"";
-                if (result.Problem.Length > 0) problems.Add($"endpoint {endpoint.Host}{tenant}: {result.Problem}");
+                problems.AddRange(unknown.Prepend(result.Problem).Where(problem => problem.Length > 0)
+                    .Select(problem => $"endpoint {endpoint.Host}{tenant}: {problem}"));
             }
         }
 
@@ -115,24 +119,26 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     }
 
     /// <summary>What all nodes have stored of the streams.</summary>
-    private async Task<IReadOnlyList<CountedStream>> CountAsync(
+    private async Task<IReadOnlyList<StreamCounts>> CountAsync(
         string selector, int since, List<string> problems, CancellationToken cancel)
     {
         var (counts, errors) = await NodeAnswers.CountStreamsAsync(cluster, selector, since, cancel);
         problems.AddRange(errors);
         if (counts.Sum(count => count.Others) is > 0 and var others)
             problems.Add($"{others} lines are of streams that were too many to count each: they are not compared");
-        return
-        [
-            .. counts.SelectMany(count => count.Streams).GroupBy(one => (one.Destination, one.Tenant, one.Labels))
-                .Select(same => new CountedStream(same.Key.Destination, same.Key.Tenant, same.Key.Labels,
-                [
-                    .. same.SelectMany(one => one.Hours).GroupBy(hour => hour.Hour).Select(hour => new CountedHour(
-                        hour.Key, hour.Sum(one => one.Entries),
-                        hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))),
-                ])),
-        ];
+        return counts;
     }
+
+    private static IReadOnlyList<CountedStream> Sum(IReadOnlyList<StreamCounts> counts) =>
+    [
+        .. counts.SelectMany(count => count.Streams).GroupBy(one => (one.Destination, one.Tenant, one.Labels))
+            .Select(same => new CountedStream(same.Key.Destination, same.Key.Tenant, same.Key.Labels,
+            [
+                .. same.SelectMany(one => one.Hours).GroupBy(hour => hour.Hour).Select(hour => new CountedHour(
+                    hour.Key, hour.Sum(one => one.Entries),
+                    hour.Aggregate(0L, (sum, one) => StreamCount.Add(sum, one.Hash)))),
+            ])),
+    ];
 
     private IEnumerable<EndpointSettings> EndpointsOf(string destination, string tenant, List<string> problems)
     {

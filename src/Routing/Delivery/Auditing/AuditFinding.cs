@@ -8,7 +8,11 @@ namespace Weir.Routing.Delivery.Auditing;
 /// <param name="Doubled">Lines that it has once more than it should.</param>
 public sealed record AuditFinding(
     string Destination, string Endpoint, string Tenant, string Labels, DateTimeOffset Hour, long Sent, long Lacking,
-    long Doubled);
+    long Doubled)
+{
+    /// <summary>The lacking lines may be stored under a former tenant, which could not be read.</summary>
+    internal bool IsFormerTenantUnread { get; init; }
+}
 
 /// <summary>What came of asking one endpoint for the streams of a tenant.</summary>
 /// <param name="Lines">Those that were compared.</param>

@@ -31,6 +31,9 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
 
     private readonly string _tenant = tenant.Length > 0 ? tenant : endpoint.TenantId;
 
+    /// <summary>Lacking lines are also looked for under its former tenants; null: there are none.</summary>
+    internal EndpointCoverage? Coverage { get; init; }
+
     /// <param name="streams">Of the destination and tenant.</param>
     /// <param name="from">The first hour, as <see cref="StreamCount.HourOf"/> gives it.</param>
     /// <param name="to">The last one.</param>
@@ -134,13 +137,28 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         CountedStream stream, DoubtfulStream names, string absent, CountedHour hour, long stored,
         CancellationToken cancel)
     {
-        var (lacking, doubled) = await ReadAsync(names, absent, hour, cancel) is { } read
+        // One set for all tenants: a Loki without authentication returns the same lines for each of them.
+        var own = new HashSet<(long Timestamp, string Line)>();
+        var current = await ReadAsync(names, absent, hour, _tenant, own, cancel);
+        var (lacking, doubled) = current is { } read
             ? (LackingOf(hour, read), Math.Max(stored - read.Lines - read.OfOthers, 0))
             : (Math.Max(hour.Entries - stored, 0), Math.Max(stored - hour.Entries, 0));
+        var isUnread = false;
+        foreach (var former in Coverage?.GetFormerTenants(hour.Hour) ?? [])
+        {
+            if (lacking == 0) break;
+            if (current is not null && await ReadAsync(names, absent, hour, former, own, cancel) is { } all)
+                lacking = LackingOf(hour, all);
+            else isUnread = true;
+        }
+
         if (lacking + doubled == 0) return null;
         var beginning = UnixNanoseconds.ToTime(hour.Hour * StreamCount.HourNanoseconds);
         return new AuditFinding(
-            destination, endpoint.Host, _tenant, stream.Labels, beginning, hour.Entries, lacking, doubled);
+            destination, endpoint.Host, _tenant, stream.Labels, beginning, hour.Entries, lacking, doubled)
+        {
+            IsFormerTenantUnread = isUnread,
+        };
     }
 
     /// <summary>As many lines and others than were sent: at least one is lacking.</summary>
@@ -148,11 +166,12 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         read.Lines == sent.Entries && read.Hash != sent.Hash ? 1 : Math.Max(sent.Entries - read.Lines, 0);
 
     /// <summary>Reads the lines of a stream and hour. Of copies an endpoint shows one.</summary>
+    /// <param name="own">Receives the stream's lines. The result includes those that it already has.</param>
     /// <returns>Null where they cannot all be read.</returns>
     private async ValueTask<ReadLines?> ReadAsync(
-        DoubtfulStream stream, string absent, CountedHour hour, CancellationToken cancel)
+        DoubtfulStream stream, string absent, CountedHour hour, string tenantId,
+        HashSet<(long Timestamp, string Line)> own, CancellationToken cancel)
     {
-        var own = new HashSet<(long Timestamp, string Line)>();
         var others = new HashSet<(long, string, string)>();
         var more = new Dictionary<string, string>(StringComparer.Ordinal);
         var selector = With(absent, StreamSelectors.Of([stream])[0].Selector);
@@ -160,7 +179,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         for (var from = to - StreamCount.HourNanoseconds; own.Count + others.Count < LinesMax;)
         {
             var answer = await endpoint.Lookup!.Query.QueryAsync(
-                new LogPageQuery(selector, from, to, PageLines, AnswerBytesMax), _tenant, cancel);
+                new LogPageQuery(selector, from, to, PageLines, AnswerBytesMax), tenantId, cancel);
             if (answer.Status != 200 || StoredEntries.Read(answer.Body) is not { } page) return null;
             foreach (var found in page.Streams)
             {

@@ -36,4 +36,12 @@ public readonly record struct CountedHour(int Hour, long Entries, long Hash);
 
 /// <summary>The counts of a node.</summary>
 /// <param name="Others">Entries of streams that were too many to count each.</param>
-public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others);
+public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others)
+{
+    /// <summary>Since when the node has delivered as it does now: alone, through a broker, or as a member of its
+    /// cluster. Unix milliseconds; 0 from an older version.</summary>
+    public long TopologySinceMs { get; init; }
+
+    /// <summary>Whether the counts include lines from before <see cref="TopologySinceMs"/>.</summary>
+    public bool HasEarlierLines { get; init; }
+}

@@ -1,0 +1,55 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Auditing;
+
+/// <summary>Separates lost lines from lines that may have been delivered elsewhere before a change.</summary>
+/// <param name="nodes">The counts of each node.</param>
+internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
+{
+    private const string FormerTenantUnread = "the endpoint's former tenant_id could not be read";
+
+    private readonly ILookup<(string, string, string), (StreamCounts Node, CountedStream Stream)> _streams = nodes
+        .SelectMany(node => node.Streams.Select(stream => (Node: node, Stream: stream)))
+        .ToLookup(one => (one.Stream.Destination, one.Stream.Tenant, one.Stream.Labels));
+
+    /// <param name="tenant">As the lines name it.</param>
+    /// <returns>The result without the doubtful lines, and a message for each reason of doubt.</returns>
+    public (AuditResult Result, IReadOnlyList<string> Unknown) Separate(
+        AuditResult result, string tenant, EndpointCoverage coverage)
+    {
+        var (findings, lines) = (new List<AuditFinding>(), result.Lines);
+        var unknown = new Dictionary<string, long>(StringComparer.Ordinal);
+        foreach (var finding in result.Findings)
+        {
+            var lacking = finding.Lacking;
+            foreach (var (reason, entries) in FindDoubts(finding, tenant, coverage))
+            {
+                var count = Math.Min(lacking, entries);
+                if (count == 0) continue;
+                unknown[reason] = unknown.GetValueOrDefault(reason) + count;
+                (lacking, lines) = (lacking - count, lines - count);
+            }
+
+            if (lacking + finding.Doubled > 0) findings.Add(finding with { Lacking = lacking });
+        }
+
+        return (result with { Findings = findings, Lines = lines },
+        [
+            .. unknown.Select(one => $"{one.Value} lines were not found, and it is unknown whether they are lost or "
+                + $"were delivered elsewhere: {one.Key}. Use --since to audit only later hours"),
+        ]);
+    }
+
+    private IEnumerable<(string Reason, long Entries)> FindDoubts(
+        AuditFinding finding, string tenant, EndpointCoverage coverage)
+    {
+        if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
+        var hour = StreamCount.HourOf(UnixNanoseconds.Of(finding.Hour) + 1);
+        foreach (var (node, stream) in _streams[(finding.Destination, tenant, finding.Labels)])
+        {
+            if (coverage.FindDoubt(node, hour) is { } reason)
+                yield return (reason, stream.Hours.Where(one => one.Hour == hour).Sum(one => one.Entries));
+        }
+    }
+}

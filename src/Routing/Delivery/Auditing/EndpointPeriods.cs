@@ -1,0 +1,40 @@
+using Weir.Routing.Delivery.Lanes;
+
+namespace Weir.Routing.Delivery.Auditing;
+
+/// <summary>A snapshot of a <see cref="DeliveryHistory"/>, indexed for one audit.</summary>
+/// <param name="recordedSinceMs">Nothing is known about the endpoints before this time.</param>
+internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, long recordedSinceMs)
+{
+    private readonly ILookup<(string, string?), EndpointPeriod> _byTenant =
+        periods.ToLookup(one => (one.Scope.Destination, one.Scope.Tenant));
+
+    private readonly Dictionary<string, long> _firstMs = periods.GroupBy(one => one.Scope.Destination)
+        .ToDictionary(same => same.Key, same => same.Min(one => one.SinceMs));
+
+    /// <summary>Follows an endpoint back through its changes, as long as the same server received the lane.</summary>
+    /// <param name="tenant">As the lines name it; "": the endpoint's own.</param>
+    public EndpointCoverage GetCoverage(string destination, EndpointSettings endpoint, string tenant)
+    {
+        var candidates = _byTenant[(destination, null)].Concat(_byTenant[(destination, tenant)])
+            .Where(one => one.Scope.Host == endpoint.Host).ToList();
+        var (since, formerTenants) = (EndpointPeriod.Open, new List<FormerTenant>());
+        while (FindPrevious() is { } period)
+        {
+            candidates.Remove(period);
+            since = period.SinceMs;
+            if (tenant.Length == 0 && period.Scope.TenantId != endpoint.TenantId)
+                formerTenants.Add(new FormerTenant(period.Scope.TenantId, period.UntilMs));
+        }
+
+        var hasChanged = since != EndpointPeriod.Open && _firstMs[destination] < since;
+        return new EndpointCoverage(recordedSinceMs, hasChanged ? since : 0, formerTenants);
+
+        // The name of an unnamed endpoint changes with its tenant_id.
+        EndpointPeriod? FindPrevious() =>
+            candidates.Find(one => one.UntilMs == since
+                && (one.Scope.Name == endpoint.Name || endpoint.FormerNames.Contains(one.Scope.Name)))
+            ?? candidates.Find(one => one.UntilMs == since && since != EndpointPeriod.Open
+                && one.Scope.TenantId != endpoint.TenantId);
+    }
+}
