@@ -10,7 +10,7 @@ namespace Weir.Node.RabbitMq;
 /// <seealso href="docs/formats/spool.md"/>
 internal static class EpochFile
 {
-    private const string FileName = "epochs";
+    public const string FileName = "epochs";
 
     /// <summary>Starts that are kept. A fragment that waits for longer has no epoch, as those of the first
     /// version.</summary>

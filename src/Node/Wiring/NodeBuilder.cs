@@ -3,6 +3,7 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
+using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Spool;
 using Weir.Node.Store;
@@ -63,6 +64,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         var links = fleet.Attach(delivery);
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
+        if (links.Broker is null) FormerBroker.WarnIfUsed(Spool.Directory, Log);
         copy?.Follow(delivery, Address);
         var kept = Store is null ? null : new StoreSearch(Store, Labels);
         await using var searches = new OpenSearches(
