@@ -18,7 +18,8 @@ internal static class DeliveryHistoryFile
         var path = Path.Combine(folder, FileName);
         var history = DeliveryHistory.Parse(Read(path, log));
         history.Changed = text => Write(path, text, log);
-        var topology = links.Broker is not null ? "broker" : links.IsLinked ? $"member-{links.Id}" : "standalone";
+        var topology = links.Broker is not null ? DeliveryHistory.Broker
+            : links.IsLinked ? $"member-{links.Id}" : "standalone";
         if (history.Topology != topology) history.SetTopology(topology, await HasLinesAsync(spool), time.GetUtcNow());
         return history;
     }

@@ -21,6 +21,12 @@ internal readonly record struct EndpointScope(
 /// <seealso href="docs/reference/ledger.md"/>
 internal sealed class DeliveryHistory
 {
+    /// <summary>The <see cref="Topology"/> of a node that uses RabbitMQ.</summary>
+    public const string Broker = "broker";
+
+    /// <summary>The agents and writers of a new RabbitMQ fleet start in any order, within about this time.</summary>
+    private const long StartSpreadMs = 60_000;
+
     /// <summary>Ended periods that are kept: about 1 MB.</summary>
     private const int EndedMax = 10_000;
 
@@ -77,7 +83,8 @@ internal sealed class DeliveryHistory
 
     public EndpointPeriods GetPeriods()
     {
-        lock (_gate) return new EndpointPeriods([.. _periods], _recordedSinceMs);
+        lock (_gate)
+            return new EndpointPeriods([.. _periods], _recordedSinceMs, Topology == Broker ? StartSpreadMs : 0);
     }
 
     /// <returns>An empty history if the text is damaged or has an unknown version.</returns>

@@ -13,6 +13,9 @@ internal sealed record EndpointCoverage(
 {
     private const long HourMs = 3_600_000;
 
+    /// <summary>A node that began at most this long before the auditing node had no earlier writer.</summary>
+    public long StartSpreadMs { get; init; }
+
     /// <summary>The tenants under which lines of an hour may be stored, apart from the current one.</summary>
     public IEnumerable<string> GetFormerTenants(int hour) =>
         FormerTenants.Where(one => hour * HourMs <= one.UntilMs).Select(one => one.Id).Distinct();
@@ -24,7 +27,7 @@ internal sealed record EndpointCoverage(
         if (IsBefore(ChangedAtMs)) return $"this endpoint has received these streams only since {Show(ChangedAtMs)}";
         if (node.HasEarlierLines && IsBefore(node.TopologySinceMs))
             return "a node read them before it joined this cluster, left one, or began to record its endpoints";
-        return node.TopologySinceMs < RecordedSinceMs && IsBefore(RecordedSinceMs)
+        return node.TopologySinceMs + StartSpreadMs < RecordedSinceMs && IsBefore(RecordedSinceMs)
             ? $"this node has recorded its endpoints only since {Show(RecordedSinceMs)} (an older writer may know more)"
             : null;
 

@@ -4,7 +4,8 @@ namespace Weir.Routing.Delivery.Auditing;
 
 /// <summary>A snapshot of a <see cref="DeliveryHistory"/>, indexed for one audit.</summary>
 /// <param name="recordedSinceMs">Nothing is known about the endpoints before this time.</param>
-internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, long recordedSinceMs)
+/// <param name="startSpreadMs">See <see cref="EndpointCoverage.StartSpreadMs"/>.</param>
+internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, long recordedSinceMs, long startSpreadMs)
 {
     private readonly ILookup<(string, string?), EndpointPeriod> _byTenant =
         periods.ToLookup(one => (one.Scope.Destination, one.Scope.Tenant));
@@ -28,7 +29,10 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
         }
 
         var hasChanged = since != EndpointPeriod.Open && _firstMs[destination] < since;
-        return new EndpointCoverage(recordedSinceMs, hasChanged ? since : 0, formerTenants);
+        return new EndpointCoverage(recordedSinceMs, hasChanged ? since : 0, formerTenants)
+        {
+            StartSpreadMs = startSpreadMs,
+        };
 
         // The name of an unnamed endpoint changes with its tenant_id.
         EndpointPeriod? FindPrevious() =>

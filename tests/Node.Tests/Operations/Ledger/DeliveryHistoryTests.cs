@@ -59,6 +59,21 @@ public sealed class DeliveryHistoryTests
     }
 
     [Theory]
+    [InlineData(5, false)]
+    [InlineData(600, true)]
+    public void An_agent_may_start_just_before_the_first_writer_of_a_broker(int secondsEarlier, bool isInDoubt)
+    {
+        var history = new DeliveryHistory();
+        history.SetTopology(DeliveryHistory.Broker, hasEarlierLines: false, At(100));
+        history.Record(Destination, new() { Endpoints = [Eu] }, At(100));
+        var agent = Node with { TopologySinceMs = At(100).AddSeconds(-secondsEarlier).ToUnixTimeMilliseconds() };
+
+        var doubt = history.GetPeriods().GetCoverage(Destination, Eu, "").FindDoubt(agent, 100);
+
+        Assert.Equal(isInDoubt, doubt is not null);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("2 1 standalone 1 0\n")]
     [InlineData("1 1 standalone 1 0\n1 x a b c d\n")]
