@@ -1,3 +1,4 @@
+using Weir.Node.Features;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
@@ -42,6 +43,9 @@ internal sealed record ClusterLinks(
 
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
+
+    /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
+    public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
 
     /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
     public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;

@@ -111,7 +111,7 @@ internal sealed class WriterFleet : IFleet
                 new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
                 new TokenRoutes(_tokens, _sync), _history,
             ],
-            Troubles = FindTroubles,
+            Troubles = FindTroubles, ReadMembership = _cluster.ReadMembership,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),

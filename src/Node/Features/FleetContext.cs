@@ -15,6 +15,9 @@ internal sealed record FleetContext(
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
 
+    /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
+    public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
+
     /// <summary>Gives the limits that an operator has set for a tenant; null for none.</summary>
     public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
 

@@ -87,7 +87,7 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
     {
         await fleet.Writers[0].Process.BalanceAsync();
         (await ask("status")).Expect(0, "4 nodes, 2 writers");
-        (await ask("nodes")).Expect(0, "w0", "w1", "h0", "h1");
+        (await ask("nodes")).Expect(0, "w0", "w1", "h0", "h1", "Cluster of writers");
         (await ask("shards")).Expect(0, "loki.write.default");
         (await ask("lanes")).Expect(0, "e0", "e1", "t2");
         (await ask("ledger", "--by", "node")).Expect(0, "h0", "h1");

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Weir.Node.Features;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
@@ -16,6 +17,17 @@ internal sealed class MemberWatcher(
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
+
+    /// <summary>Members in every status, with the leader and their reachability.</summary>
+    public static WriterMembership Describe(ClusterEvent.CurrentClusterState state) => new(
+        state.Members.Where(member => member.Address == state.Leader).Select(member => Describe(member).Id)
+            .FirstOrDefault(""),
+        [
+            .. state.Members.Order(Member.AgeOrdering).Select(member => new WriterStatus(
+                Describe(member).Id, $"{member.Address.Host}:{member.Address.Port}",
+                member.Status == MemberStatus.WeaklyUp ? "weakly_up" : member.Status.ToString().ToLowerInvariant(),
+                !state.Unreachable.Contains(member))),
+        ]);
 
     protected override void PreStart() =>
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));

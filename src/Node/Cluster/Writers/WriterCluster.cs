@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
+using Weir.Node.Features;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
@@ -56,6 +57,10 @@ internal sealed class WriterCluster(
                 + $"{settings.Address.ActorPort} is free, and it reaches those of the others{outside.Target}",
                 outside.Since)
             : null;
+
+    /// <summary>The Akka cluster's current state; it has no members between two actor systems.</summary>
+    public WriterMembership ReadMembership() => _actorAddress.Length > 0 && _system is { } system
+        ? MemberWatcher.Describe(Akka.Cluster.Cluster.Get(system).State) : new WriterMembership("", []);
 
     /// <summary>Another writer has introduced itself.</summary>
     public void Meet(Introduction other)

@@ -33,7 +33,7 @@ internal static class BriefCluster
         };
     }
 
-    private static bool IsTroubled(MemberView member) => member.Condition != MemberCondition.Left
+    public static bool IsTroubled(MemberView member) => member.Condition != MemberCondition.Left
         && member is not
         {
             Condition: MemberCondition.Alive, IsHealthy: true, IsDraining: false, Degraded.Count: 0,

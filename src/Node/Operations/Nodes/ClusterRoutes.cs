@@ -1,3 +1,4 @@
+using Weir.Node.Features;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
@@ -17,16 +18,12 @@ internal sealed record LanePaused(string Lane, bool IsPaused);
 internal sealed record LaneRetried(string Lane, IReadOnlyList<string> Nodes, IReadOnlyList<string> Errors);
 
 /// <summary><c>/api/v1/cluster</c> and what belongs to it: any node answers for all.</summary>
-internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
+internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership?>? readMembership = null)
+    : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/cluster", context => AnswerAsync(context, view =>
-        {
-            var all = new ClusterAnswer(
-                cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters);
-            return context.Request.Query["brief"] == "true" ? BriefCluster.Of(all) : all;
-        }));
+        routes.MapGet("/api/v1/cluster", AnswerClusterAsync);
         routes.MapGet("/api/v1/nodes", context => AnswerAsync(context, view => view.Members));
         routes.MapGet("/api/v1/shards", context => AnswerAsync(context, view => view.Shards));
         routes.MapGet("/api/v1/tenants", context => AnswerAsync(context, view => view.Tenants));
@@ -45,6 +42,29 @@ internal sealed class ClusterRoutes(Participation cluster) : IAdminRoutes
 
     private Task AnswerAsync<T>(HttpContext context, Func<ClusterView, T> answer) =>
         AdminServer.JsonAsync(context, answer(new ClusterView(cluster.Members.All, cluster.Pauses)));
+
+    private Task AnswerClusterAsync(HttpContext context)
+    {
+        if (!ClusterQuery.TryParse(context.Request.Query, out var query, out var error))
+            return AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error);
+        return AnswerAsync(context, view =>
+        {
+            var all = new ClusterAnswer(
+                cluster.Self.Id, view.Members, view.Shards, view.Lanes, view.Broker, view.DeadLetters)
+            {
+                WriterCluster = ReadNamedMembership(),
+            };
+            if (query is not null) return PagedCluster.Of(all, query);
+            return context.Request.Query["brief"] == "true" ? BriefCluster.Of(all) : all;
+        });
+    }
+
+    private WriterMembership? ReadNamedMembership()
+    {
+        if (readMembership?.Invoke() is not { } writers) return null;
+        var names = cluster.Members.Names;
+        return writers with { Members = [.. writers.Members.Select(one => one with { Name = names.Of(one.Id) })] };
+    }
 
     /// <summary>Every writer gives back what another one should have.</summary>
     private async Task RebalanceAsync(HttpContext context)

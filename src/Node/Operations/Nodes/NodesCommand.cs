@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Weir.Node.Features;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
@@ -28,7 +29,9 @@ internal static class NodesCommand
             if (node is null)
             {
                 var members = await client.GetAsync<List<MemberView>>(path, token);
+                var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster?limit=1", token);
                 Print(members, client.Screen);
+                if (cluster.WriterCluster is { } writers) Print(writers, client.Screen);
                 PrintTroubles(members, client.Screen);
             }
             else Print(await client.GetAsync<JsonElement>(path, token), client.Screen);
@@ -63,6 +66,30 @@ internal static class NodesCommand
                 ? "unknown: the broker is away or accepts nothing; shards and lanes are as last seen"
                 : "unknown: the node that is asked reaches no writer; lanes are as last seen");
         }
+    }
+
+    private static void Print(WriterMembership writers, Screen screen)
+    {
+        screen.WriteLine();
+        if (writers.Members.Count == 0)
+        {
+            screen.WriteLine("This writer has not joined a cluster of writers.", Tone.Warning);
+            return;
+        }
+
+        screen.WriteLine("Cluster of writers, as this writer sees it:");
+        var table = new TextTable(
+            new Column("writer") { IsWhole = true }, "status", "reachable", "leader",
+            new Column("actor address") { LeftOut = 1 });
+        foreach (var one in writers.Members)
+        {
+            table.Add(
+                one.Name, new Cell(one.Status, one.Status == "up" ? Tone.Plain : Tone.Warning),
+                one.IsReachable ? "yes" : new Cell("no", Tone.Bad), one.Id == writers.Leader ? "yes" : "-",
+                one.Address);
+        }
+
+        table.Print(screen);
     }
 
     /// <summary>What is wrong on each node, in whole lines.</summary>

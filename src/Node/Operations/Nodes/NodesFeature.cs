@@ -18,7 +18,7 @@ internal sealed class NodesFeature : Feature
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
         [
-            new ClusterRoutes(fleet.Cluster), new BacklogRoutes(fleet.Cluster, fleet.Directories),
-            new FileRoutes(fleet.Cluster),
+            new ClusterRoutes(fleet.Cluster, fleet.ReadMembership),
+            new BacklogRoutes(fleet.Cluster, fleet.Directories), new FileRoutes(fleet.Cluster),
         ];
 }

@@ -1,4 +1,5 @@
 using Weir.Node.Operations.DeadLetters;
+using Weir.Node.Operations.Nodes;
 using Weir.Node.Operations.Requests;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
@@ -14,12 +15,34 @@ internal sealed record TopData(
     /// <summary>Dead letters that are listed.</summary>
     private const int LettersMax = 1000;
 
-    public NodeNames Names => field ??= AdminClient.NamesOf(Cluster.Members);
+    /// <summary>Null: <see cref="Cluster"/> was read without a query.</summary>
+    public ClusterQuery? Query { get; init; }
 
-    public static async Task<TopData> ReadAsync(AdminClient client, TopView view, CancellationToken cancel) => new(
-        await client.GetOverviewAsync(cancel),
-        await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel),
-        await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel),
-        view != TopView.DeadLetters ? null
-            : await client.GetAsync<List<DeadLetterAnswer>>($"/api/v1/deadletters?limit={LettersMax}", cancel));
+    public NodeNames Names => field ??= Cluster.Page is { } page
+        ? new NodeNames(page.Names.Select(node => (node.Key, node.Value, true))) : AdminClient.NamesOf(Cluster.Members);
+
+    /// <summary>False just after a change of view, while the answer still has the rows of another list.</summary>
+    public bool HasRowsOf(TopView view) => Cluster.Page is null || Query?.List == TopPaging.GetList(view);
+
+    public double GetRate(string destination) => Cluster.Page?.BytesPerSecond.GetValueOrDefault(destination)
+        ?? Cluster.Lanes.Where(lane => lane.Destination == destination).Sum(lane => lane.BytesPerSecond);
+
+    /// <param name="query">Null: the first page of the view. An older node ignores it and gives all rows.</param>
+    public static async Task<TopData> ReadAsync(
+        AdminClient client, TopView view, ClusterQuery? query, CancellationToken cancel)
+    {
+        query ??= new ClusterQuery(TopPaging.GetList(view), TopPaging.RowsMax);
+        return new TopData(
+            await client.GetOverviewAsync(cancel),
+            await client.GetAsync<ClusterAnswer>(query.ToPath(), cancel),
+            await client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel),
+            view != TopView.DeadLetters ? null
+                : await client.GetAsync<List<DeadLetterAnswer>>($"/api/v1/deadletters?limit={LettersMax}", cancel))
+        {
+            Query = query,
+        };
+    }
+
+    public static Task<TopData> ReadAsync(AdminClient client, TopView view, CancellationToken cancel) =>
+        ReadAsync(client, view, null, cancel);
 }

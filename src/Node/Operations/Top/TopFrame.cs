@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Text;
@@ -21,6 +22,7 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
         ("1 2 3 4, tab", "flow, lanes, nodes, dead letters"), ("j k, arrows", "select a row"),
         ("enter, esc", "show all that is known of the row; back"),
         ("/", "show only rows with a text; esc forgets it"), ("s", "sort by the next column"),
+        ("n b", "next and previous page of a long list"),
         ("p", "let the picture stand still; go on"), ("q, ctrl-c", "quit"),
     ];
 
@@ -34,20 +36,24 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
         WriteHead(screen, data);
         if (failure.Length > 0) WriteWrapped(screen, failure, Tone.Bad);
         if (state.ShowsHelp) WritePairs(screen, Help);
+        else if (data?.HasRowsOf(state.View) == false) screen.WriteLine(Waiting);
         else if (data is not null)
         {
             var rows = TopRows.Of(state.View, data);
+            var isPaged = TopPaging.IsPaged(state.View, data);
             List<TopRow> shown =
             [
-                .. rows.All.Where(row => row.Cells.Any(cell =>
+                .. rows.All.Where(row => isPaged || row.Cells.Any(cell =>
                     cell.Shown.Text.Contains(state.Filter, StringComparison.OrdinalIgnoreCase))),
             ];
             var problems = TopProblems.Of(state, data);
             state.Limit(problems.Count + shown.Count, rows.Columns.Length);
+            if (isPaged) WritePage(screen, data.Cluster.Page!, shown.Count);
+            else shown = Sorted(shown);
             if (!state.ShowsDetail || problems.Count + shown.Count == 0)
-                WriteRows(screen, data, problems, rows.Columns, Sorted(shown));
+                WriteRows(screen, data, problems, rows.Columns, shown);
             else if (state.Selected < problems.Count) WritePairs(screen, problems.DetailsOf(state.Selected));
-            else WritePairs(screen, Sorted(shown)[state.Selected - problems.Count].Details);
+            else WritePairs(screen, shown[state.Selected - problems.Count].Details);
         }
 
         var lines = LinesOf(screen).Take(size.Height - 1).ToList();
@@ -79,6 +85,14 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
             $"read {rates.ReadLines:#,0} lines/s  delivered {rates.DeliveredLines:#,0} lines/s  ")
             + Describe(overview.Waiting), size.Width));
         screen.WriteLine();
+    }
+
+    private void WritePage(Screen screen, ClusterPage page, int rows)
+    {
+        state.LimitPage(page.Matched);
+        if (rows == page.Matched || state.ShowsDetail) return;
+        screen.WriteLine(TextTable.Shorten(string.Create(CultureInfo.InvariantCulture,
+            $"rows {page.Offset + 1} to {page.Offset + rows} of {page.Matched}: n next page, b previous"), size.Width));
     }
 
     private static string Describe(WaitingAmount waiting) => waiting.Bytes == 0 ? "nothing waits"

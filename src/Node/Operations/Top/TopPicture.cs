@@ -22,9 +22,11 @@ internal sealed class TopPicture(AdminClient client, Signal changed)
 
     public void Press(ConsoleKeyInfo key)
     {
-        var before = State.View;
+        var data = _data;
+        var before = (State.View, TopPaging.CreateQuery(State, data));
         State.Press(key);
-        if (State.View != before) _wanted.Set(); // dead letters are read only for who looks at them
+        // Only the rows of the current view and page are read.
+        if ((State.View, TopPaging.CreateQuery(State, data)) != before) _wanted.Set();
     }
 
     public async Task ReadAsync(CancellationToken cancel)
@@ -40,7 +42,7 @@ internal sealed class TopPicture(AdminClient client, Signal changed)
     {
         try
         {
-            _data = await TopData.ReadAsync(client, State.View, cancel);
+            _data = await TopData.ReadAsync(client, State.View, TopPaging.CreateQuery(State, _data), cancel);
             _failure = "";
         }
         catch (Exception failure) when (failure is AdminRefusalException or HttpRequestException

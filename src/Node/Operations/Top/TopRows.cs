@@ -35,8 +35,7 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
         [
             .. data.Destinations.Select(one =>
             {
-                var rate = data.Cluster.Lanes.Where(lane => lane.Destination == one.Id)
-                    .Sum(lane => lane.BytesPerSecond);
+                var rate = data.GetRate(one.Id);
                 var endpoints = string.Join(", ", one.Endpoints);
                 // A writer would tell how much lies with the broker.
                 var isKnown = one.IsDefined || data.Cluster.Broker is null;

@@ -35,13 +35,21 @@ internal sealed class TopState
     /// <summary>Number of a column, as wished; there may be fewer.</summary>
     public int SortedBy => _sortedBy[(int)View];
 
+    /// <summary>The requested page of a long list, from 0.</summary>
+    public int Page { get; private set; }
+
     public void Press(ConsoleKeyInfo key)
     {
+        var before = (View, Filter, SortedBy);
         if (key is { Key: ConsoleKey.C, Modifiers: ConsoleModifiers.Control }) IsOver = true;
         else if (IsTyping) Type(key);
         else if (ShowsHelp) ShowsHelp = false;
         else if (!TryMove(key.Key)) Command(key);
+        if ((View, Filter, SortedBy) != before) Page = 0;
     }
+
+    /// <summary>Keeps <see cref="Page"/> within a list of so many rows.</summary>
+    public void LimitPage(int rows) => Page = Math.Min(Page, Math.Max(rows - 1, 0) / TopPaging.RowsMax);
 
     /// <summary>There are no more rows and columns than these.</summary>
     public void Limit(int rows, int columns)
@@ -88,6 +96,9 @@ internal sealed class TopState
                 break;
             case 's':
                 _sortedBy[(int)View]++;
+                break;
+            case 'n' or 'b':
+                (Page, Selected) = (Math.Max(Page + (key.KeyChar == 'n' ? 1 : -1), 0), 0);
                 break;
             case 'p':
                 IsPaused = !IsPaused;

@@ -108,8 +108,10 @@ function Frame({ token }) {
   setReaderTenant(tenant);
   const shown = screens.filter(([known]) =>
     tenant ? tenantScreens.includes(known) : token?.role !== 'reader' || !nodeScreens.includes(known));
-  const { data: cluster } = useAnswer(tenant ? null : '/api/v1/cluster', 10);
   const [id, title, Screen] = shown.find(([known]) => known === (aliases[name] ?? name)) ?? shown[0];
+  // The Cluster screen reads its own pages, so the frame needs only this node there.
+  const { data: cluster } = useAnswer(
+    tenant ? null : `/api/v1/cluster${id === 'cluster' ? '?limit=1&node=self' : ''}`, 10);
   const choose = ({ target }) => {
     sessionStorage.setItem('weir-tenant', target.value);
     setChosen(target.value);

@@ -2,7 +2,7 @@
 import { post, useAnswer } from '../api.js';
 import { ago, bytes, count, duration, many, share } from '../format.js';
 import { Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, href } from '../parts.js';
-import { html, useState } from '../preact.js';
+import { html, useRef, useState } from '../preact.js';
 
 const conditions = {
   late: ['late', 'Silent for seconds'], gone: ['wrong', 'Gone'], left: ['paused', 'Stopped'],
@@ -16,11 +16,8 @@ function stateOf(member) {
   return member.degraded.length > 0 ? ['late', 'Works, look at it'] : ['well', 'Well'];
 }
 
-const moods = ['wrong', 'late', 'paused', 'well'];
-
-/** Those in trouble first, then by name. */
-const inOrder = members => [...members].sort((a, b) =>
-  moods.indexOf(stateOf(a)[0]) - moods.indexOf(stateOf(b)[0]) || a.name.localeCompare(b.name, 'en', { numeric: true }));
+/** Nodes on a page. The node sorts them: those in trouble first, then by name. */
+const pageSize = 100;
 
 const drain = (member, refresh) => async () => {
   await post(`/api/v1/nodes/${member.id}/drain`);
@@ -79,22 +76,87 @@ function Shards({ shards, names }) {
 }
 
 /**
- * @param {{ members: { roles: string[] }[], broker: object | null }} cluster
+ * The Akka cluster of writers, as the writer that answers sees it.
+ * @typedef {{ id: string, name: string, address: string, status: string, is_reachable: boolean }} Writer
+ * @param {{ writers: { leader: string, members: Writer[] } }} props
+ */
+function Writers({ writers: { leader, members } }) {
+  const columns = [
+    ['Writer', one => html`<b>${one.name}</b><small>${one.address}</small>`, 'wide'],
+    ['Status', one => html`<${State} mood=${one.status === 'up' ? 'well' : 'late'}>${one.status}<//>`],
+    ['Reachable', one => (one.is_reachable ? 'Yes' : html`<${State} mood="wrong">Unreachable<//>`)],
+    ['Role', one => (one.id === leader ? 'Leader' : 'Member')],
+  ];
+  return html`
+    <section aria-labelledby="writers">
+      <h2 id="writers">Cluster of writers</h2>
+      ${members.length === 0 ? html`<p class="why wrong">This writer has not joined a cluster of writers.</p>`
+        : html`<${Table} label="Cluster of writers" columns=${columns} rows=${members} keyOf=${one => one.address} />`}
+    </section>`;
+}
+
+/**
+ * Buttons for the previous and the next page; nothing if all nodes fit on one.
+ * @param {{ page: { offset: number, matched: number }, setOffset: (offset: number) => void }} props
+ */
+function Pager({ page: { offset, matched }, setOffset }) {
+  const end = Math.min(offset + pageSize, matched);
+  return matched > pageSize && html`
+    <p class="tools pager">
+      <button type="button" aria-disabled=${offset === 0}
+        onClick=${() => setOffset(Math.max(offset - pageSize, 0))}>Previous</button>
+      <button type="button" aria-disabled=${end === matched}
+        onClick=${() => setOffset(end < matched ? end : offset)}>Next</button>
+      <span aria-live="polite">${count(offset + 1)} to ${count(end)} of ${count(matched)}</span>
+    </p>`;
+}
+
+/**
+ * A host forwards requests to a writer, and a writer of an older release answers with all nodes.
+ * @param {{ members: { id: string, name: string, version: string, roles: string[] }[] }} cluster
+ * @param {{ node?: string, offset?: number, filter?: string }} parameters
+ */
+function cutPage(cluster, { node, offset = 0, filter = '' }) {
+  const { members } = cluster;
+  const found = members.filter(member => (node ? member.id === node
+    : `${member.name} ${member.version} ${member.roles}`.toLowerCase().includes(filter.toLowerCase())));
+  const names = Object.fromEntries(members.map(member => [member.id, member.name]));
+  const page = { offset, matched: found.length, nodes: members.length, names };
+  return { ...cluster, members: found.slice(offset, offset + pageSize), page };
+}
+
+/**
+ * One page of the cluster. The previous page stays until the next arrives, so the search field keeps its focus.
+ * @param {Record<string, string | number>} parameters of /api/v1/cluster
+ */
+function usePage(parameters) {
+  const answer = useAnswer(`/api/v1/cluster?${new URLSearchParams({ limit: pageSize, ...parameters })}`, 3);
+  const last = useRef(null);
+  if (answer.data) last.current = answer.data.page ? answer.data : cutPage(answer.data, parameters);
+  return { ...answer, data: last.current };
+}
+
+/**
+ * @param {{ members: { roles: string[] }[], broker: object | null, page: { nodes: number } }} cluster
  * @returns {string}
  */
-function describe({ members, broker }) {
-  if (members.length !== 1) return `${many(members.length, 'node')}, as this one knows them.`;
+function describe({ members, broker, page }) {
+  if (page.nodes !== 1 || members.length === 0) return `${many(page.nodes, 'node')}, as this one knows them.`;
   return broker || members[0].roles.includes('writer') ? 'One node. No other has joined it.'
     : 'This is one host of a cluster. The page of a writer shows all of it.';
 }
 
 export function Cluster({ path: [wanted] }) {
-  const { data: cluster, failure, refresh } = useAnswer('/api/v1/cluster', 3);
   const [search, setSearch] = useState('');
+  const [offset, setOffset] = useState(0);
+  const { data: cluster, failure, refresh } = usePage(wanted ? { node: wanted } : { offset, filter: search });
   if (!cluster) return html`<${Waiting} failure=${failure} />`;
-  const names = new Map(cluster.members.map(member => [member.id, member.name]));
-  const found = inOrder(cluster.members).filter(member => (wanted ? member.id === wanted
-    : `${member.name} ${member.version} ${member.roles}`.toLowerCase().includes(search.toLowerCase())));
+  const names = new Map(Object.entries(cluster.page.names));
+  const found = cluster.members;
+  const filter = text => {
+    setSearch(text);
+    setOffset(0);
+  };
   const columns = [
     ['Node', member => html`<b>${member.name}</b><small>${member.roles.join(' and ')} · ${member.version}</small>`,
       'wide'],
@@ -119,11 +181,13 @@ export function Cluster({ path: [wanted] }) {
     <${Title} note=${describe(cluster)}>Cluster<//>
     <${Failure} failure=${failure} />
     ${wanted ? html`<p class="tools"><a href=${href('cluster')}>Show all nodes</a></p>`
-      : cluster.members.length > 5 && html`
-        <div class="tools"><${Search} value=${search} set=${setSearch} label="Name, version or role" /></div>`}
+      : (cluster.page.nodes > 5 || search !== '') && html`
+        <div class="tools"><${Search} value=${search} set=${filter} label="Name, version or role" /></div>`}
     ${found.length === 0 && html`<${Empty} title="No such node">It may have left the cluster.<//>`}
+    <${Pager} page=${cluster.page} setOffset=${setOffset} />
     <${Table} label="Nodes" columns=${columns} rows=${found} keyOf=${member => member.id}
       below=${member => Reasons({ member })} />
+    ${cluster.writer_cluster && html`<${Writers} writers=${cluster.writer_cluster} />`}
     ${cluster.broker && html`<${Broker} broker=${cluster.broker} names=${names} />`}
     ${cluster.shards.length > 0 && html`<${Shards} shards=${cluster.shards} names=${names} />`}`;
 }

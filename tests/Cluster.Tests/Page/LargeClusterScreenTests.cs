@@ -1,0 +1,83 @@
+using System.Text.Json.Nodes;
+using Microsoft.Playwright;
+using Weir.Support;
+using static Microsoft.Playwright.Assertions;
+
+namespace Weir.Cluster.Tests.Page;
+
+/// <summary>The Cluster screen of a standalone node, and with its answer replaced by that of a large fleet.</summary>
+[Needs(Need.Chromium)]
+public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<PageTrial>
+{
+    [Fact]
+    public async Task A_standalone_node_has_no_pager_and_no_cluster_of_writers()
+    {
+        var node = await trial.StartAsync();
+        var page = await trial.Browser.OpenAsync();
+
+        await page.GotoAsync($"{await node.AddressAsync()}#/cluster");
+
+        await Expect(page.GetByText("One node. No other has joined it.")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Next" })).ToHaveCountAsync(0);
+        await Expect(page.GetByText("Cluster of writers")).ToHaveCountAsync(0);
+        await page.CloseAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_large_fleet_is_paged_and_filtered(bool writerCanPage)
+    {
+        var address = await (await trial.StartAsync()).AddressAsync();
+        using var http = new HttpClient();
+        var alone = await http.GetStringAsync(new Uri($"{address}api/v1/cluster?limit=1"));
+        var page = await trial.Browser.OpenAsync();
+        await page.RouteAsync(url => url.Contains("/api/v1/cluster", StringComparison.Ordinal), route =>
+            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), writerCanPage) }));
+        var rows = page.GetByRole(AriaRole.Table, new() { Name = "Nodes" }).Locator("tbody");
+
+        await page.GotoAsync($"{address}#/cluster");
+
+        await Expect(rows).ToHaveCountAsync(100);
+        var writers = page.GetByRole(AriaRole.Table, new() { Name = "Cluster of writers" }).Locator("tbody");
+        await Expect(writers.First).ToContainTextAsync("Leader");
+        await Expect(writers.Last).ToContainTextAsync("Unreachable");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Next" }).ClickAsync();
+        await Expect(page.GetByText("101 to 200 of 250")).ToBeVisibleAsync();
+        await Expect(rows.First).ToContainTextAsync("web-100");
+        await page.GetByRole(AriaRole.Searchbox).PressSequentiallyAsync("web-249", new() { Delay = 30 });
+        await Expect(rows).ToHaveCountAsync(1);
+        await Expect(page.GetByRole(AriaRole.Searchbox)).ToBeFocusedAsync();
+        await page.CloseAsync();
+    }
+
+    private static string CreateAnswer(string alone, Uri request, bool canPage)
+    {
+        var answer = JsonNode.Parse(alone)!.AsObject();
+        var query = System.Web.HttpUtility.ParseQueryString(request.Query);
+        var names = Enumerable.Range(0, 250).Select(number => $"web-{number}").ToList();
+        if (canPage)
+        {
+            names = names.FindAll(name => name.Contains(query["filter"] ?? "", StringComparison.Ordinal));
+            var (offset, limit) = ((int)JsonNode.Parse(query["offset"] ?? "0")!, (int)JsonNode.Parse(query["limit"]!)!);
+            var page = answer["page"]!;
+            (page["offset"], page["matched"], page["nodes"]) = (offset, names.Count, 250);
+            names = [.. names.Skip(offset).Take(limit)];
+        }
+        else answer.Remove("page");
+
+        var template = answer["members"]![0]!;
+        answer["members"] = new JsonArray([.. names.Select(name =>
+        {
+            var member = template.DeepClone();
+            (member["id"], member["name"]) = (name, name);
+            return member;
+        })]);
+        answer["writer_cluster"] = JsonNode.Parse("""
+            {"leader": "a", "members": [
+              {"id": "a", "name": "w1", "address": "w1:12348", "status": "up", "is_reachable": true},
+              {"id": "b", "name": "w2", "address": "w2:12348", "status": "up", "is_reachable": false}]}
+            """);
+        return answer.ToJsonString();
+    }
+}
