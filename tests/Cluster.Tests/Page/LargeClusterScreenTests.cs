@@ -29,14 +29,18 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
     public async Task A_large_fleet_is_paged_and_filtered(bool writerCanPage)
     {
         var address = await (await trial.StartAsync()).AddressAsync();
+        var page = await trial.Browser.OpenAsync();
+        await page.GotoAsync($"{address}#/cluster");
+        await Expect(page.GetByText("One node. No other has joined it.")).ToBeVisibleAsync();
         using var http = new HttpClient();
         var alone = await http.GetStringAsync(new Uri($"{address}api/v1/cluster?limit=1"));
-        var page = await trial.Browser.OpenAsync();
+        // Playwright swallows exceptions in a route's handler.
+        Assert.NotEmpty(CreateAnswer(alone, new Uri(address, "?limit=1"), writerCanPage));
         await page.RouteAsync(url => url.Contains("/api/v1/cluster", StringComparison.Ordinal), route =>
             route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), writerCanPage) }));
         var rows = page.GetByRole(AriaRole.Table, new() { Name = "Nodes" }).Locator("tbody");
 
-        await page.GotoAsync($"{address}#/cluster");
+        await page.ReloadAsync();
 
         await Expect(rows).ToHaveCountAsync(100);
         var writers = page.GetByRole(AriaRole.Table, new() { Name = "Cluster of writers" }).Locator("tbody");
