@@ -58,7 +58,7 @@ public sealed class AuditAfterChangeTests : OperatorTrial
         await using var store = await StoreServer.StartAsync();
         await using var rig = await ClusterRig.StartAsync();
         using var query = CreateQuery(store);
-        rig.Delivery.History.SetTopology("member-1", hasEarlierLines, DateTimeOffset.UtcNow);
+        rig.Delivery.History.SetTopology("member-1", hasEarlierLines, TimeProvider.System.GetUtcNow());
         await ApplyAsync(rig, "store:3100", "a", Always(204), query);
         await SendAsync(rig, "1", "2");
 
