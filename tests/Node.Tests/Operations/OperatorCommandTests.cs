@@ -30,7 +30,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Equal((0, ""), (code, Errors.ToString()));
         Assert.StartsWith("1 lane has ", text, StringComparison.Ordinal);
         Assert.Contains("\n\n1 node, 1 writer, no shards, broker: none\n", text, StringComparison.Ordinal);
-        Assert.Matches($@"(?m)^{Host} +alive +agent,writer +0\.2\.0\S* +now ", text);
+        Assert.Matches($@"(?m)^{Host} +alive +agent,writer +0\.3\.0\S* +now ", text);
         Assert.Matches(@"(?m)^loki\.write\.default +1 +\d+B +\S+ +loki$", text);
         Assert.Matches(
             $@"(?m)^[0-9a-f]{{16}} +{Host} +loki\.write\.default +loki +acme +0 +misconfigured .* in \w+ +.*status 401",
