@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
@@ -18,8 +17,6 @@ internal sealed class LinkService(
     /// <summary>How long the link of a host that has just stopped may take to end.</summary>
     private static readonly TimeSpan LinkEndWithin = TimeSpan.FromSeconds(2);
 
-    private readonly ConcurrentDictionary<Task, string> _links = new(); // with the ids of their nodes
-
     public override async Task Attend(
         IAsyncStreamReader<LinkMessage> requestStream, IServerStreamWriter<LinkMessage> responseStream,
         ServerCallContext context)
@@ -37,8 +34,8 @@ internal sealed class LinkService(
                 late.CancelAfter(LinkLife);
                 if ((refusal = Refusals.OfHello(hello)) is null)
                 {
-                    await TrackAsync(caller.Id, open.RunAsync(
-                        caller.Id, end => router.ServeAsync(call, caller, hello, door.Renew(http), end), ended.Token));
+                    await open.RunAsync(
+                        caller.Id, end => router.ServeAsync(call, caller, hello, door.Renew(http), end), ended.Token);
                     return;
                 }
 
@@ -72,23 +69,10 @@ internal sealed class LinkService(
         return new Refusal();
     }
 
-    private async Task TrackAsync(string node, Task link)
-    {
-        _links[link] = node;
-        try
-        {
-            await link;
-        }
-        finally
-        {
-            _links.TryRemove(link, out _);
-        }
-    }
-
     /// <summary>A host is stopped before it leaves, so a link that stays open is that of another copy.</summary>
     private async Task<bool> IsLinkedAsync(string node, CancellationToken cancel)
     {
-        var ended = Task.WhenAll(_links.Where(link => link.Value == node).Select(link => link.Key));
+        var ended = open.WhenEnded(node);
         await ended.WaitAsync(LinkEndWithin, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !ended.IsCompleted;
     }

@@ -5,7 +5,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>The links that a writer has, so that it can end those of one node. Any thread.</summary>
 internal sealed class OpenLinks
 {
-    private readonly ConcurrentDictionary<CancellationTokenSource, string> _open = new();
+    private readonly ConcurrentDictionary<CancellationTokenSource, (string Node, Task Ended)> _open = new();
 
     /// <summary>Runs a link until it ends, or <see cref="End"/> is called for its node.</summary>
     public async Task RunAsync(string node, Func<CancellationToken, Task> run, CancellationToken cancel)
@@ -13,7 +13,8 @@ internal sealed class OpenLinks
         // Not disposed: End may still cancel it.
         var end = new CancellationTokenSource();
         await using var linked = cancel.UnsafeRegister(static it => ((CancellationTokenSource)it!).Cancel(), end);
-        _open[end] = node;
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _open[end] = (node, ended.Task);
         try
         {
             await run(end.Token);
@@ -21,13 +22,18 @@ internal sealed class OpenLinks
         finally
         {
             _open.TryRemove(end, out _);
+            ended.SetResult();
         }
     }
+
+    /// <summary>Completes when the links that the node has now have ended.</summary>
+    public Task WhenEnded(string node) =>
+        Task.WhenAll(_open.Values.Where(link => link.Node == node).Select(link => link.Ended));
 
     /// <param name="node">Its id; null: all.</param>
     public void End(string? node)
     {
-        foreach (var (end, of) in _open)
-            if (node is null || of == node) _ = end.CancelAsync();
+        foreach (var (end, link) in _open)
+            if (node is null || link.Node == node) _ = end.CancelAsync();
     }
 }
