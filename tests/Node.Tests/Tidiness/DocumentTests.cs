@@ -40,7 +40,7 @@ public sealed partial class DocumentTests
             from link in LinkToSection().Matches(File.ReadAllText(document))
             let target = link.Groups[1].Length == 0
                 ? document : Path.Combine(Path.GetDirectoryName(document)!, link.Groups[1].Value)
-            where !File.ReadLines(target).Any(line => line.StartsWith('#') && GetAnchor(line) == link.Groups[2].Value)
+            where !File.ReadLines(target).Any(line => DefinesAnchor(line, link.Groups[2].Value))
             select $"{Path.GetRelativePath(Root, document)}: {link.Value}";
 
         Assert.Empty(missing);
@@ -74,6 +74,10 @@ public sealed partial class DocumentTests
 
         Assert.Empty(absent);
     }
+
+    /// <summary>A renamed heading keeps its former anchor as an HTML element, so existing links still work.</summary>
+    private static bool DefinesAnchor(string line, string anchor) =>
+        line.StartsWith('#') ? GetAnchor(line) == anchor : line == $"<a id=\"{anchor}\"></a>";
 
     /// <summary>As GitHub derives it from a heading.</summary>
     private static string GetAnchor(string heading) => string.Concat(
