@@ -15,13 +15,15 @@ namespace Weir.Cluster.Tests.Writers;
 public sealed class BadInputTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Each_mistake_is_named_and_counted_and_costs_no_line()
+    public Task Each_mistake_on_a_host_is_named_and_counted_and_costs_no_line() =>
+        TrialFleet.TryAsync(output, MistakesOfHostsAsync);
+
+    [Fact]
+    public async Task Each_mistake_on_a_writer_is_named_and_counted_and_costs_no_line()
     {
         using var disk = new TinyDisk(mebibytes: 48);
-        Task MistakesOfWritersAsync(TrialFleet fleet) => TroubleWritersAsync(fleet, disk);
 
-        await Task.WhenAll(
-            TrialFleet.TryAsync(output, MistakesOfHostsAsync), TrialFleet.TryAsync(output, MistakesOfWritersAsync));
+        await TrialFleet.TryAsync(output, fleet => TroubleWritersAsync(fleet, disk), nameof(TroubleWritersAsync));
     }
 
     private static async Task MistakesOfHostsAsync(TrialFleet fleet)

@@ -9,8 +9,10 @@ namespace Weir.Cluster.Tests.Writers;
 public sealed class RevocationTests(ITestOutputHelper output)
 {
     [Fact]
-    public Task Revocations_survive_new_writers_and_are_possible_after_a_restore() => Task.WhenAll(
-        TrialFleet.TryAsync(output, ReplaceWriterAsync), TrialFleet.TryAsync(output, RestoreAsync));
+    public Task Revocations_survive_new_writers() => TrialFleet.TryAsync(output, ReplaceWriterAsync);
+
+    [Fact]
+    public Task Revocation_is_possible_after_a_restore() => TrialFleet.TryAsync(output, RestoreAsync);
 
     private static async Task ReplaceWriterAsync(TrialFleet fleet)
     {

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>What operators do with a fleet of writers: see and steer it, and move nodes into it.</summary>
-[Needs(Need.Namespaces, Need.RabbitMq)]
+[Needs(Need.Namespaces)]
 public sealed class WriterOperatorTests(ITestOutputHelper output)
 {
     private const string ReadLines = "loki_source_file_read_lines_total";
@@ -18,8 +18,11 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
     private delegate Task<CommandResult> Ask(params string[] arguments);
 
     [Fact]
-    public Task Operators_steer_the_fleet_from_any_node_and_move_nodes_into_it_with_their_backlog() => Task.WhenAll(
-        TrialFleet.TryAsync(output, SteerAsync), TrialFleet.TryAsync(output, MoveInAsync));
+    public Task Operators_steer_the_fleet_from_any_node() => TrialFleet.TryAsync(output, SteerAsync);
+
+    [Fact]
+    [Needs(Need.RabbitMq)]
+    public Task Nodes_move_into_the_fleet_with_their_backlog() => TrialFleet.TryAsync(output, MoveInAsync);
 
     private static async Task SteerAsync(TrialFleet fleet)
     {
@@ -33,7 +36,7 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
             foreach (var node in fleet.Hosts) await one.ShowsAsync("lanes", "node", await IdOfAsync(one, node));
 
         foreach (var any in (Ask[])[writer.AskAsync, ask]) await SeeAsync(fleet, any);
-        Assert.DoesNotContain("h1", (await desk.AskAsync("nodes")).Expect(0, "h0"), StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\bh1\b", (await desk.AskAsync("nodes")).Expect(0, "h0"));
         Assert.NotEqual(0, (await desk.AskAsync("drain", "h1")).ExitCode);
         (await desk.AskAsync("cluster", "revoke", "h1")).Expect(1, "ask a writer");
         (await Machine.RunAsync(desk.Asking($"{token}0", "nodes"))).Expect(1, "wrong operator's token");

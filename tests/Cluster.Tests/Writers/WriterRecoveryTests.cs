@@ -7,16 +7,22 @@ namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>Writers that die, are restarted, or do not see each other. The times are in the output; with WEIR_LONG they
 /// are those of an endpoint's default timeout.</summary>
-[Needs(Need.Namespaces, Need.Postgres)]
+[Needs(Need.Namespaces)]
 public sealed class WriterRecoveryTests(ITestOutputHelper output)
 {
     private const string Left = "a writer has left the cluster";
 
     [Fact]
-    public Task Lines_flow_and_decisions_stay_when_writers_die_restart_and_split() => Task.WhenAll(
-        TrialFleet.TryAsync(output, RestartAndDieAsync),
-        TrialFleet.TryAsync(output, RememberInSqliteAndSplitAsync),
-        TrialFleet.TryAsync(output, RememberInPostgresAsync));
+    public Task Lines_flow_when_writers_restart_and_die() => TrialFleet.TryAsync(output, RestartAndDieAsync);
+
+    [Fact]
+    public Task Decisions_in_SQLite_survive_kills_and_a_network_partition() =>
+        TrialFleet.TryAsync(output, RememberInSqliteAndSplitAsync);
+
+    [Fact]
+    [Needs(Need.Postgres)]
+    public Task Decisions_in_PostgreSQL_survive_kills_and_a_database_outage() =>
+        TrialFleet.TryAsync(output, RememberInPostgresAsync);
 
     private static async Task RestartAndDieAsync(TrialFleet fleet)
     {
