@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using Weir.Node.Checking;
 using Weir.Node.Cluster.Commands;
 using Weir.Node.Hosting;
@@ -12,14 +13,6 @@ namespace Weir.Node;
 /// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
-    /// <summary>Help lists these first, and in this order.</summary>
-    private static readonly string[] Order =
-    [
-        "run", "validate", "test", "fmt", "convert", "status", "doctor", "nodes", "cluster", "shards", "lanes",
-        "tenants", "ledger", "audit", "logs", "tail", "drain", "deadletters", "health", "completion", "positions",
-        "shadow", "takeover", "giveback", "manual", "top", "reload", "support",
-    ];
-
     public static RootCommand Create()
     {
         Command[] commands =
@@ -31,11 +24,10 @@ internal static class WeirCommand
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
         ];
-        var root = new RootCommand("Weir routes the logs of a host to Loki endpoints.");
-        foreach (var command in commands.OrderBy(PlaceOf)) root.Add(command);
+        var root = new RootCommand(
+            "Weir collects logs, metrics and traces, and delivers them to Loki, Prometheus and OTLP endpoints.");
+        foreach (var command in commands.OrderBy(command => CommandGuide.GetPlace(command.Name))) root.Add(command);
+        root.Options.OfType<HelpOption>().Single().Action = new GuidedHelp();
         return root;
     }
-
-    private static int PlaceOf(Command command) =>
-        Array.IndexOf(Order, command.Name) is >= 0 and var place ? place : Order.Length;
 }

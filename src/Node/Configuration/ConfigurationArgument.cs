@@ -54,8 +54,7 @@ internal static class ConfigurationArgument
 
         private readonly Option<string> _level = new("--stability.level")
         {
-            Description = "The least settled components that may run: generally-available, public-preview or "
-                + "experimental.",
+            Description = "Minimum stability level of components: generally-available, public-preview or experimental.",
             DefaultValueFactory = _ => "generally-available",
         };
 
@@ -71,22 +70,22 @@ internal static class ConfigurationArgument
     {
         private readonly Option<string?> _format = new("--config.format")
         {
-            Description = "The language of the configuration, alloy or promtail; recognised unless given.",
+            Description = "Configuration format: alloy or promtail. Detected by default.",
         };
 
         private readonly Option<bool> _expand = new("--config.expand-env")
         {
-            Description = "Of Promtail's file: put environment variables in the place of ${NAME}.",
+            Description = "Expand ${NAME} in a Promtail configuration from environment variables.",
         };
 
         private readonly Option<bool> _bypass = new("--config.bypass-conversion-errors")
         {
-            Description = "Of Promtail's file: go on without what has no equivalent.",
+            Description = "Ignore the parts of a Promtail configuration that cannot be converted.",
         };
 
         private readonly Option<bool> _skip = new("--skip-unsupported")
         {
-            Description = "Run without the components that Weir does not have, and without what needs them.",
+            Description = "Skip unsupported components and the components that depend on them.",
         };
 
         private readonly Option<string?> _extra = new(ForeignFlags.ExtraArguments)

@@ -25,7 +25,7 @@ internal static class FormatCommand
         var write = new Option<bool>("--write", "-w") { Description = "Write the results back to the files." };
         var test = new Option<bool>("--test", "-t")
         {
-            Description = "Write nothing; name the files that are not formatted, and exit 1 if there are some.",
+            Description = "List unformatted files without changing them. Exits with 1 if there are any.",
         };
         var command = new Command("fmt", "Format configuration files.") { paths, write, test };
         command.SetAction(async (parsed, cancel) =>

@@ -29,7 +29,7 @@ internal static class ClusterStartCommands
     private delegate Task<string> Enrol(NodeSettings settings, CancellationToken cancel);
 
     public static Command CreateCreate() => Complete(
-        new Command("create", "Make a cluster, start this node as its first writer, and print how others join."),
+        new Command("create", "Create a cluster, start this node as its first writer, and print the join commands."),
         _ =>
         {
             WriterBuild.Demand();
@@ -40,7 +40,7 @@ internal static class ClusterStartCommands
     {
         var token = new Argument<string>("TOKEN")
         {
-            Description = "What `weir cluster create` or `weir cluster token` has printed, a file that holds it, or - "
+            Description = "A token from `weir cluster create` or `weir cluster token`, a file that contains it, or - "
                 + "for standard input.",
         };
         var command = new Command("join", "Join a cluster as a host or a writer, and start the node.") { token };
@@ -58,7 +58,7 @@ internal static class ClusterStartCommands
     private static Command Complete(Command command, Func<ParseResult, (Enrol, bool IsWriter)> prepare)
     {
         var flags = new RunFlags();
-        var staysOff = new Option<bool>("--no-start") { Description = "Only enrol the node; `weir run` starts it." };
+        var staysOff = new Option<bool>("--no-start") { Description = "Enrol the node without starting it." };
         flags.AddTo(command);
         command.Add(staysOff);
         command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, async () =>

@@ -13,7 +13,7 @@ internal static class RunCommand
     public static Command Create()
     {
         var flags = new RunFlags();
-        var command = new Command("run", "Run the node.");
+        var command = new Command("run", "Start a node.");
         flags.AddTo(command);
         var idle = new IdleFlags();
         idle.AddTo(command);

@@ -10,47 +10,47 @@ namespace Weir.Node.Settings;
 internal sealed class ClusterFlags
 {
     private readonly Option<string?> _broker = Text(
-        "--cluster.broker", "URL of the RabbitMQ broker that the nodes share (amqp:// or amqps://); separate several "
-        + "with commas. Better in WEIR_CLUSTER_BROKER where it holds a password.");
+        "--cluster.broker",
+            "Comma-separated RabbitMQ URLs (amqp:// or amqps://). Use WEIR_CLUSTER_BROKER if they contain a password.");
 
     private readonly Option<string?> _roles = Text("--cluster.roles", "agent, writer, or both, separated by a comma.");
 
     private readonly Option<string?> _shards = Text(
-        "--cluster.shards", "Parts of each destination that writers share out. It is given once, to `weir cluster "
-        + "create`; with a broker it is the same on all nodes.");
+        "--cluster.shards", "Number of shards per destination. Set it once, with `weir cluster create`. With RabbitMQ, "
+            + "it must be the same on all nodes.");
 
     private readonly Option<string?> _name = Text(
         "--cluster.name", "Name of the cluster; clusters on one broker need different names.");
 
     private readonly Option<string?> _nodeName = Text(
-        "--cluster.node-name", "Name of this node; the host's name by default.");
+        "--cluster.node-name", "Name of this node. Default: the host name.");
 
-    private readonly Option<string?> _username = Text("--cluster.username", "User on the broker.");
+    private readonly Option<string?> _username = Text("--cluster.username", "RabbitMQ user name.");
 
     private readonly Option<string?> _passwordFile = Text(
-        "--cluster.password-file", "Holds the user's password; read anew for each connection.");
+        "--cluster.password-file", "File with the RabbitMQ password. It is read again for each connection.");
 
     private readonly Option<string?> _tokenFile = Text(
-        "--cluster.token-file", "Holds a token with which a node joins a cluster of writers. An enrolled host uses it "
-        + "only if its certificate has expired or its writers now belong to the token's cluster. "
-        + "WEIR_CLUSTER_TOKEN may hold the token itself.");
+        "--cluster.token-file", "File with a join token. An enrolled host uses it only if its certificate has expired "
+            + "or its writers now belong to the token's cluster. You can also put the token in WEIR_CLUSTER_TOKEN.");
 
     private readonly Option<string?> _proxy = Text(WriterProxy.Flag, WriterProxy.Description);
 
     private readonly Option<string?> _listen = Text(
         "--cluster.listen-addr",
-        $"Where a writer listens for hosts and writers; :{WriterAddress.PortDefault} by default.");
+        $"Address on which a writer listens for hosts and other writers. Default: :{WriterAddress.PortDefault}.");
 
     private readonly Option<string?> _advertise = Text(
-        "--cluster.advertise-addr", "The name or address by which others reach a writer; that of the interface with "
-        + "the default route by default.");
+        "--cluster.advertise-addr", "Name or address at which other nodes reach this writer. Default: the address of "
+            + "the interface with the default route.");
 
     private readonly Option<string?> _actorPort = Text(
-        "--cluster.actor-port", "The port of a writer for other writers alone; its own port + 2 by default.");
+        "--cluster.actor-port", "Port for cluster membership traffic between writers. Default: the listen port + 2.");
 
     private readonly Option<string?> _database = Text(
-        "--cluster.database", "PostgreSQL for what a writer remembers, as postgres://user:password@host/database; a "
-        + "SQLite file by default. Better in WEIR_CLUSTER_DATABASE where it holds a password.");
+        "--cluster.database", "PostgreSQL database for a writer's cluster state, as "
+            + "postgres://user:password@host/database. Default: a SQLite file. Use WEIR_CLUSTER_DATABASE if it "
+            + "contains a password.");
 
     public void AddTo(Command command)
     {

@@ -28,82 +28,81 @@ internal sealed class RunFlags
     };
 
     private readonly ConfigurationArgument.PathArgument _path = new(
-        "A configuration file, a folder of *.alloy files, or the URL of a file. "
-        + "Without it Weir collects this host's containers and log files.");
+        "A configuration file, a folder of *.alloy files, or a URL. By default, Weir collects the log files in "
+        + "/var/log, and container logs if it finds Docker.");
 
     private readonly Option<string?> _hostFolder = new("--config.host-dir")
     {
-        Description = "A folder with a configuration a host: HOSTNAME.alloy if it is there, else default.alloy.",
+        Description = "Folder of per-host configurations. Uses HOSTNAME.alloy if it exists, otherwise default.alloy.",
     };
 
     private readonly Option<string> _address = new("--server.http.listen-addr")
     {
-        Description = "Where the admin endpoint listens; unless it is given, a Promtail file's server block decides.",
+        Description = "Listen address of the web UI and API. Overrides the server block of a Promtail configuration.",
         DefaultValueFactory = _ => ListenEndpoint.Default.ToString(),
     };
 
     private readonly Option<string[]> _hosts = new("--server.http.allowed-hosts")
     {
-        Description = "More host names that the admin endpoint answers to, besides those of loopback, its address and "
-            + "the host's name; separated by commas.",
+        Description = "Comma-separated host names that the web UI and API accept, in addition to loopback, the listen "
+            + "address and this host's name.",
     };
 
     private readonly Option<bool> _publicMetrics = new("--server.http.metrics-public")
     {
-        Description = "Everybody who reaches the admin endpoint may scrape /metrics, without a token.",
+        Description = "Serve /metrics without requiring a token.",
     };
 
     private readonly Option<string?> _token = new("--server.http.token-file")
     {
-        Description = "Holds the bearer token of the admin endpoint; without it WEIR_TOKEN counts. Needed as soon as "
-            + "the address is not loopback.",
+        Description = "File with the bearer token for the web UI and API. Default: the token in WEIR_TOKEN. Required "
+            + "unless the address is loopback.",
     };
 
     private readonly StorageFlags _storage = new();
 
     private readonly Option<string?> _logLevel = new("--log.level")
     {
-        Description = "What Weir's own log tells: debug, info, warn or error. It goes before the configuration.",
+        Description = "Level of Weir's own log: debug, info, warn or error. Overrides the configuration.",
     };
 
     private readonly Option<string> _spool = new("--spool.max-bytes")
     {
-        Description = "Disk budget of the spool; sources wait when it is used up.",
+        Description = "Maximum disk space for the spool. A full spool applies backpressure to the sources.",
         DefaultValueFactory = _ => new ByteSize(SpoolOptions.BytesDefault).ToString(),
     };
 
     private readonly Option<bool?> _store = new("--store.enabled")
     {
-        Description = "Serve the embedded Loki-compatible store on the admin endpoint. "
-            + "On without a configuration, off with one unless given.",
+        Description =
+            "Serve the embedded Loki-compatible store. Enabled by default only when no configuration is given.",
     };
 
     private readonly Option<string> _storeBytes = new("--store.max-bytes")
     {
-        Description = "What the embedded store keeps; the oldest lines make room for new ones.",
+        Description = "Maximum size of the embedded store. The oldest lines are deleted first.",
         DefaultValueFactory = _ => new ByteSize(LogStore.BytesMaxDefault).ToString(),
     };
 
     private readonly Option<string?> _copy = new("--store.copy")
     {
-        Description = "Keep a copy of the lines that this node sends for so long, as 3d or 12h, within "
-            + "--store.max-bytes. `weir logs` and the page search it. Delivery never waits for it.",
+        Description = "Keep a searchable copy of sent lines for this long, such as 3d or 12h, within "
+            + "--store.max-bytes. `weir logs` and the web UI search it. It never delays delivery.",
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
-        Description = "Print what would be pushed and where, an entry a line; deliver nothing and keep no position. "
-            + "It ends at Ctrl-C.",
+        Description = "Print each entry and its endpoint instead of sending it, until Ctrl-C. Saves no positions.",
     };
 
     private readonly Option<string[]?> _fallbackUrls = new("--config.fallback-url")
     {
-        Description = "Asked where PATH is a URL that does not answer; may be given several times.",
+        Description = "URL to try when PATH is a URL that is unreachable. Can be repeated.",
     };
 
     private readonly Option<string> _pollFrequency = new("--config.poll-frequency")
     {
-        Description = "How often a URL is asked whether the configuration has changed.",
+        Description = "How often to check a configuration URL for changes.",
         DefaultValueFactory = _ => "1m",
     };
 

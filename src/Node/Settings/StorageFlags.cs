@@ -10,13 +10,13 @@ internal sealed class StorageFlags
 
     private readonly Option<string?> _storage = new("--storage.path")
     {
-        Description = $"Where the spool and the positions are kept; {StorageFolder.Default} unless it is given.",
+        Description = $"Folder for the spool and the read positions. Default: {StorageFolder.Default}.",
     };
 
     private readonly Option<string?> _alloy = new("--storage.alloy-path")
     {
-        Description = "Alloy's --storage.path: its positions are taken over where Weir has none yet. They are also "
-            + "found in --storage.path.",
+        Description = "Alloy's --storage.path, to import positions for sources that have none yet. Weir also looks for "
+            + "them in its own --storage.path.",
     };
 
     public void AddTo(Command command)

@@ -30,7 +30,8 @@ internal static class CommandLine
         if (TakesFilter(command)) arguments = [.. arguments.Select(FilterArgument.KeepAsTerm)];
         var parsed = root.Parse(
             ForeignFlags.WithTwoDashes(arguments, NamesOf(command)), TakesFilter(command) ? ParsingFilters : Parsing);
-        if (parsed.Action is HelpAction || AsksForVersion(parsed) || FindMistake(parsed) is not { } mistake)
+        if (parsed.Action is HelpAction or GuidedHelp || AsksForVersion(parsed)
+            || FindMistake(parsed) is not { } mistake)
             return parsed.InvokeAsync(streams, cancel);
         streams.Error.WriteLine($"weir: {mistake}");
         streams.Error.WriteLine(UsageOf(parsed.CommandResult));

@@ -11,7 +11,7 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print the completion script of a shell.") { shell };
+        var command = new Command("completion", "Print a shell completion script.") { shell };
         command.SetAction(parsed =>
         {
             var commands = CommandTree.Walk(parsed.RootCommandResult.Command).ToList();

@@ -9,10 +9,10 @@ internal static class HelpCommand
     {
         var words = new Argument<string[]>("COMMAND")
         {
-            Description = "As in `lanes pause`; without it all commands are listed.",
+            Description = "A command, such as `lanes pause`. Omit it to list all commands.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("help", "Show what a command does, and its options.") { words };
+        var command = new Command("help", "Show a command's options and examples.") { words };
         command.SetAction((parsed, cancel) =>
         {
             var root = parsed.RootCommandResult.Command;
@@ -29,7 +29,7 @@ internal static class HelpCommand
 
     public static Command CreateVersion()
     {
-        var command = new Command("version", "Print the version of this program.");
+        var command = new Command("version", "Print Weir's version.");
         command.SetAction((parsed, cancel) =>
             parsed.RootCommandResult.Command.Parse(["--version"]).InvokeAsync(parsed.InvocationConfiguration, cancel));
         return command;

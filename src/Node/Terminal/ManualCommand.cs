@@ -36,15 +36,15 @@ internal static class ManualCommand
             .SH FILES
             .TP
             .I /etc/weir/config.alloy
-            What the service collects, and where it sends it.
+            The configuration of the service.
             .TP
             .I /etc/weir/environment
             Options of the service and secrets of its configuration.
             .TP
             .I /var/lib/weir
-            What is not delivered yet, and the positions of files, containers and the journal.
+            Undelivered data, and the read positions of files, containers and the journal.
             .SH EXIT STATUS
-            0: done. 1: it failed, or found what is wrong. 2: the command line is wrong, and nothing was done.
+            0: success. 1: the command failed or found a problem. 2: invalid usage, or a check was inconclusive.
 
             """).ToString();
     }

@@ -1,3 +1,5 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
 using Weir.Node.Terminal;
 
 namespace Weir.Node.Tests.Terminal;
@@ -29,5 +31,40 @@ public sealed class HelpCommandTests : CommandTrial
         Assert.Equal(
             (ExitCodes.Misused, "weir: weir has no command lanes puase: did you mean lanes pause?\n"),
             (code, Errors.ToString()));
+    }
+
+    [Fact]
+    public async Task Help_lists_every_command_once_in_its_group_even_without_an_entry_in_the_guide()
+    {
+        var root = WeirCommand.Create();
+        root.Add(new Command("novel", "Do something new. Details follow."));
+
+        Assert.Equal(0, await InvokeAsync(root, "--help"));
+
+        var text = Output.ToString();
+        Assert.All(root.Subcommands, command =>
+            Assert.Equal(command.Hidden ? 0 : 1, Regex.Count(text, $"(?m)^  {command.Name}  ")));
+        Assert.Matches(@"\nExplore logs:\n  logs .*\n  tail ", text);
+        Assert.Matches(@"\nOther commands:\n(  .*\n)+  novel +Do something new\n", text);
+    }
+
+    [Fact]
+    public async Task Every_example_parses_and_appears_in_the_help_of_its_command()
+    {
+        var root = WeirCommand.Create();
+        var invoked = "";
+        foreach (var path in CommandTree.Walk(root).Where(path => path.Command.Action is not null))
+            path.Command.SetAction(_ => { invoked = path.Text; });
+
+        foreach (var example in CommandGuide.Groups.SelectMany(group => group.Examples))
+        {
+            var words = example.Split('\'').SelectMany((part, index) =>
+                index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+            Assert.True(await InvokeAsync(root, [.. words.Skip(1)]) == 0, $"{example}: {Errors}");
+
+            Output.GetStringBuilder().Clear();
+            Assert.Equal(0, await InvokeAsync(root, [.. invoked.Split(' '), "--help"]));
+            Assert.Matches($@"(?s)Options:.*\nExamples:.*\n  {Regex.Escape(example)}\n", Output.ToString());
+        }
     }
 }

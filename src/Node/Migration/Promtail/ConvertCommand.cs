@@ -21,21 +21,21 @@ internal static class ConvertCommand
 
     public static Command Create()
     {
-        var path = ConfigurationArgument.Required("Promtail's file, or - for standard input.");
+        var path = ConfigurationArgument.Required("The Promtail configuration, or - for standard input.");
         var from = new Option<string>("--from", "--source-format", "-f")
         {
-            Description = "The language of the file: promtail.",
+            Description = "Format of the input: promtail.",
             DefaultValueFactory = _ => "promtail",
         };
         from.AcceptOnlyFromAmong("promtail");
         var output = new Option<string>("--output", "-o")
         {
-            Description = "Where the result goes, - for standard output.",
+            Description = "Output file, or - for standard output.",
             DefaultValueFactory = _ => StandardStream,
         };
         var report = new Option<string?>("--report", "-r")
         {
-            Description = "Where the errors and warnings go, besides standard error.",
+            Description = "Also write errors and warnings to this file.",
         };
         var bypass = new Option<bool>("--bypass-errors", "-b")
         {
@@ -43,10 +43,10 @@ internal static class ConvertCommand
         };
         var expand = new Option<bool>("--config.expand-env")
         {
-            Description = "Put environment variables in the place of ${NAME}, as Promtail's flag of this name does.",
+            Description = "Expand ${NAME} from environment variables, as Promtail does.",
         };
         var client = new PromtailFlagOptions();
-        var command = new Command("convert", "Convert a configuration of Promtail.")
+        var command = new Command("convert", "Convert a Promtail configuration to Alloy syntax.")
         {
             path, from, output, report, bypass, expand,
         };

@@ -22,7 +22,7 @@ internal static class ShadowCommand
         var format = new ConfigurationArgument.FormatOptions();
         var duration = new Option<string>("--for")
         {
-            Description = "How long to read, as in 90s or 10m.", DefaultValueFactory = _ => "1m",
+            Description = "How long to read, such as 90s or 10m.", DefaultValueFactory = _ => "1m",
         };
         var others = new Option<string>("--selector")
         {
@@ -32,11 +32,11 @@ internal static class ShadowCommand
         };
         var alloy = new Option<string>("--storage.alloy-path")
         {
-            Description = "Alloy's --storage.path: reading begins at its positions.", DefaultValueFactory = _ => "",
+            Description = "Alloy's --storage.path. Reading starts at its positions.", DefaultValueFactory = _ => "",
         };
         var command = new Command(
-            "shadow", "Beside a running Promtail or Alloy: read what it reads, send nothing, and tell how Loki would "
-            + "get other lines from Weir. Exit code 1: it would; 2: that could not be found out.")
+            "shadow", "Compare Weir's output with a running Promtail or Alloy. Sends nothing. Exits with 1 if the "
+                + "output differs, or 2 if it cannot be compared.")
         {
             duration, others, alloy,
         };

@@ -12,10 +12,10 @@ internal static class PositionsCommand
     {
         var storage = new Option<string>("--storage.path")
         {
-            Description = "Where the node keeps its positions.", DefaultValueFactory = _ => "data-weir/",
+            Description = "The node's storage folder.", DefaultValueFactory = _ => "data-weir/",
         };
         var command = new Command(
-            "positions", "Print the positions of a stopped node as a positions file of Promtail.") { storage };
+            "positions", "Export a stopped node's read positions in Promtail's format.") { storage };
         command.SetAction(parsed =>
         {
             try

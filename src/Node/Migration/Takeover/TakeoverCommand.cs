@@ -24,8 +24,8 @@ internal static class TakeoverCommand
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
     public static Command CreateTakeover() => Create(
-        "takeover", "Let a systemd service of Promtail or Alloy run Weir in its place: same configuration, user and "
-        + "positions. If Weir does not start, the service is as before.", [],
+        "takeover", "Switch a Promtail or Alloy systemd service to Weir. It keeps its configuration, user and "
+            + "positions. If Weir fails to start, the service is restored.", [],
         (_, service, output) => TakeAsync(service, output));
 
     public static Command CreateGiveback()
@@ -34,15 +34,18 @@ internal static class TakeoverCommand
         {
             Description = "Give back even if Weir has a backlog or does not start. The backlog stays in Weir's spool.",
         };
-        return Create("giveback", "Let a service that Weir has taken over run its own program again, from where Weir "
-            + "stopped.", [force], (parsed, service, output) => GiveAsync(service, parsed.GetValue(force), output));
+        return Create("giveback", "Switch a service back to Promtail or Alloy. It resumes where Weir stopped.",
+            [force], (parsed, service, output) => GiveAsync(service, parsed.GetValue(force), output));
     }
 
     private static Command Create(
         string name, string description, Option[] options,
         Func<ParseResult, string, TextWriter, Task<string>> run)
     {
-        var service = new Argument<string>("SERVICE") { Description = "Its name, as in `systemctl status promtail`." };
+        var service = new Argument<string>("SERVICE")
+        {
+            Description = "Name of the systemd service, such as promtail.",
+        };
         var command = new Command(name, description) { service };
         foreach (var option in options) command.Add(option);
         command.SetAction(async (parsed, _) =>

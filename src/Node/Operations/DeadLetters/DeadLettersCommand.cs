@@ -20,26 +20,27 @@ internal static class DeadLettersCommand
         var options = new AdminClient.Options();
         var node = new Option<string?>("--node")
         {
-            Description = "Those of one node, by name or id, or of the broker (@broker); without it those of all.",
+            Description = "Only dead letters of this node (name or id), or of RabbitMQ (@broker).",
             Recursive = true,
         };
-        var json = new Option<bool>("--json") { Description = "Print JSON, one array." };
-        var command = new Command("deadletters", "List what endpoints refused for good.") { node, json };
+        var json = new Option<bool>("--json") { Description = "Print a JSON array." };
+        var command = new Command("deadletters",
+            "List, resend or discard data that endpoints rejected.") { node, json };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, (client, token) =>
             ListAsync(client, parsed.GetValue(node), parsed.GetValue(json), token), cancel));
 
         command.Add(Steer(
-            "resend", "Send dead letters again.", node, options, async (client, chosen, cancel) =>
+            "resend", "Resend dead letters.", node, options, async (client, chosen, cancel) =>
                 (await client.PostAsync<ResendAnswer>("/api/v1/deadletters/resend", chosen, cancel)).Resent,
             count => new ResendAnswer(count)));
         command.Add(Steer(
-            "discard", "Remove dead letters for good: what they hold is lost.", node, options,
+            "discard", "Permanently delete dead letters and their data.", node, options,
             async (client, chosen, cancel) =>
                 (await client.PostAsync<DiscardAnswer>("/api/v1/deadletters/discard", chosen, cancel)).Discarded,
             count => new DiscardAnswer(count)));
 
-        var id = new Argument<long>("ID") { Description = "As listed." };
+        var id = new Argument<long>("ID") { Description = "An id from `weir deadletters`." };
         var show = new Command("show", "Print one dead letter with its lines.") { id };
         show.SetAction((parsed, cancel) => options.AskAsync(parsed, (client, token) =>
             ShowAsync(client, parsed.GetValue(node), parsed.GetValue(id), token), cancel));
@@ -107,10 +108,10 @@ internal static class DeadLettersCommand
     {
         var ids = new Argument<long[]>("ID")
         {
-            Description = "Ids as listed; none with --all.",
+            Description = "Ids from `weir deadletters`. Omit them with --all.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var all = new Option<bool>("--all") { Description = "Every dead letter." };
+        var all = new Option<bool>("--all") { Description = "Select all dead letters." };
         var command = new Command(name, help) { ids, all };
         command.Validators.Add(parsed =>
         {

@@ -11,9 +11,9 @@ internal static class TailCommand
     public static Command Create()
     {
         var options = new AdminClient.Options();
-        var filter = new FilterArgument("Which lines");
-        var json = new Option<bool>("--json") { Description = "Print JSON, an object a line." };
-        var command = new Command("tail", "Follow lines of all nodes as they are read.") { json };
+        var filter = new FilterArgument("Lines to show");
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per line." };
+        var command = new Command("tail", "Stream lines from all nodes as they are read.") { json };
         filter.AddTo(command);
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>

@@ -14,7 +14,7 @@ internal static class HealthCommand
     public static Command Create()
     {
         var address = AdminAddress.Option();
-        var command = new Command("health", "Ask a running node whether it is ready.") { address };
+        var command = new Command("health", "Check whether a running node is ready.") { address };
         command.SetAction(async (parsed, cancel) =>
         {
             var given = parsed.GetValue(address)!;

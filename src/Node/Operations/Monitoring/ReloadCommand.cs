@@ -11,7 +11,7 @@ internal static class ReloadCommand
     public static Command Create()
     {
         var options = new AdminClient.Options();
-        var command = new Command("reload", "Let a node take over its changed configuration.");
+        var command = new Command("reload", "Reload a running node's configuration.");
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {

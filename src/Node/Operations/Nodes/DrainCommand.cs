@@ -14,11 +14,11 @@ internal static class DrainCommand
         var options = new AdminClient.Options();
         var node = new Argument<string?>("NODE")
         {
-            Description = "Name or id of the node; without it the one that is asked. A terminal asks back first.",
+            Description = "Name or id of the node. Default: the node at --addr, after confirmation.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Drain the node that is asked without asking back." };
-        var command = new Command("drain", "Let a node hand over its work, finish and end.") { node, yes };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
+        var command = new Command("drain", "Stop a node after it has finished or handed over its work.") { node, yes };
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {

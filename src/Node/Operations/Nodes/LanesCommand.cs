@@ -15,8 +15,8 @@ internal static class LanesCommand
     public static Command Create(TextReader? terminal)
     {
         var options = new AdminClient.Options();
-        var json = new Option<bool>("--json") { Description = "Print JSON, an array." };
-        var command = new Command("lanes", "List what waits for each endpoint and tenant.") { json };
+        var json = new Option<bool>("--json") { Description = "Print a JSON array." };
+        var command = new Command("lanes", "List or control the backlog of each endpoint and tenant.") { json };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
@@ -31,7 +31,7 @@ internal static class LanesCommand
 
             return ExitCodes.Done;
         }, cancel));
-        command.Add(Steering("pause", "Send nothing of a lane, on any node, until it is resumed.", options));
+        command.Add(Steering("pause", "Pause a lane's delivery on all nodes.", options));
         command.Add(Steering("resume", "Resume a paused lane.", options));
         command.Add(Retrying(options));
         command.Add(CreateMove(options));
@@ -87,9 +87,9 @@ internal static class LanesCommand
 
     private static Command Discarding(AdminClient.Options options, TextReader? terminal)
     {
-        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Discard it without asking back." };
-        var force = new Option<bool>("--force") { Description = "Also if its endpoint is still configured." };
+        var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
+        var force = new Option<bool>("--force") { Description = "Discard even if the endpoint is still configured." };
         var command = new Command("discard", "Delete the backlog of a lane whose endpoint is no longer configured.")
         {
             id, yes, force,
@@ -138,7 +138,7 @@ internal static class LanesCommand
 
     private static Command CreateMove(AdminClient.Options options)
     {
-        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
         var to = new Argument<string?>("ENDPOINT")
         {
             Description = "The target's name, or the id of one of its lanes. Optional if there is only one.",
@@ -166,8 +166,8 @@ internal static class LanesCommand
 
     private static Command Retrying(AdminClient.Options options)
     {
-        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
-        var command = new Command("retry", "Try at once what waits to be tried again.") { id };
+        var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
+        var command = new Command("retry", "Retry a lane now, without waiting for its backoff.") { id };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var lane = parsed.GetValue(id)!;
@@ -184,7 +184,7 @@ internal static class LanesCommand
 
     private static Command Steering(string verb, string description, AdminClient.Options options)
     {
-        var id = new Argument<string>("LANE") { Description = "Its id, as `weir lanes` lists it." };
+        var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
         var command = new Command(verb, description) { id };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {

@@ -15,10 +15,10 @@ internal static class NodesCommand
         var options = new AdminClient.Options();
         var name = new Argument<string?>("NODE")
         {
-            Description = "Name or id of a node: its components instead of the list.",
+            Description = "Show the components of this node (name or id).",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command("nodes", "List the cluster's nodes, or show one.") { name, json };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>

@@ -13,7 +13,7 @@ internal static class ShardsCommand
     public static Command Create()
     {
         var options = new AdminClient.Options();
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command("shards", "List the shards with their owners.") { json };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
@@ -25,7 +25,7 @@ internal static class ShardsCommand
             return ExitCodes.Done;
         }, cancel));
 
-        var rebalance = new Command("rebalance", "Hand back the shards that another writer should have.");
+        var rebalance = new Command("rebalance", "Redistribute the shards among the writers.");
         rebalance.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var writers = await client.PostAsync<List<WriterRebalanced>>("/api/v1/shards/rebalance", null, token);

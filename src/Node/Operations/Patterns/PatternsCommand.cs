@@ -12,7 +12,7 @@ namespace Weir.Node.Operations.Patterns;
 internal sealed class PatternsCommand
 {
     private readonly AdminClient.Options _asking = new();
-    private readonly FilterArgument _filter = new("Which lines");
+    private readonly FilterArgument _filter = new("Lines to group");
 
     private readonly Option<string?> _since = new("--since")
     {
@@ -62,7 +62,8 @@ internal sealed class PatternsCommand
 
     private Command Build()
     {
-        var command = new Command("patterns", "Group lines into templates, ranked by bytes, to find what is noisy.")
+        var command = new Command("patterns",
+            "Find noisy logs by grouping lines into patterns. Patterns are ranked by bytes.")
         {
             _since, _until, _node, _tenant, _live, _seconds, _limit, _drop, _sample, _keep, _file, _ids, _json,
         };

@@ -8,7 +8,7 @@ internal static class AdminAddress
     /// <param name="whose">Whose address it is.</param>
     /// <param name="standard">Counts unless another one is given.</param>
     public static Option<string> Option(
-        string whose = "The node's admin endpoint.", string standard = "127.0.0.1:12345") => new("--addr", "--address")
+        string whose = "Address of the node's API.", string standard = "127.0.0.1:12345") => new("--addr", "--address")
     {
         Description = whose,
         DefaultValueFactory = _ => standard,

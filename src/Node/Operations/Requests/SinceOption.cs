@@ -7,7 +7,7 @@ internal static class SinceOption
 {
     public static Option<string> Create() => new("--since")
     {
-        Description = "From when on: 24h, or a time such as 2026-01-31T08:00:00Z. Whole hours; 30 days at most.",
+        Description = "Start of the time range, such as 24h or 2026-01-31T08:00:00Z. Uses whole hours, up to 30 days.",
         DefaultValueFactory = _ => "24h",
     };
 }

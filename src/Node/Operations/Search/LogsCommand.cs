@@ -16,14 +16,17 @@ internal sealed class LogsCommand
 
     private readonly AdminClient.Options _asking = new();
 
-    private readonly FilterArgument _filter = new("Which lines");
+    private readonly FilterArgument _filter = new("Lines to find");
 
     private readonly Option<string?> _since = new("--since")
     {
         Description = "Start of the time range: 15m, now-1h, today, 2026-01-31T08:00:00Z or a Unix timestamp.",
     };
 
-    private readonly Option<string?> _until = new("--until") { Description = "Up to when, written as --since." };
+    private readonly Option<string?> _until = new("--until")
+    {
+        Description = "End of the time range, in the same formats as --since.",
+    };
 
     private readonly Option<string?> _timezone = new("--timezone")
     {
@@ -36,28 +39,29 @@ internal sealed class LogsCommand
 
     private readonly Option<int> _limit = new("--limit", "-n")
     {
-        Description = $"Print the newest so many lines, {SearchLimits.LinesMax} at most.",
+        Description = $"Number of lines to print, up to {SearchLimits.LinesMax}. Selects the newest matches.",
         DefaultValueFactory = _ => SearchLimits.LinesDefault,
     };
 
     private readonly Option<int> _context = new("--context", "-C")
     {
-        Description = "Also print so many lines of the same source before and after each one.",
+        Description = "Number of lines from the same source to print before and after each match.",
     };
 
     private readonly Option<bool> _follow = new("--follow", "-f")
     {
-        Description = "Then print new lines as they are read, until Ctrl-C.",
+        Description = "Keep printing new lines until Ctrl-C.",
     };
 
-    private readonly Option<bool> _json = new("--json") { Description = "Print JSON, an object a line." };
+    private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object per line." };
 
     public static Command Create() => new LogsCommand().Build();
 
     private Command Build()
     {
         var command = new Command(
-            "logs", "Find lines on all nodes, also those that still wait. Exit code 1: none; 2: not all was searched.")
+            "logs", "Search logs on all nodes, including undelivered lines. Exits with 1 if nothing matches, or 2 if "
+                + "the search is incomplete.")
         {
             _since, _until, _timezone, _node, _tenant, _limit, _context, _follow, _json,
         };

@@ -21,20 +21,20 @@ internal static class StatusCommand
         var options = new AdminClient.Options();
         var json = new Option<bool>("--json")
         {
-            Description = "Print JSON, the answer of /api/v1/cluster, or of /api/v1/actors with --tree.",
+            Description = "Print JSON from /api/v1/cluster, or from /api/v1/actors with --tree.",
         };
         var tree = new Option<bool>("--tree")
         {
-            Description = "Show what runs on the node that is asked, with each restart's cause.",
+            Description = "Show the node's actor tree, with the cause of each restart.",
         };
         var check = new Option<string?>("--check")
         {
-            Description = "Print the problems alone. Exit code 1: there is one; 2: the node could not be asked. "
-                + "With the value error, warnings do not count.",
+            Description = "Print only the problems. Exits with 1 if there are any, or 2 if the node cannot be queried. "
+                + "With --check error, warnings do not affect the exit code.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         check.AcceptOnlyFromAmong("warning", "error");
-        var command = new Command("status", "Show the state of the cluster; any node can answer.")
+        var command = new Command("status", "Show health, problems and how to fix them.")
         {
             json, tree, check,
         };

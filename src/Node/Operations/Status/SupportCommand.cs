@@ -30,10 +30,11 @@ internal static class SupportCommand
         var options = new AdminClient.Options();
         var output = new Option<string?>("--output", "-o")
         {
-            Description = "The file to write; without it weir-support-TIME.tar.gz in this folder.",
+            Description = "Output file. Default: weir-support-TIME.tar.gz in the current folder.",
         };
         var command = new Command(
-            "support", "Pack configuration, state, metrics and log of a node for a bug report, without secrets.")
+            "support", "Create a support bundle for a bug report. It contains a node's configuration, state, metrics "
+                + "and log, without secrets.")
         {
             output,
         };

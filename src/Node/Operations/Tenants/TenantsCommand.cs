@@ -12,7 +12,7 @@ internal static class TenantsCommand
     {
         var options = new AdminClient.Options();
         var json = new Option<bool>("--json") { Description = "Print JSON." };
-        var command = new Command("tenants", "List each tenant's rate, backlog, limit and source of credentials.")
+        var command = new Command("tenants", "List each tenant's rate, backlog, limit and credential source.")
         {
             json,
         };

@@ -1,0 +1,117 @@
+namespace Weir.Node.Terminal;
+
+/// <summary>The groups and examples that help shows. A command without an entry is listed in the last group.</summary>
+internal static class CommandGuide
+{
+    /// <summary>A command belongs to the group that has its examples, and is listed in their order.</summary>
+    public static readonly (string Title, string[] Examples)[] Groups =
+    [
+        ("Run a node",
+        [
+            "weir run",
+            "weir run config.alloy --storage.path /var/lib/weir",
+            "weir run config.alloy --dry-run",
+            "weir reload",
+            "weir health --addr 127.0.0.1:12345",
+            "weir drain web-1",
+        ]),
+        ("Check a configuration",
+        [
+            "weir validate config.alloy",
+            "weir test config.test.yaml",
+            "weir fmt --write config.alloy",
+        ]),
+        ("Explore logs",
+        [
+            "weir logs timeout service=api --since 15m",
+            "weir logs '\"connection refused\"' --context 3",
+            "weir tail service=api -health",
+            "weir patterns --since 6h",
+            "weir patterns --file /var/log/syslog",
+        ]),
+        ("Monitor and troubleshoot",
+        [
+            "weir status",
+            "weir status --check error",
+            "weir top",
+            "weir doctor",
+            "weir ledger --since 24h --by tenant",
+            "weir audit app=shop --since 6h",
+            "weir support --output bundle.tar.gz",
+        ]),
+        ("Manage delivery",
+        [
+            "weir lanes --watch",
+            "weir lanes pause 3fa9c2d1",
+            "weir lanes resume 3fa9c2d1",
+            "weir lanes retry 3fa9c2d1",
+            "weir lanes move 3fa9c2d1 eu --all-tenants",
+            "weir lanes discard 3fa9c2d1",
+            "weir tenants",
+            "weir deadletters --node web-1",
+            "weir deadletters show 17",
+            "weir deadletters resend --all",
+            "weir deadletters discard 17 18",
+        ]),
+        ("Manage a fleet",
+        [
+            "weir cluster create writer.alloy",
+            "weir cluster join token.txt host.alloy",
+            "weir cluster token --name shop-hosts --tenant shop --expires 72h",
+            "weir cluster tokens",
+            "weir cluster tokens revoke shop-hosts",
+            "weir cluster prepare ./tokens --address logs.example.com",
+            "weir cluster hosts",
+            "weir cluster revoke web-1",
+            "weir cluster forget web-1",
+            "weir cluster limit shop 4MiB --burst 8MiB",
+            "weir cluster history",
+            "weir cluster leave",
+            "weir nodes",
+            "weir nodes web-1",
+            "weir shards",
+            "weir shards rebalance",
+        ]),
+        ("Configure a fleet",
+        [
+            "weir serve-config ./fleet --rollout.nodes 5",
+            "weir rollout --watch",
+            "weir rollout forget web-1",
+            "weir sign-config default.alloy --key-file signing.pem",
+        ]),
+        ("Migrate from Promtail or Alloy",
+        [
+            "weir convert promtail.yaml --from promtail --output config.alloy",
+            "weir shadow promtail.yaml --for 10m",
+            "weir takeover promtail",
+            "weir giveback promtail",
+            "weir positions --storage.path /var/lib/weir",
+        ]),
+        ("Other commands",
+        [
+            "weir completion bash",
+            "weir help lanes pause",
+            "weir version",
+        ]),
+    ];
+
+    /// <summary>Returns the examples of a command and of its subcommands.</summary>
+    public static string[] GetExamples(CommandPath command) =>
+    [
+        .. Groups.SelectMany(group => group.Examples)
+            .Where(example => $"{example} ".StartsWith($"weir{command.Line} ", StringComparison.Ordinal)),
+    ];
+
+    /// <summary>Returns where a top-level command is listed: an index into <see cref="Groups"/>, and its rank there.
+    /// </summary>
+    public static (int Group, int Rank) GetPlace(string name)
+    {
+        for (var group = 0; group < Groups.Length; group++)
+        {
+            var rank = Array.FindIndex(Groups[group].Examples, example => example.Split(' ')[1] == name);
+            if (rank >= 0) return (group, rank);
+        }
+
+        return (Groups.Length - 1, int.MaxValue);
+    }
+}
