@@ -28,6 +28,7 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Tenants;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Sources.Firehose;
@@ -114,6 +115,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ChosenLetters))]
 [JsonSerializable(typeof(FileRestartRequest))]
 [JsonSerializable(typeof(FleetState))]
+[JsonSerializable(typeof(ManagedSettings))]
 [JsonSerializable(typeof(XRayRequest))]
 // How components are.
 [JsonSerializable(typeof(object))]

@@ -47,12 +47,12 @@ internal sealed class ClusterPart
         var description = new NodeDescription(
             running, delivery, ties.Broker, ties.Shards, ties.ShardCount, () => address().Authority,
             new TrafficMeter(events.Metrics, time), new SpoolForecast(time));
-        var service = new NodeService(
+        Service = new NodeService(
             self, identity.MadeAt, running, delivery, spool, ties.Shards, ties.Handovers, ListWriters, Drain,
             searches) { ListLanes = description.ListLanes };
         Participation = new Participation(
             new ParticipationParts(
-                self, ties.Messages, Describe, service, delivery.Pauses, delivery.Taps)
+                self, ties.Messages, Describe, Service, delivery.Pauses, delivery.Taps)
             {
                 IsLinked = ties.IsLinked,
             },
@@ -75,11 +75,17 @@ internal sealed class ClusterPart
         {
             var state = description.Describe();
             ties.Amend?.Invoke(state);
+            (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
             return state;
         }
     }
 
     public Participation Participation { get; }
+
+    public NodeService Service { get; }
+
+    /// <summary>Null unless this node is a managed host.</summary>
+    public Func<Protocol.Cluster.ManagedState>? DescribeManaged { get; set; }
 
     /// <summary>Those that answer for all nodes.</summary>
     public IReadOnlyList<IAdminRoutes> Routes { get; }

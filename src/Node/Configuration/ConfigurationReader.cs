@@ -225,7 +225,7 @@ internal sealed class ConfigurationReader
         return new PlanResult(options, ReadConfiguration.Of(null, diagnostics.Sorted()).Errors);
     }
 
-    private static HostFacts FactsOfHost(bool isChecking) => new()
+    public static HostFacts FactsOfHost(bool isChecking) => new()
     {
         IsChecking = isChecking,
         Environment = Environment.GetEnvironmentVariable,

@@ -3,6 +3,7 @@ using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Fleet;
 
 namespace Weir.Node.Features;
 
@@ -14,6 +15,9 @@ internal sealed record FleetContext(
 {
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
+
+    /// <summary>Gives the revision that managed hosts run; null if this node does not have its files.</summary>
+    public Func<Revision?> FindCurrentRevision { get; init; } = () => null;
 
     /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;

@@ -39,6 +39,9 @@ internal sealed class NodeService(
 
     public required Func<NodeState> ListLanes { get; init; }
 
+    /// <summary>Answers the requests of features in other folders. Filled before the node joins its cluster.</summary>
+    public Dictionary<Request.WhatOneofCase, INodeService> Extensions { get; } = [];
+
     public async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
     {
         try
@@ -66,6 +69,8 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
                 Request.WhatOneofCase.SearchLines when searches is not null =>
                     await searches.AnswerAsync(self.Name, request.SearchLines, cancel),
+                _ when Extensions.TryGetValue(request.WhatCase, out var extension) =>
+                    await extension.AnswerAsync(request, cancel),
                 _ => new NodeAnswer($"node {self.Name} does not know this request", default),
             };
         }

@@ -27,6 +27,8 @@ internal static class SignedText
         return $"{content}{comment}{Mark}{Convert.ToBase64String(signature)}\n";
     }
 
+    public static bool IsSigned(string text) => Part(text).Signature is not null;
+
     /// <summary>Why a text is not to be trusted; null: one of the keys has signed it.</summary>
     /// <param name="keyFile">Holds public keys, and is read each time: keys are replaced. "": everything is
     /// trusted.</param>

@@ -3,6 +3,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Routing.Configuration.Binding;
@@ -37,6 +38,9 @@ internal sealed record NodeSettings(
 
     /// <summary>What the command line and the environment say of a cluster of writers.</summary>
     public FleetSettings Fleet { get; init; } = new();
+
+    /// <summary>Whether the cluster may configure this host.</summary>
+    public ManagedSettings Managed { get; init; } = new();
 
     /// <summary>It has turned out to be a host of such a cluster.</summary>
     public bool IsHost { get; init; }
@@ -76,6 +80,8 @@ internal sealed record NodeSettings(
     public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, Environment.MachineName);
 
     public string SpoolPath => System.IO.Path.Combine(StoragePath, "spool");
+
+    public string ClusterPath => System.IO.Path.Combine(StoragePath, Membership.FolderName);
 
     public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
 }

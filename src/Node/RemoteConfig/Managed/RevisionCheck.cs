@@ -1,0 +1,69 @@
+using System.Text;
+using Weir.Node.Configuration;
+using Weir.Protocol.Otlp;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>Validates a candidate revision before any host gets it.</summary>
+internal static class RevisionCheck
+{
+    private const int NameLengthMax = 255;
+
+    /// <summary>The components whose data the writers push.</summary>
+    private static readonly string[] Destinations =
+        ["loki.write", "prometheus.remote_write", "otelcol.exporter.otlp", "otelcol.exporter.otlphttp"];
+
+    /// <summary>Reads no file and no environment variable: those of the hosts are unknown here.</summary>
+    /// <param name="isDefined">Whether a writer has a destination; null skips that check.</param>
+    /// <returns>Rendered errors, each with its place; empty if the revision is valid.</returns>
+    public static List<string> FindErrors(Revision revision, Func<string, bool>? isDefined = null)
+    {
+        if (FindSizeError(revision) is { } oversized) return [oversized];
+        var (reader, errors) = (new ForeignConfigurationReader(), new List<string>());
+        foreach (var (name, text) in revision.Files)
+        {
+            if (FindFileError(name, text) is { } invalid)
+            {
+                errors.Add($"{name}: {invalid}");
+                continue;
+            }
+
+            var (blocks, found) = reader.Read(new SourceFile(name, text));
+            errors.AddRange(found);
+            errors.AddRange(blocks.Where(block => Destinations.Contains(block.Name) && !IsDefined(block.Id))
+                .Select(block => $"{block.Place}: no writer has the destination {block.Id}; add it to the writers' "
+                    + "configuration first, or use a label that they have"));
+        }
+
+        return errors;
+
+        // An OTLP exporter has a destination for each signal.
+        bool IsDefined(string id) => isDefined is null || isDefined(id)
+            || Enum.GetValues<OtlpSignal>().Any(signal => isDefined(OtlpSignals.DestinationOf(id, signal)));
+    }
+
+    /// <returns>An error for each unsigned file that matches a host which requires signatures.</returns>
+    public static IEnumerable<string> FindUnsigned(Revision revision, IEnumerable<Member> hosts) => hosts
+        .Where(host => host.State.Managed is { RequiresSignature: true }).GroupBy(revision.FindFile)
+        .Where(same => same.Key is not null && !SignedText.IsSigned(revision.Files[same.Key]))
+        .Select(same => $"{same.Key}: the file is not signed, and the host {same.First().State.Name} requires a "
+            + "signature; sign it with `weir sign-config --key-file=KEY FILE`");
+
+    public static string? FindSizeError(Revision revision) =>
+        revision.Files.Count == 0 ? "the folder has no *.alloy file; create default.alloy, which applies to all hosts"
+        : revision.Files.Count > Revision.FilesMax
+            || revision.Files.Sum(file => (long)Encoding.UTF8.GetByteCount(file.Key + file.Value)) > Revision.BytesMax
+            ? $"the folder exceeds the limit of {Revision.FilesMax} files or {Revision.BytesMax >> 10} KiB; "
+                + "share files between hosts with attributes, as in role=web.alloy"
+        : null;
+
+    private static string? FindFileError(string name, string text) =>
+        !name.EndsWith(FileSelection.Extension, StringComparison.Ordinal) || name.Length > NameLengthMax
+            || name.Any(character => character == '/' || char.IsControl(character))
+            ? "invalid file name; use HOST.alloy, KEY=VALUE.alloy or default.alloy"
+        : string.IsNullOrWhiteSpace(text) ? "the file is empty; if its hosts should collect nothing, add a comment"
+        : null;
+}

@@ -1,0 +1,36 @@
+using System.Text;
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>Reads a candidate revision from the operator's disk.</summary>
+internal static class RevisionFolder
+{
+    /// <param name="path">A folder of <c>*.alloy</c> files. Subfolders and hidden files are ignored.</param>
+    /// <exception cref="IOException">It is missing, empty, too large or not text.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user cannot read it.</exception>
+    public static Revision Read(string path)
+    {
+        if (!Directory.Exists(path))
+        {
+            throw new IOException($"{path} {(File.Exists(path) ? "is a file" : "does not exist")}; "
+                + "give the folder that contains the *.alloy files of all hosts");
+        }
+
+        var (files, bytes) = (new Dictionary<string, string>(), 0L);
+        foreach (var name in Directory.EnumerateFiles(path, "*" + FileSelection.Extension, new EnumerationOptions
+        {
+            IgnoreInaccessible = false,
+        }))
+        {
+            var file = TextFile.Read(name);
+            if (file.Damage is { } damage) throw new IOException($"{name}: {damage}");
+            files[Path.GetFileName(name)] = file.Text;
+            if ((bytes += Encoding.UTF8.GetByteCount(file.Text)) > Revision.BytesMax) break;
+        }
+
+        var revision = new Revision(files);
+        return RevisionCheck.FindSizeError(revision) is { } error ? throw new IOException($"{path}: {error}") : revision;
+    }
+}

@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Routing.Fleet;
+
+/// <summary>An immutable folder of configuration files for managed hosts, named by the hash of its content.</summary>
+/// <seealso href="docs/formats/revisions.md"/>
+internal sealed class Revision
+{
+    public const int FilesMax = 256;
+
+    /// <summary>Of all names and texts. As JSON, they have to fit the 1 MiB that a host forwards to a writer.</summary>
+    public const int BytesMax = 512 << 10;
+
+    private const int ShortIdLength = 12;
+
+    private readonly string[] _names;
+
+    /// <param name="files">Texts by file name.</param>
+    public Revision(IEnumerable<KeyValuePair<string, string>> files)
+    {
+        Files = files.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        _names = [.. Files.Keys];
+        Id = Files.Count == 0 ? "" : Hash(string.Concat(Files.Select(file => $"{Hash(file.Value)}  {file.Key}\n")));
+    }
+
+    /// <summary>Has no files, so every host runs its local configuration. Its id is "".</summary>
+    public static Revision Empty { get; } = new([]);
+
+    public string Id { get; }
+
+    /// <summary>Texts by file name, in ordinal order.</summary>
+    public ImmutableSortedDictionary<string, string> Files { get; }
+
+    /// <summary>Formats an id for people.</summary>
+    public static string Shorten(string id) => id.Length == 0 ? "local" : id[..Math.Min(id.Length, ShortIdLength)];
+
+    /// <returns>The name of the host's file; null if no file matches it, or the host is not managed.</returns>
+    public string? FindFile(Member host) => host.State.Managed is { } managed
+        ? FileSelection.Find(_names, [host.Id, host.State.Name], managed.Attributes) : null;
+
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+}
