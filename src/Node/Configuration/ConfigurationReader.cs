@@ -117,11 +117,16 @@ internal sealed class ConfigurationReader
     public bool IsPromtail { get; private set; }
 
     /// <summary>Reads a file, or all <c>*.alloy</c> files of a folder as one configuration.</summary>
-    public ReadConfiguration ReadPath(string path)
+    public ReadConfiguration ReadPath(string path) => Read(path, () => ModuleFiles.Read(path));
+
+    /// <summary>Like <see cref="ReadPath"/>, for one or more files that are already in memory.</summary>
+    public ReadConfiguration ReadFiles(IReadOnlyList<SourceFile> files) => Read(files[0].Name, () => files);
+
+    private ReadConfiguration Read(string path, Func<IReadOnlyList<SourceFile>> readFiles)
     {
         try
         {
-            var files = ModuleFiles.Read(path);
+            var files = readFiles();
             IsPromtail = _format.IsPromtail ?? (files is [var only] && PromtailFile.IsLikely(only));
             if (IsPromtail) return ReadPromtail(files);
             return _format.Flags.First is { } flag ? RefuseFlag(path, flag) : Read(files);

@@ -148,7 +148,7 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     {
         var position = await context.Positions.ResumeAsync(_source, cancel);
         using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
-        using var inlet = new FanOut(context.Receivers);
+        using var inlet = new FanOut(context.Receivers) { Source = context.Host };
         var pump = new LogPump(context, _source, lines, inlet, _progress);
         try
         {

@@ -53,7 +53,7 @@ internal sealed class EventWatch(
     {
         var position = await positions.ResumeAsync(_source, cancel);
         (_version, _isListed) = (position?.Offset ?? 0, position is not null);
-        using var inlet = new FanOut(() => options().ForwardTo);
+        using var inlet = new FanOut(() => options().ForwardTo) { Source = host };
         try
         {
             for (var failures = 0; isOurs();)

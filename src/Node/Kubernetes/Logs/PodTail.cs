@@ -113,7 +113,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     {
         var position = await context.Positions.ResumeAsync(_source, cancel);
         using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
-        using var inlet = new FanOut(context.Receivers);
+        using var inlet = new FanOut(context.Receivers) { Source = context.Host };
         var pump = new LogPump(context with { Silence = _silence }, _source, lines, inlet, _progress);
         try
         {

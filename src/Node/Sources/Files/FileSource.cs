@@ -258,7 +258,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         Owners = _owners,
         Folders = Folders,
         FileSystem = FileSystem,
-        OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo),
+        OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo) { Source = Host },
         Targets = _targets,
         ProblemChanged = _wake,
         Format = TextFormat.Find(options.Encoding)

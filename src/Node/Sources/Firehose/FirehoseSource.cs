@@ -12,7 +12,7 @@ internal sealed class FirehoseSource(IComponentHost host, ISourcePositions posit
 {
     private readonly FirehoseMetrics _records = new(host.Events, host.Id);
 
-    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo);
+    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo, Host);
 
     protected override PushRoutes MakeRoutes(PushIntake intake, PushAccess access) =>
         new FirehoseRoutes(Host, intake, Budget, Metrics, access, () => Arguments, _records);

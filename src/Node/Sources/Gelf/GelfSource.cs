@@ -66,7 +66,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         GelfSourceOptions options, DatagramQueue queue, SocketDrops drops, Task receiving, CancellationToken cancel)
     {
         var lines = new GelfLines(Host, options, _metrics);
-        using var inlet = new FanOut(() => options.ForwardTo);
+        using var inlet = new FanOut(() => options.ForwardTo) { Source = Host };
         using var handOver = new HandOverTime(cancel);
         try
         {

@@ -9,7 +9,7 @@ internal sealed class HerokuSource(IComponentHost host, ISourcePositions positio
     : PushSource<HerokuSourceOptions>(
         host, positions, ApiMetrics.OfHeroku(host.Events.Metrics, host.Id), "lines of any tenant")
 {
-    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo);
+    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo, Host);
 
     protected override PushRoutes MakeRoutes(PushIntake intake, PushAccess access) =>
         new DrainRoutes(Host, intake, Budget, Metrics, access, () => Arguments);

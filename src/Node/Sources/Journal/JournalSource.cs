@@ -74,7 +74,7 @@ internal sealed class JournalSource(
         var (from, isAhead) = (GetMicroseconds(-options.MaxAge), false);
         lines.Start(from);
         ReportHealth(journal, isAhead);
-        using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo);
+        using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo) { Source = Host };
         _pump = new JournalPump(
             Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form);
         try

@@ -13,7 +13,7 @@ internal sealed class PartitionReader(
     KafkaContext context, MessageLines lines, TopicPartition partition, SourceKey key, CancellationToken handOver)
     : IDisposable
 {
-    private readonly FanOut _inlet = new(() => context.Options().ForwardTo);
+    private readonly FanOut _inlet = new(() => context.Options().ForwardTo) { Source = context.Host };
     private readonly CancellationTokenSource _abandon = CancellationTokenSource.CreateLinkedTokenSource(handOver);
     private MessageLabels? _labels;
     private LogBatch? _batch;

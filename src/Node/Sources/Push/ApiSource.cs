@@ -14,7 +14,7 @@ internal sealed class ApiSource(
 {
     private readonly ActiveTenants _tenants = new(host.Time, owed ?? (static () => new HashSet<string>()));
 
-    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo);
+    protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo, Host);
 
     protected override PushRoutes MakeRoutes(PushIntake intake, PushAccess access) =>
         new LinesRoutes(Host, intake, Budget, _tenants, Metrics, access, () => Arguments);

@@ -17,9 +17,10 @@ internal interface IPushTarget : IDisposable
 }
 
 /// <summary>The receivers of a <c>loki.source.api</c>.</summary>
-internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo) : IPushTarget
+internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo, IComponentHost? source = null)
+    : IPushTarget
 {
-    private readonly FanOut _inlet = new(forwardTo);
+    private readonly FanOut _inlet = new(forwardTo) { Source = source };
 
     public bool HoldsLines => _inlet.HoldsLines;
 

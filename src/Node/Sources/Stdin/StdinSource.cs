@@ -30,7 +30,7 @@ internal sealed class StdinSource(
 
     public override async Task RunAsync(CancellationToken cancel)
     {
-        using var inlet = new FanOut(() => _options.ForwardTo);
+        using var inlet = new FanOut(() => _options.ForwardTo) { Source = Host };
         await using var bytes = open();
         Host.Report(HealthState.Healthy, "reads standard input");
         var sequence = (await positions.ResumeAsync(_key, cancel))?.Offset ?? 0;

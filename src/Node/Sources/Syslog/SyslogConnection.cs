@@ -37,7 +37,7 @@ internal sealed class SyslogConnection(
     /// <exception cref="IOException">The connection broke.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
-        using var inlet = new FanOut(context.ForwardTo);
+        using var inlet = new FanOut(context.ForwardTo) { Source = context.Host };
         using var handOver = new HandOverTime(cancel);
         var frames = new SyslogFrames(_options.MessageBytes, _options.Delimiter);
         var reading = Nothing;

@@ -36,7 +36,7 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
 
     private async Task FeedAsync(DatagramQueue queue, Task receiving, CancellationToken cancel)
     {
-        using var inlet = new FanOut(context.ForwardTo);
+        using var inlet = new FanOut(context.ForwardTo) { Source = context.Host };
         using var handOver = new HandOverTime(cancel);
         try
         {

@@ -8,7 +8,7 @@ namespace Weir.Routing.Configuration.Doctor;
 /// <summary>Credentials that are written into the configuration itself.</summary>
 internal sealed class PlainSecretCheck : IConfigurationCheck
 {
-    private const string Code = "plain-secret";
+    public const string Code = "plain-secret";
 
     private static readonly string[] WithFile = ["password", "bearer_token", "client_secret", "credentials"];
 

@@ -1,5 +1,6 @@
 using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Sampling;
 
 namespace Weir.Routing.Foundation.Metrics;
 
@@ -37,6 +38,9 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     /// <summary>Sources that wait for an endpoint.</summary>
     public HeldSources HeldSources { get; } = new();
+
+    /// <summary>Samples the lines of sources for <c>weir config plan</c>.</summary>
+    internal SourceSampler Sampler { get; } = new();
 
     /// <summary>The budget from which sources reserve memory before they read.</summary>
     internal SourceMemory Memory { get; set; } = new();

@@ -24,6 +24,7 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
 
     public async ValueTask SendAsync(TBatch batch, CancellationToken cancel)
     {
+        Sample(batch);
         await FollowAsync(batch, cancel);
         if (_inlets.Length == 0)
         {
@@ -63,6 +64,11 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         foreach (var inlet in _inlets) inlet.Dispose();
         _inlets = [];
         _receivers = [];
+    }
+
+    private protected virtual void Sample(TBatch batch)
+    {
+        // Only log lines are sampled.
     }
 
     private async ValueTask FollowAsync(TBatch batch, CancellationToken cancel)
@@ -106,6 +112,9 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
 /// <summary>An inlet to every receiver of log entries of a <c>forward_to</c>.</summary>
 public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOut<LogBatch>(receivers), ILogsInlet
 {
+    /// <summary>Set by a source, so that a plan can sample its lines. Null inside the pipeline.</summary>
+    internal IComponentHost? Source { get; init; }
+
     /// <summary>Gives up a batch that cannot be delivered: its content will be read again, so its checkpoint must never
     /// complete; or they are lost, and counted.</summary>
     public static void Abandon(IBatch batch)
@@ -114,6 +123,11 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
         batch.Checkpoint?.Abandon();
         batch.Checkpoint = null; // not released: an unreleased checkpoint stays incomplete
         batch.Dispose();
+    }
+
+    private protected override void Sample(LogBatch batch)
+    {
+        if (Source is { Events.Sampler: { IsSampling: true } sampler }) sampler.Offer(Source.Id, batch, HoldsLines);
     }
 }
 

@@ -22,6 +22,9 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     /// <summary>Lines as they come in.</summary>
     public LineSampler Incoming { get; } = new();
 
+    /// <summary>A plan seeds it, so that an unchanged <c>stage.sampling</c> keeps the same lines twice.</summary>
+    internal Func<Random> CreateRandom { get; init; } = () => new Random();
+
     public ILogsInlet Open() => new ProcessInlet(
         () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time);
 
@@ -50,7 +53,7 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     {
         if (_options is null || !OptionEquality.AreEqual(_options.Stages, options.Stages))
         {
-            var compiler = new StageCompiler(Id, Labels, Events, new Random(), Time, process);
+            var compiler = new StageCompiler(Id, Labels, Events, CreateRandom(), Time, process);
             var before = _pipeline;
             Volatile.Write(ref _pipeline, CompiledPipeline.Compile(options.Stages, compiler));
             before?.Dispose();

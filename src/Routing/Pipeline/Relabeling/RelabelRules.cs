@@ -21,6 +21,8 @@ public sealed class RelabelRules : IEquatable<RelabelRules>
 
     public int Count => _rules.Length;
 
+    internal IReadOnlyList<RuleOptions> Options => _options;
+
     /// <summary>Costs allocations: for lines, keep the answers (<see cref="RelabelCache"/>).</summary>
     /// <returns>Null when a rule drops what has these labels.</returns>
     public LabelSet? Apply(LabelSet labels, LabelSets sets)

@@ -1,0 +1,15 @@
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Doctor;
+
+namespace Weir.Node.Configuration;
+
+/// <summary>Warns about credentials that are written into a candidate configuration.</summary>
+internal static class LiteralSecrets
+{
+    /// <summary>For commands only: like <c>weir validate</c>, it reads the modules that the file imports.</summary>
+    public static IEnumerable<string> Warn(SourceFile file) =>
+        new ConfigurationReader(Stability.Experimental, new ConfigurationFormat(), new HostInspection())
+            .ReadFiles([file]).Findings.Where(finding => finding.Code == PlainSecretCheck.Code)
+            .Select(finding => $"{finding.Place}: {finding.Message}; {finding.Hint}");
+}
