@@ -110,8 +110,11 @@ internal sealed class ConfigurationReader
         _loader = new ConfigurationLoader(catalog, library, least, format.SkipsUnsupported);
     }
 
-    /// <summary>The role of the node whose configuration is checked.</summary>
-    public FleetRole Role { get; init; }
+    /// <summary>The role of the node whose configuration is checked; null: inferred from the file.</summary>
+    public FleetRole? Role { get; init; } = FleetRole.None;
+
+    /// <summary>The role for which the last file was checked.</summary>
+    public FleetRole CheckedRole { get; private set; }
 
     /// <summary>Whether the last file was one of Promtail.</summary>
     public bool IsPromtail { get; private set; }
@@ -144,7 +147,12 @@ internal sealed class ConfigurationReader
     {
         IReadOnlyList<SyntaxTree> trees = [.. files.Select(Parser.Parse)];
         var (loaded, understood, diagnostics) = OfflineLoad.Load(_loader, trees);
-        if (_host is not null) ConfigurationDoctor.Examine(understood, trees, _host, diagnostics, _isRunning, Role);
+        if (_host is not null)
+        {
+            CheckedRole = ConfigurationDoctor.Examine(
+                understood, trees, _host, diagnostics, _isRunning, IsPromtail ? Role ?? FleetRole.None : Role);
+        }
+
         return ReadConfiguration.Of(loaded is null ? null : PlansOf(loaded), diagnostics.Sorted()) with
         {
             Plan = exportsOf => Plan(trees, exportsOf), Disabled = loaded?.Disabled ?? [],

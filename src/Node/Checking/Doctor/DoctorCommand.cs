@@ -5,6 +5,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Configuration.Doctor;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -14,16 +15,26 @@ namespace Weir.Node.Checking.Doctor;
 /// checks its configuration itself, so the findings are true for its user, environment and container.</summary>
 internal static class DoctorCommand
 {
+    private static readonly Dictionary<string, FleetRole> Roles = new()
+    {
+        ["standalone"] = FleetRole.None, ["host"] = FleetRole.Host, ["writer"] = FleetRole.Writer,
+    };
+
     /// <param name="host">Answers for this host.</param>
     public static Command Create(IHostInspection host)
     {
         var options = new AdminClient.Options();
-        var path = new ConfigurationArgument.PathArgument("A configuration to check instead; no node is asked.");
+        var path = new ConfigurationArgument.PathArgument("A configuration to check instead of a running node.");
         var stability = new ConfigurationArgument.StabilityOption();
         var format = new ConfigurationArgument.FormatOptions();
+        var role = new Option<string?>("--role")
+        {
+            Description = "Check PATH as the file of a standalone node, a host or a writer. Default: inferred from it.",
+        };
+        role.AcceptOnlyFromAmong([.. Roles.Keys]);
         var command = new Command(
-            "doctor", "Find what is wrong with a running node and its configuration. Exit code 1: something is; "
-                + "2: the node could not be asked.");
+            "doctor", "Diagnose a running node and its configuration. Exit code 1: problems were found; "
+                + "2: the node is unreachable.") { role };
         path.AddTo(command, isRequired: false);
         options.AddTo(command);
         stability.AddTo(command);
@@ -33,19 +44,36 @@ internal static class DoctorCommand
             var streams = parsed.InvocationConfiguration;
             if (path.Value(parsed) is not { } name)
             {
+                if (parsed.GetValue(role) is not null)
+                {
+                    streams.Error.WriteLine("weir: --role needs a PATH; a running node knows its own role");
+                    return ExitCodes.Undecided;
+                }
+
                 var code = await options.AskAsync(parsed, ExamineAsync, cancel, failure: ExitCodes.Undecided);
                 if (code == ExitCodes.Undecided)
                     streams.Error.WriteLine("`weir doctor PATH` checks a configuration without a node");
                 return code;
             }
 
-            var read = await ComponentTrial.RunAsync(
-                new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host).ReadPath(name), cancel);
+            var reader = new ConfigurationReader(stability.Value(parsed), format.Value(parsed), host)
+            {
+                Role = parsed.GetValue(role) is { } given ? Roles[given] : null,
+            };
+            var read = await ComponentTrial.RunAsync(reader.ReadPath(name), cancel);
             ValidateCommand.Print(name, read, streams.Output, streams.Error);
+            if (reader is { Role: null, CheckedRole: not FleetRole.None })
+                streams.Output.WriteLine(DescribeInference(reader.CheckedRole));
             return read.Plans is null || read.Warnings.Count > 0 ? ExitCodes.Failed : ExitCodes.Done;
         });
         return command;
     }
+
+    private static string DescribeInference(FleetRole role) => (role == FleetRole.Host
+            ? "Checked as a host of a fleet, because its destinations have no endpoints: a standalone node would "
+                + "deliver nothing."
+            : "Checked as a writer of a fleet, because it has destinations without sources.")
+        + " For a standalone node, add --role standalone.";
 
     private static async Task<int> ExamineAsync(AdminClient client, CancellationToken cancel)
     {
@@ -87,7 +115,7 @@ internal static class DoctorCommand
         {
             yield return new Problem(
                 ProblemLevel.Warning, node, file.Name, "configuration",
-                "it has changed on disk, and the former text is still in force", "`weir reload`", null);
+                "it has changed on disk, and the node still runs the previous version", "`weir reload`", null);
         }
     }
 
@@ -96,6 +124,6 @@ internal static class DoctorCommand
         .Where(member => member.Id == cluster.Node && member.Version != NodeVersion.Text)
         .Select(member => new Problem(
             ProblemLevel.Warning, node, "version", $"nodes/{member.Id}",
-            $"the node runs {member.Version}, and this program is {NodeVersion.Text}",
+            $"the node runs {member.Version}, and this binary is {NodeVersion.Text}",
             "after an upgrade, restart the node", null));
 }

@@ -23,15 +23,18 @@ public static class ConfigurationDoctor
         DiagnosticBag diagnostics, bool isRunning = false) =>
         Examine(blocks, written, host, diagnostics, isRunning, FleetRole.None);
 
-    /// <summary>Examines the configuration of a node whose role is known.</summary>
-    internal static void Examine(
+    /// <param name="role">Null: it is inferred from the configuration.</param>
+    /// <returns>The role that the checks assumed.</returns>
+    internal static FleetRole Examine(
         IReadOnlyList<ConfiguredBlock> blocks, IReadOnlyList<SyntaxTree> written, IHostInspection host,
-        DiagnosticBag diagnostics, bool isRunning, FleetRole role)
+        DiagnosticBag diagnostics, bool isRunning, FleetRole? role)
     {
         var findings = new Findings(written.Select(tree => tree.Source).ToHashSet(), diagnostics);
         var configuration = ConfigurationView.Of(blocks, written);
-        foreach (var check in isRunning ? RunningChecksOn(host) : ChecksOn(host, role))
+        role ??= RoleInference.Infer(configuration);
+        foreach (var check in isRunning ? RunningChecksOn(host) : ChecksOn(host, role.Value))
             check.Examine(configuration, findings);
+        return role.Value;
     }
 
     /// <summary>Whether a finding means that lines are not read or go nowhere, which nobody would notice

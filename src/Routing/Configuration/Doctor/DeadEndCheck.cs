@@ -45,8 +45,8 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
             findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait",
                 "add client { endpoint = … }; only an agent of a cluster leaves it out");
         if (component.IsDestination && !PushPathCheck.EndpointsOf(component).Any())
-            findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait or leave it out, "
-                + "unless this node is an agent of a cluster whose writers have endpoints for it",
+            findings.Add(Code, body.Header, $"{component.Id} has no endpoint, so it delivers nothing, "
+                + "unless this node is a host of a fleet (`weir doctor --role host PATH`)",
                 component.Name == "loki.write"
                     ? "add endpoint { url = \"http://HOST:3100/loki/api/v1/push\" }"
                     : "add endpoint { url = \"http://HOST:9090/api/v1/write\" }");
@@ -62,7 +62,7 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
         var mayServeHosts = role == FleetRole.None && (component.IsDestination
             || component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp");
         return mayServeHosts
-            ? $"{connect}; on a writer of a cluster, keep it as it is: hosts send to it"
+            ? $"{connect}; on a writer of a fleet, keep it for the hosts (`weir doctor --role writer PATH`)"
             : $"{connect}, or remove the component";
     }
 

@@ -7,12 +7,15 @@ using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Checking.Doctor;
 
 /// <summary><c>weir doctor</c> and <c>weir status --check</c>: what they find, and their exit codes.</summary>
 public sealed class DoctorCommandTests : OperatorTrial
 {
+    private const string Endpoint = """endpoint { url = "http://loki:3100/loki/api/v1/push" }""";
+
     [Theory]
     [InlineData(HealthState.Healthy, "--check", 0)]
     [InlineData(HealthState.Degraded, "--check", 1)]
@@ -68,7 +71,7 @@ public sealed class DoctorCommandTests : OperatorTrial
         Assert.Equal((1, ""), (code, Errors.ToString()));
         Assert.Matches(
             @"(?s)^3 problems:\n.*it is so.*a\.alloy:3:\d+ \[path-matches-nothing\]\n.*none\.log matches no file.*"
-            + $"the former text is still in force\n  → `weir reload --addr {node.Address.Authority}`\n$",
+            + $"the node still runs the previous version\n  → `weir reload --addr {node.Address.Authority}`\n$",
             Output.ToString());
     }
 
@@ -83,6 +86,48 @@ public sealed class DoctorCommandTests : OperatorTrial
 
         Assert.Equal(expected, code);
         Assert.Equal(expected == 1, Errors.ToString().Contains("path-matches-nothing", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("compose/fleet/agent-files.alloy", "host")]
+    [InlineData("compose/fleet/agent-containers.alloy", "host")]
+    [InlineData("kubernetes/fleet/agent.alloy", "host")]
+    [InlineData("compose/tenants/host.alloy", "host")]
+    [InlineData("compose/fleet/writer.alloy", "writer")]
+    [InlineData("kubernetes/fleet/writer.alloy", "writer")]
+    public async Task The_doctor_recognises_the_files_of_the_documented_fleets(string file, string role)
+    {
+        await InvokeAsync(WeirCommand.Create(), "doctor", Path.Combine(Repository.Root, "deploy", file));
+
+        Assert.Contains($"Checked as a {role}", Output.ToString());
+        Assert.DoesNotContain("dead-end", Errors.ToString());
+    }
+
+    [Theory]
+    [InlineData("", "", null, 0)]
+    [InlineData("", "", "standalone", 1)]
+    [InlineData("external_labels = { a = \"b\" }", "", null, 1)]
+    [InlineData("external_labels = { a = \"b\" }", "", "host", 0)]
+    [InlineData("", Endpoint, null, 1)]
+    [InlineData(Endpoint, Endpoint, null, 1)]
+    [InlineData(Endpoint, Endpoint, "writer", 0)]
+    public async Task The_doctor_still_finds_the_dead_ends_of_a_standalone_node(
+        string used, string unused, string? role, int expected)
+    {
+        var path = Write("a.alloy", $$"""
+            loki.source.file "f" {
+              targets    = [{ __path__ = "{{Write("app.log", "")}}" }]
+              forward_to = [loki.write.used.receiver]
+            }
+            loki.write "used" { {{used}} }
+            {{(unused.Length > 0 ? $"loki.write \"unused\" {{ {unused} }}" : "")}}
+            """);
+
+        var code = await InvokeAsync(
+            WeirCommand.Create(), role is null ? ["doctor", path] : ["doctor", path, "--role", role]);
+
+        Assert.Equal(expected, code);
+        Assert.Equal(expected == 1, Errors.ToString().Contains("dead-end", StringComparison.Ordinal));
     }
 
     private string WriteReading(string log) => Write("a.alloy", $$"""
