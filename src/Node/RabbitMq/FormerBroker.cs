@@ -1,5 +1,7 @@
+using Weir.Node.Cluster;
 using Weir.Node.Spool;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RabbitMq;
 
@@ -12,15 +14,23 @@ internal static class FormerBroker
 
     /// <summary>Call it at each start without a broker.</summary>
     /// <param name="spool">The spool's folder.</param>
-    public static void WarnIfUsed(string spool, IProcessLog log)
+    /// <returns>Gives the warning for <c>weir status</c>, until the files are deleted.</returns>
+    public static Func<IEnumerable<ComponentState>> WarnIfUsed(string spool, IProcessLog log, DateTimeOffset now)
     {
-        var found = FileNames.Select(name => Path.GetFullPath(Path.Combine(spool, name))).Where(File.Exists).ToList();
-        if (found.Count == 0) return;
-        log.Write(LogSeverity.Warn, "cluster",
-            "this storage was used with RabbitMQ, but the node started without a broker: undelivered lines may remain "
-            + "in the broker. Keep RabbitMQ and a writer with the former broker settings running until `rabbitmqctl "
-            + "list_queues` shows empty queues (docs/reference/rabbitmq.md). Then delete these files to clear this "
-            + "warning",
-            new LogField("files", string.Join(' ', found.Select(path => path + "*"))));
+        var folder = Path.GetFullPath(spool);
+        var found = FileNames.Select(name => Path.Combine(folder, name)).Where(File.Exists).ToList();
+        if (found.Count == 0) return () => [];
+        // Short, because a node's report cuts a message at 300 characters.
+        var text = "undelivered lines may remain in RabbitMQ; run a writer with the former broker until `rabbitmqctl "
+            + "list_queues` shows empty queues, then on this node "
+            + $"`cd '{folder}' && rm -f {EpochFile.FileName} {HandoverLedger.FileName}*`";
+        log.Write(LogSeverity.Warn, "cluster", $"the node started without its former broker: {text}");
+        var warning = ClusterHealth.StateOf("cluster.former_broker", now, text, HealthState.Degraded);
+        return () =>
+        {
+            if (found.Exists(File.Exists)) return [warning];
+            found = [];
+            return [];
+        };
     }
 }

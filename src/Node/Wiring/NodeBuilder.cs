@@ -64,7 +64,6 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         var links = fleet.Attach(delivery);
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
-        if (links.Broker is null) FormerBroker.WarnIfUsed(Spool.Directory, Log);
         copy?.Follow(delivery, Address);
         var kept = Store is null ? null : new StoreSearch(Store, Labels);
         await using var searches = new OpenSearches(
@@ -72,6 +71,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
+        if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
         var cluster = new ClusterPart(
             identity, links, running, delivery, spool, Events, time, Address, Ties.Stop, FeatureList.Create(Ties),

@@ -15,13 +15,12 @@ public sealed class FormerBrokerTests : CommandTrial
     {
         var path = Write(name, "");
 
-        FormerBroker.WarnIfUsed(Folder.FullName, _log);
+        var warnings = FormerBroker.WarnIfUsed(Folder.FullName, _log, default);
+        Assert.Contains(Folder.FullName, Assert.Single(warnings()).Health.Message);
         File.Delete(path);
-        FormerBroker.WarnIfUsed(Folder.FullName, _log);
 
-        var line = Assert.Single(_log.Lines);
-        Assert.Matches("^Warn .*lines may remain in the broker.*rabbitmqctl list_queues", line);
-        Assert.Contains(path, line);
+        Assert.Empty(warnings());
+        Assert.Matches("^Warn .*lines may remain in RabbitMQ.*rabbitmqctl list_queues", Assert.Single(_log.Lines));
     }
 
     [Fact]
@@ -30,8 +29,7 @@ public sealed class FormerBrokerTests : CommandTrial
         Write("spool.db", "");
         Write("node-id", "");
 
-        FormerBroker.WarnIfUsed(Folder.FullName, _log);
-
+        Assert.Empty(FormerBroker.WarnIfUsed(Folder.FullName, _log, default)());
         Assert.Empty(_log.Lines);
     }
 }
