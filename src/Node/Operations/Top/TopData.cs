@@ -42,7 +42,4 @@ internal sealed record TopData(
             Query = query,
         };
     }
-
-    public static Task<TopData> ReadAsync(AdminClient client, TopView view, CancellationToken cancel) =>
-        ReadAsync(client, view, null, cancel);
 }

@@ -13,17 +13,17 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
     /// <summary>Rows of the table that problems leave room for.</summary>
     private const int RowsMin = 4;
 
-    private const string Waiting = "waiting for the node's answer";
+    private const string Waiting = "waiting for the node to respond";
 
     private const string Keys = "? help  / filter  s sort  p pause  enter detail  tab view  q quit";
 
     private static readonly (string Key, string Does)[] Help =
     [
         ("1 2 3 4, tab", "flow, lanes, nodes, dead letters"), ("j k, arrows", "select a row"),
-        ("enter, esc", "show all that is known of the row; back"),
-        ("/", "show only rows with a text; esc forgets it"), ("s", "sort by the next column"),
+        ("enter, esc", "show the row's details; go back"),
+        ("/", "filter rows; esc clears the filter"), ("s", "sort by the next column"),
         ("n b", "next and previous page of a long list"),
-        ("p", "let the picture stand still; go on"), ("q, ctrl-c", "quit"),
+        ("p", "pause or resume updates"), ("q, ctrl-c", "quit"),
     ];
 
     /// <param name="data">Null: no answer has come yet.</param>
@@ -95,8 +95,8 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
             $"rows {page.Offset + 1} to {page.Offset + rows} of {page.Matched}: n next page, b previous"), size.Width));
     }
 
-    private static string Describe(WaitingAmount waiting) => waiting.Bytes == 0 ? "nothing waits"
-        : (waiting.Lines is { } lines ? $"{Amount.Of(lines, "line")} wait, " : "waiting ")
+    private static string Describe(WaitingAmount waiting) => waiting.Bytes == 0 ? "no backlog"
+        : (waiting.Lines is { } lines ? $"backlog {Amount.Of(lines, "line")}, " : "backlog ")
             + $"{Readable.Bytes(waiting.Bytes)}, oldest {Readable.Duration(waiting.OldestSeconds)}";
 
     private void WriteWrapped(Screen screen, string text, Tone tone)
@@ -130,7 +130,7 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
         {
             if (problems.Count > 0) return;
             screen.WriteLine(state.View == TopView.DeadLetters && data.Letters is null ? Waiting
-                : state.Filter.Length > 0 ? "no row has this text" : "there are none");
+                : state.Filter.Length > 0 ? "no rows match the filter" : "no rows");
             return;
         }
 

@@ -48,7 +48,7 @@ internal sealed class TopPicture(AdminClient client, Signal changed)
         catch (Exception failure) when (failure is AdminRefusalException or HttpRequestException
             || (failure is TaskCanceledException && !cancel.IsCancellationRequested))
         {
-            _failure = $"no newer answer: {failure.Message}; it is tried again";
+            _failure = $"update failed: {failure.Message}; retrying";
         }
 
         changed.Set();

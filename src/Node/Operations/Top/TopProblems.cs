@@ -52,7 +52,7 @@ internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now
         if (last - first + 1 < all.Count)
         {
             var shown = string.Create(CultureInfo.InvariantCulture, $"  {first + 1} to {last + 1} of {all.Count}");
-            screen.WriteLine(TextTable.Shorten($"{shown}: j and k show the others", screen.Width ?? int.MaxValue));
+            screen.WriteLine(TextTable.Shorten($"{shown}: scroll with j and k", screen.Width ?? int.MaxValue));
         }
 
         screen.WriteLine();

@@ -48,10 +48,10 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
                     ],
                     [
                         ("destination", one.Id), ("endpoints", endpoints),
-                        ("defined by", NamesOf(data, one.DefinedBy)), ("named by", NamesOf(data, one.NamedBy)),
-                        ("waiting", isKnown ? WaitingOf(one.WaitingFragments, one.WaitingBytes) : Readable.Unknown),
+                        ("defined by", NamesOf(data, one.DefinedBy)), ("used by", NamesOf(data, one.NamedBy)),
+                        ("backlog", isKnown ? WaitingOf(one.WaitingFragments, one.WaitingBytes) : Readable.Unknown),
                         ("lag", isKnown ? Readable.Duration(one.LagSeconds) : Readable.Unknown),
-                        ("refused", $"{Readable.Count(one.RefusedLately)} in the last 5 minutes"),
+                        ("rejected", $"{Readable.Count(one.RefusedLately)} in the last 5 minutes"),
                     ]);
             }),
         ]);
@@ -76,10 +76,10 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
                         ("lane", $"{lane.Id} (weir lanes retry, pause, resume)"), ("destination", lane.Destination),
                         ("endpoint", lane.Endpoint), ("tenant", lane.Tenant), ("node", NamesOf(data, [lane.Node])),
                         ("state", state.Text),
-                        ("waiting", WaitingOf(lane.BacklogFragments, lane.BacklogBytes)),
+                        ("backlog", WaitingOf(lane.BacklogFragments, lane.BacklogBytes)),
                         ("lag", Readable.Duration(lane.LagSeconds)), ("rate", RateOf(lane.BytesPerSecond)),
                         ("next attempt", lane.NextAttemptAt is { } at ? TimeOf(at) : "-"),
-                        ("refused", $"{Readable.Count(lane.RefusedEntries)} entries"), ("last error", lane.LastError),
+                        ("rejected", $"{Readable.Count(lane.RefusedEntries)} entries"), ("last error", lane.LastError),
                     ]);
             }),
         ]);
@@ -130,7 +130,7 @@ internal sealed record TopRows(Column[] Columns, IReadOnlyList<TopRow> All)
                     ("node", NamesOf(data, [letter.Node])), ("at", TimeOf(letter.At)),
                     ("destination", letter.Destination), ("endpoint", letter.Endpoint), ("tenant", letter.Tenant),
                     ("entries", Readable.Count(letter.Entries)), ("status", Readable.Count(letter.StatusCode)),
-                    ("reason", letter.Reason), ("answer", letter.Detail),
+                    ("reason", letter.Reason), ("response", letter.Detail),
                 ])),
         ]);
 

@@ -53,7 +53,7 @@ public sealed partial class PreparedFaultTests : OperatorTrial
         var code = await RunAsync(rig, "status");
         var client = new AdminClient(rig.Admin.Client, new Screen(Output, null, HasColour: false), Errors);
         var frame = new TopFrame(new TopState(), (80, 24), hasColour: false).Render(
-            await TopData.ReadAsync(client, TopView.Flow, default), "");
+            await TopData.ReadAsync(client, TopView.Flow, null, default), "");
 
         Assert.Equal(0, code);
         Assert.Equal(24, frame.Count);

@@ -54,7 +54,7 @@ public sealed class TopFrameTests
         var found = Render(80);
 
         Assert.Contains("› a: lane 0", first);
-        Assert.Contains("  1 to 5 of 20: j and k show the others", first);
+        Assert.Contains("  1 to 5 of 20: scroll with j and k", first);
         Assert.Equal(["› a: lane 19", "    it answers a long text of many words", "    → mend it"], last.SkipWhile(
             line => !line.StartsWith('›')).Take(3));
         Assert.Contains("remedy        mend it", detail);
@@ -82,12 +82,12 @@ public sealed class TopFrameTests
     {
         Press("2");
 
-        var lines = new TopFrame(_state, (80, 24), hasColour: false).Render(Data(), "no newer answer: refused");
+        var lines = new TopFrame(_state, (80, 24), hasColour: false).Render(Data(), "update failed: refused");
 
-        Assert.Contains("no newer answer: refused", lines);
+        Assert.Contains("update failed: refused", lines);
         Assert.Contains(lines, line => line.Contains("gamma", StringComparison.Ordinal));
         Assert.Contains(
-            "waiting for the node's answer", new TopFrame(_state, (80, 24), hasColour: false).Render(null, ""));
+            "waiting for the node to respond", new TopFrame(_state, (80, 24), hasColour: false).Render(null, ""));
     }
 
     private void Press(string keys)
