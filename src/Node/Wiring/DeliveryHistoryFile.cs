@@ -1,5 +1,5 @@
-using System.Text;
 using Weir.Node.Cluster;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Foundation.Ports;
 
@@ -53,14 +53,7 @@ internal static class DeliveryHistoryFile
     {
         try
         {
-            var temporary = path + ".new";
-            using (var file = File.Create(temporary))
-            {
-                file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(temporary, path, overwrite: true);
+            WholeFile.Replace(path, text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

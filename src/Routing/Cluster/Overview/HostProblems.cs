@@ -23,7 +23,5 @@ internal sealed class HostProblems : IProblemKind
 
     private static string DescribeCause(InventoryHost host) => host.Status == HostStatus.Stopped
         ? $"the host stopped with {Amount.Bytes(host.BacklogBytes)} of undelivered data in its spool"
-        : "nothing is heard of it: it crashed, or its host or network is down"
-            + (host.BacklogBytes > 0
-                ? $"; at its last report {Amount.Bytes(host.BacklogBytes)} waited in its spool" : "");
+        : NodeProblems.DescribeSilence(host.BacklogBytes);
 }

@@ -12,16 +12,19 @@ internal sealed class NodeProblems : IProblemKind
         .ExceptBy(facts.AbsentHosts.Select(host => host.Id), member => member.Id)
         .Select(member => new Problem(
             ProblemLevel.Error, facts.Names.Of(member.Id), "node", $"nodes/{member.Id}",
-            $"nothing is heard of it: it crashed, or its host or network is down{WaitingOf(member)}",
-            "see whether the host is up and weir runs there; what its spool holds is sent when it is back",
+            DescribeSilence(SumBacklog(member)),
+            "check that the host is up and that Weir runs there; it sends its backlog when it is back",
             member.LastSeen));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"{Amount.Of(found.Count, "node")} went silent";
 
-    /// <summary>It is lost if the host's disk is. The lanes of a writer with shards tell of the broker too.</summary>
-    private static string WaitingOf(Member member) =>
-        member.State.Shards.Count == 0
-        && member.State.Lanes.Sum(lane => Math.Max(lane.BacklogBytes, 0)) is > 0 and var bytes
-            ? $"; at its last report {Amount.Bytes(bytes)} waited in its spool" : "";
+    /// <param name="backlogBytes">At the node's last report. The backlog is lost if the node's disk is.</param>
+    public static string DescribeSilence(long backlogBytes) =>
+        "nothing is heard from the node: it crashed, or its host or network is down"
+        + (backlogBytes > 0 ? $"; its last reported backlog was {Amount.Bytes(backlogBytes)}" : "");
+
+    /// <summary>The lanes of a writer with shards also count data in the broker.</summary>
+    private static long SumBacklog(Member member) =>
+        member.State.Shards.Count == 0 ? member.State.Lanes.Sum(lane => Math.Max(lane.BacklogBytes, 0)) : 0;
 }

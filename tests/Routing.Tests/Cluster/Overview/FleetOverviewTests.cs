@@ -60,7 +60,7 @@ public sealed class FleetOverviewTests
         gone.State.Lanes.Add(new LaneState { BacklogBytes = 2048 });
 
         Assert.Matches(
-            "; at its last report 2(.0)? KiB waited in its spool$", Assert.Single(Of(Node("a"), gone).Problems).Cause);
+            "; its last reported backlog was 2(.0)? KiB$", Assert.Single(Of(Node("a"), gone).Problems).Cause);
     }
 
     [Theory]
