@@ -67,6 +67,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(HostRevoked))]
 [JsonSerializable(typeof(NodeForgotten))]
 [JsonSerializable(typeof(List<EnrolledHost>))]
+[JsonSerializable(typeof(HostPage))]
 [JsonSerializable(typeof(List<HistoryEntry>))]
 [JsonSerializable(typeof(TenantLimited))]
 [JsonSerializable(typeof(List<ListedToken>))]

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Streams;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Cluster.Hosts;
+using Weir.Node.Spool;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -13,8 +15,8 @@ internal static class Fleets
     /// <param name="broker">Opens the way over a broker; null where none is named.</param>
     /// <exception cref="IOException">A setting cannot be used.</exception>
     public static IFleet Open(
-        Membership? member, FleetSettings settings, Func<IFleet>? broker, ActorSystem actors, NodeEvents events,
-        TimeProvider time)
+        Membership? member, FleetSettings settings, Func<IFleet>? broker, NodeIdentity identity, SqliteSpool spool,
+        ActorSystem actors, NodeEvents events, TimeProvider time)
     {
         if (member is null) return broker?.Invoke() ?? new NoFleet();
         if (broker is not null)
@@ -27,6 +29,7 @@ internal static class Fleets
 #if !NATIVE
         if (member.IsWriter) return new WriterFleet(member, settings, actors, events, time);
 #endif
-        return new HostFleet(member, settings, actors.Materializer(), events, time);
+        var ledger = new LedgerReporter(spool, identity.MadeAt, time);
+        return new HostFleet(member, settings, ledger, actors.Materializer(), events, time);
     }
 }

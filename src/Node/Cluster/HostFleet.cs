@@ -27,14 +27,17 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     private readonly TimeProvider _time;
     private readonly HostSide _side;
     private readonly HostLink _link;
+    private readonly LedgerReporter _ledger;
     private readonly FleetLoops _loops;
     private readonly TaskCompletionSource _enrolled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeDelivery? _delivery;
     private volatile FleetDirectory? _told;
 
     public HostFleet(
-        Membership member, FleetSettings settings, IMaterializer streams, NodeEvents events, TimeProvider time)
+        Membership member, FleetSettings settings, LedgerReporter ledger, IMaterializer streams, NodeEvents events,
+        TimeProvider time)
     {
+        _ledger = ledger;
         (_member, _settings, _events, _time) = (member, settings, events, time);
         _side = new HostSide(member, streams, () => _link!.Trouble?.Text, events, time, settings.Proxy);
         _link = new HostLink(_side.Calls, _side.Route.Addresses, _side.Route.Refusals, time, Random.Shared);
@@ -58,7 +61,11 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles,
             IsUndefined = destination => _link.Trouble is null && _told is { } told
                 && _side.Route.Match(destination, told.Endpoints).Count == 0,
-            Amend = NameEndpoints,
+            Amend = state =>
+            {
+                NameEndpoints(state);
+                state.Ledger = _ledger.Poll();
+            },
             Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
         };
     }
@@ -106,7 +113,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     public async ValueTask DisposeAsync()
     {
-        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(_delivery.BytesLeft);
+        var ledger = await _ledger.ReadFinalAsync();
+        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(_delivery.BytesLeft, ledger);
         await _loops.DisposeAsync();
         _side.Dispose();
     }

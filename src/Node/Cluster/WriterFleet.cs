@@ -130,7 +130,7 @@ internal sealed class WriterFleet : IFleet
         FollowDecisions();
         _server = new WriterServer(
             _address.Listen, _certificate, _door, new OfferService(_door, intake, _sync.Ready),
-            new LinkService(_door, router, _open, _cluster, _decisions, Refusals, _time),
+            new LinkService(_door, router, _open, _cluster, _hosts, Refusals, _time),
             new EnrolmentService(_authority, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
             new PeerService(_member.Id, _door, _decisions, _tokens, _sync), _access, node.Routes);
         await _server.StartAsync(stop);

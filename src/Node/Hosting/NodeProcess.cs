@@ -134,7 +134,7 @@ internal sealed class NodeProcess(
             Ties = new NodeTies { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new() },
             OpenFleet = (identity, spool) => Fleets.Open(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
-                actors.System, events, _time),
+                identity, spool, actors.System, events, _time),
             Address = () => server.Address,
             Shown = () => state.Shown,
             Committed = new GarbagePace(_time).Look,
@@ -146,12 +146,7 @@ internal sealed class NodeProcess(
     private async Task<int> RunToEndAsync(NodeBuilder builder, Func<BuiltNode, Task<int>> serve)
     {
         var (code, delivery) = await builder.BuildAsync(async node => (await serve(node), node.Delivery));
-        if (code == 0 && delivery.BytesLeft > 0)
-        {
-            log.Write(LogSeverity.Warn, Part, "stopped with undelivered data: keep the storage folder, and the next "
-                + "start sends it", new("bytes", delivery.BytesLeft), new("path", settings.StoragePath));
-        }
-
+        if (code == 0 && delivery.BytesLeft > 0) BacklogWarning.Write(settings, delivery.BytesLeft, log);
         return code;
     }
 

@@ -32,6 +32,17 @@ internal sealed class StoppedSpool : IDisposable
     /// <summary>Lines that an endpoint has not taken yet.</summary>
     public long Waiting => _database.Number("SELECT total(entries) FROM fragments WHERE owed > 0");
 
+    /// <summary>An entry that waits for several endpoints of a destination counts once.</summary>
+    public Dictionary<string, long> CountWaitingByDestination()
+    {
+        using var rows = _database.Query(
+            "SELECT destination, sum(entries) FROM fragments JOIN routes ON routes.id = route WHERE owed > 0 "
+            + "GROUP BY destination");
+        var counts = new Dictionary<string, long>(StringComparer.Ordinal);
+        while (rows.Step()) counts[rows.Text(0)] = rows.Long(1);
+        return counts;
+    }
+
     /// <summary>How far each source was read.</summary>
     public IReadOnlyList<SourcePosition> ReadPositions()
     {

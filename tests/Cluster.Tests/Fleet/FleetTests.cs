@@ -62,7 +62,7 @@ public sealed class FleetTests(ITestOutputHelper output)
         var ledger = JsonNode.Parse(await client.GetStringAsync("/api/v1/ledger"))!;
 
         Assert.Equal((0, 300), ((int)ledger["total"]!["lost"]!, (int)ledger["total"]!["handedOver"]!["lines"]!));
-        Assert.StartsWith("writer w0 is not there", (string?)Assert.Single(ledger["missing"]!.AsArray()));
+        Assert.StartsWith("writer w0 is unreachable", (string?)Assert.Single(ledger["missing"]!.AsArray()));
     }
 
     [Fact]

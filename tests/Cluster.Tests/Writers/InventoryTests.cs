@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
@@ -27,10 +28,14 @@ public sealed class InventoryTests(ITestOutputHelper output)
 
         await writer.ShowsAsync(Hosts, "name", "h0", "status", "stopped", "backlog_bytes", "0");
         var id = $"{(await writer.ShowsAsync(Hosts, "name", "h1", "status", "stopped"))["id"]}";
-        Assert.Contains("stopped with undelivered data", behind.Log, StringComparison.Ordinal);
+        Assert.Matches("stopped with undelivered data.* lines=300 ", behind.Log);
         Assert.DoesNotContain("stopped with undelivered data", clean.Log, StringComparison.Ordinal);
         (await writer.AskAsync("status", "--check")).Expect(1, "1 host stopped with a backlog", id);
-        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is not there");
+        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is unreachable", "audited: 6 lines");
+        (await writer.AskAsync("ledger", "--by=node")).Expect(0, "h0 (departed)", "as of its last report");
+        await ExpectLedgerAsync(writer, delivered: 6, waiting: 300);
+        Assert.Equal("2: h1", await ListAsync(writer, "limit=1"));
+        Assert.Equal("2: h0", await ListAsync(writer, "limit=1&offset=1&filter=stopped"));
         Assert.Equal(2, await writer.Process.MetricAsync("""weir_fleet_inventory_hosts{status="stopped"}"""));
         Assert.True(await writer.Process.MetricAsync("weir_fleet_stranded_bytes") > 0);
 
@@ -40,10 +45,21 @@ public sealed class InventoryTests(ITestOutputHelper output)
         var done = Assert.Single(await writer.ListAsync("/api/v1/history"))!;
         Assert.Equal(("ana", "forget", $"hosts/{id}"), ($"{done["actor"]}", $"{done["action"]}", $"{done["target"]}"));
         (await writer.AskAsync("cluster", "history")).Expect(0, "ana", "forget");
+        await ExpectLedgerAsync(writer, delivered: 6, discarded: 300);
+        Assert.Equal("0: ", await ListAsync(writer, "limit=9&filter=h1"));
+        Assert.Equal("1: h1", await ListAsync(writer, "limit=9&filter=h1&all=true"));
 
         await behind.StartAsync();
         await writer.ShowsAsync(Hosts, "name", "h1", "status", "alive");
         await fleet.Lines.ArrivedOnceAsync();
+        await ExpectLedgerAsync(writer, delivered: 306);
+
+        (await clean.ClusterAsync("leave")).Expect(0, "has left");
+        await ExpectLedgerAsync(writer, delivered: 306);
+        await clean.JoinAsync(fleet.HostToken);
+        await writer.ShowsAsync(Hosts, "name", "h0", "status", "alive");
+        await fleet.Lines.FlowAsync(clean);
+        await ExpectLedgerAsync(writer, delivered: 309);
     });
 
     [Fact]
@@ -66,10 +82,40 @@ public sealed class InventoryTests(ITestOutputHelper output)
         await writer.ShowsAsync(Hosts, "name", "spot", "status", "retired", "backlog_bytes", "0");
     });
 
+    [Fact]
+    public Task A_writer_logs_how_many_of_its_own_lines_remain_at_a_stop() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        var writer = await fleet.AddWriterAsync();
+        writer.Configuration += fleet.DescribeFiles(writer.Name);
+        fleet.Lines.Write(writer.Name, 7);
+        await fleet.Sinks[0].LeaveAsync();
+        await writer.StartAsync("cluster", "create");
+        await ExpectLedgerAsync(writer, delivered: 0, waiting: 21);
+
+        await writer.StopAsync();
+
+        Assert.Matches("stopped with undelivered data.* lines=21 ", writer.Log);
+    });
+
+    private static async Task ExpectLedgerAsync(FleetNode writer, int delivered, int waiting = 0, int discarded = 0) =>
+        await Eventually.SeeAsync($"{delivered} lines delivered, {waiting} waiting, {discarded} discarded", async () =>
+        {
+            var total = JsonNode.Parse((await writer.GetAsync("/api/v1/ledger")).Text)!["total"]!;
+            int Count(string outcome) => (int)total[outcome]!["lines"]!;
+            return (Count("read"), Count("delivered"), Count("waiting"), Count("discarded"));
+        }, counts => counts == (delivered + waiting + discarded, delivered, waiting, discarded));
+
+    private static async Task<string> ListAsync(FleetNode writer, string query)
+    {
+        var page = JsonNode.Parse((await writer.GetAsync($"{Hosts}?{query}")).Text)!;
+        return $"{page["matched"]}: {string.Join(' ', page["hosts"]!.AsArray().Select(host => host!["name"]))}";
+    }
+
     private static async Task BreakEndpointAsync(TrialFleet fleet, FleetNode host)
     {
         await fleet.Sinks[0].LeaveAsync();
         fleet.Lines.Write(host.Name, 100);
+        await host.MetricAsync("weir_read_lines_total", lines => lines >= 303);
         var id = $"{(await fleet.Writers[0].ShowsAsync(Hosts, "name", host.Name))["id"]}";
         await fleet.Writers[0].ShowsAsync("lanes", "node", id, "state", "retrying");
     }

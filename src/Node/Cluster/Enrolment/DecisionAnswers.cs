@@ -8,6 +8,9 @@ internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
     DateTimeOffset? LastSeen = null, long BacklogBytes = 0);
 
+/// <param name="Matched">Hosts that match the filter, on all pages.</param>
+internal sealed record HostPage(IReadOnlyList<EnrolledHost> Hosts, int Offset, int Matched);
+
 /// <param name="IsStored">False: it is in force, and the writer's database has not taken it yet.</param>
 internal sealed record HostRevoked(string Id, string Name, bool IsStored);
 

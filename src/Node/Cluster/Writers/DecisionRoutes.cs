@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Operations.Nodes;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -15,17 +16,40 @@ internal sealed class DecisionRoutes(
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/hosts", context => AdminServer.JsonAsync(context, Hosts()));
+        routes.MapGet("/api/v1/hosts", ListAsync);
         routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync);
         routes.MapPost("/api/v1/hosts/{id}/forget", ForgetAsync);
         routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync);
     }
 
-    private List<EnrolledHost> Hosts() =>
-    [
-        .. decisions.All.Where(one => one is not { Enrolled: null, Revoked: null }).Select(Describe)
-            .OrderBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Since),
-    ];
+    private IEnumerable<ClusterDecision> Records =>
+        decisions.All.Where(one => one is not { Enrolled: null, Revoked: null });
+
+    private Task ListAsync(HttpContext context)
+    {
+        if (!ClusterQuery.TryParse(context.Request.Query, out var query, out var error))
+            return AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error);
+        return query is null ? AdminServer.JsonAsync(context, DescribeInOrder(Records))
+            : AdminServer.JsonAsync(context, GetPage(query, wantsAll: context.Request.Query["all"] == "true"));
+    }
+
+    /// <summary>Problems come first, then the other absent hosts, the running ones and the retired ones.</summary>
+    private HostPage GetPage(ClusterQuery query, bool wantsAll)
+    {
+        var found = (wantsAll ? Records.Select(inventory.Describe) : inventory.Current)
+            .Where(host => host.Name.Contains(query.Filter, StringComparison.OrdinalIgnoreCase)
+                || host.Id == query.Filter
+                || host.Status.ToString().Equals(query.Filter, StringComparison.OrdinalIgnoreCase)).ToList();
+        var offset = query.GetOffset(found.Count);
+        var page = found
+            .OrderBy(host => (!host.IsProblem, host.Status == HostStatus.Retired, host.Status == HostStatus.Alive))
+            .ThenBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Id, StringComparer.Ordinal)
+            .Skip(offset).Take(query.Limit).Select(host => decisions.Find($"host/{host.Id}"));
+        return new HostPage([.. page.OfType<ClusterDecision>().Select(Describe)], offset, found.Count);
+    }
+
+    private List<EnrolledHost> DescribeInOrder(IEnumerable<ClusterDecision> records) =>
+        [.. records.Select(Describe).OrderBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Since)];
 
     private EnrolledHost Describe(ClusterDecision decision)
     {
@@ -36,8 +60,12 @@ internal sealed class DecisionRoutes(
             HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes);
     }
 
-    private List<EnrolledHost> FindHosts(string wanted) =>
-        Hosts().FindAll(one => one.Id == wanted || one.Name == wanted || $"{one.Name}@{one.Id}" == wanted);
+    private List<EnrolledHost> FindHosts(string wanted) => DescribeInOrder(Records.Where(record =>
+    {
+        var (id, name) = record.Enrolled is { } host ? (host.Id, host.Name) : (record.Revoked.Id, record.Revoked.Name);
+        return id == wanted || name == wanted
+            || (wanted.EndsWith(id, StringComparison.Ordinal) && wanted == $"{name}@{id}");
+    }));
 
     private async Task RevokeAsync(HttpContext context)
     {
@@ -56,8 +84,7 @@ internal sealed class DecisionRoutes(
         }
 
         var host = named[^1];
-        if (!host.IsRevoked)
-            decisions.Decide(new ClusterDecision { Revoked = new() { Id = host.Id, Name = host.Name } });
+        if (!host.IsRevoked) inventory.Revoke(host.Id, host.Name);
         await AdminServer.JsonAsync(context, new HostRevoked(host.Id, host.Name, await flush()));
     }
 

@@ -8,7 +8,7 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Takes the links of hosts and of other writers.</summary>
 internal sealed class LinkService(
-    WriterDoor door, MessageRouter router, OpenLinks open, WriterCluster cluster, Decisions decisions,
+    WriterDoor door, MessageRouter router, OpenLinks open, WriterCluster cluster, HostInventory inventory,
     RefusalEvents refusals, TimeProvider time) : Links.LinksBase
 {
     /// <summary>Then a node calls again, which is when its certificate is renewed.</summary>
@@ -64,7 +64,7 @@ internal sealed class LinkService(
         if (caller is not { IsWriter: false }) return refusal ?? new Refusal();
         if (await IsLinkedAsync(caller.Id, context.CancellationToken)) return Refusals.Twin;
         if (request.IsLeaveCheck) return new Refusal();
-        decisions.Decide(new ClusterDecision { Revoked = new() { Id = caller.Id, Name = caller.Name } });
+        inventory.Revoke(caller.Id, caller.Name);
         await cluster.FlushAsync();
         return new Refusal();
     }

@@ -16,12 +16,12 @@ internal static class AuditCommand
         var since = SinceOption.Create();
         var lines = new Option<bool>("--lines")
         {
-            Description = "Read the lines of every hour, also where their number is right: finds a line that was lost "
-                + "where another one was doubled.",
+            Description = "Compare the lines themselves, even where the counts match. This finds a lost line that a "
+                + "duplicate hides.",
         };
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
-            "audit", "Ask Loki whether it has every line once. Exit code 1: it has not; 2: not all could be compared.")
+            "audit", "Check that Loki has every line exactly once. Exit code 1: it does not; 2: the check is partial.")
         {
             selector, since, lines, json,
         };
@@ -66,6 +66,12 @@ internal static class AuditCommand
             table.Print(screen);
         }
 
+        if (answer.DepartedLines > 0)
+        {
+            screen.WriteLine($"Not audited: {Readable.Count(answer.DepartedLines)} lines that departed hosts "
+                + "delivered. They can hide differences in streams that several hosts share.");
+        }
+
         if (answer.Lines == 0) return;
         var (lacking, doubled) = (answer.Findings.Sum(one => one.Lacking), answer.Findings.Sum(one => one.Doubled));
         var compared = $"of {Readable.Count(answer.Lines)} lines in {answer.Streams} streams";
@@ -73,8 +79,8 @@ internal static class AuditCommand
             : $"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
         if (lacking > 0)
         {
-            screen.WriteLine("Lines that wait or were refused are lacking too: see weir ledger and weir deadletters. "
-                + "What Weir has delivered, the endpoint has lost.");
+            screen.WriteLine("Lacking lines include the backlog and dead letters: see `weir ledger` and "
+                + "`weir deadletters`. The endpoint has lost the others after accepting them.");
         }
     }
 

@@ -10,6 +10,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Ports;
@@ -20,9 +21,10 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Streams">Those that were compared.</param>
 /// <param name="Lines">Those that were compared, once for each endpoint.</param>
 /// <param name="Problems">What could not be compared, and why.</param>
+/// <param name="DepartedLines">Delivered by departed hosts, in any stream. They cannot be compared.</param>
 internal sealed record AuditAnswer(
     DateTimeOffset Since, DateTimeOffset Until, int Streams, long Lines, IReadOnlyList<AuditFinding> Findings,
-    IReadOnlyList<string> Problems);
+    IReadOnlyList<string> Problems, long DepartedLines = 0);
 
 /// <summary><c>/api/v1/audit</c>: asks endpoints whether they have what they were sent.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
@@ -44,7 +46,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         {
             if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // older nodes understand that too
             if (LogFilter.Parse(selector).ReadsText)
-                throw new LogQlException(selector, 0, "an audit compares whole streams: labels are expected, app=shop");
+                throw new LogQlException(selector, 0, "an audit compares whole streams: use labels, such as app=shop");
         }
         catch (LogQlException malformed)
         {
@@ -74,13 +76,17 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var problems = new List<string>();
         var counts = await CountAsync(selector, from, problems, cancel);
         var (streams, doubts, periods) = (Sum(counts), new AuditDoubts(counts), delivery.History.GetPeriods());
+        var departed = await CountDepartedAsync(since, cancel);
         var (findings, lines) = (new List<AuditFinding>(), 0L);
         foreach (var lane in streams.GroupBy(stream => (stream.Destination, stream.Tenant)))
         {
             foreach (var endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems))
             {
                 var coverage = periods.GetCoverage(lane.Key.Destination, endpoint, lane.Key.Tenant);
-                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant) { Coverage = coverage };
+                var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant)
+                {
+                    Coverage = coverage, DepartedLines = departed,
+                };
                 var (result, unknown) = doubts.Separate(
                     await CompareAsync(audit, [.. lane], (from, to), readsAll, cancel), lane.Key.Tenant, coverage);
                 findings.AddRange(result.Findings);
@@ -92,10 +98,19 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         }
 
         if (streams.Count == 0 && problems.Count == 0)
-            problems.Add($"no line was sent since {since:u} that {selector} selects");
+            problems.Add($"no running node has sent lines that match {selector} since {since:u}");
         return new AuditAnswer(since, now, streams.Count, lines,
             [.. findings.OrderBy(one => one.Hour).ThenBy(one => one.Labels, StringComparer.Ordinal)],
-            [.. problems.Distinct()]);
+            [.. problems.Distinct()], departed);
+    }
+
+    private async Task<long> CountDepartedAsync(DateTimeOffset since, CancellationToken cancel)
+    {
+        if (cluster.Members.Inventory is not { } inventory || !inventory.ReadLedgers(since).Any()) return 0;
+        var ledger = await new ClusterLedger(cluster) { Inventory = inventory }
+            .ReadAsync(since, LedgerGrouping.Source, cancel);
+        return ledger.Rows.Where(row => row is { Key: DepartedLines.Key, Kind: LedgerKind.Lines })
+            .Sum(row => row.Delivered.Lines);
     }
 
     private async ValueTask<AuditResult> CompareAsync(
@@ -125,7 +140,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var (counts, errors) = await NodeAnswers.CountStreamsAsync(cluster, selector, since, cancel);
         problems.AddRange(errors);
         if (counts.Sum(count => count.Others) is > 0 and var others)
-            problems.Add($"{others} lines are of streams that were too many to count each: they are not compared");
+            problems.Add($"{others} lines are not compared, because a node had more streams than it can track");
         return counts;
     }
 
@@ -152,8 +167,8 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         endpoints = [.. endpoints.Where(one => one.GetRule(tenant) != TenantRule.Skip)];
         foreach (var endpoint in endpoints.Where(one => one.Lookup is null))
         {
-            problems.Add($"endpoint {endpoint.Host} is not asked: reconcile is off, or its url is not that of Loki's "
-                + "push API; give it a block reconcile with the url of query_range");
+            problems.Add($"endpoint {endpoint.Host} is not queried: reconcile is off, or its url is not Loki's "
+                + "push API; add a reconcile block with the url of query_range");
         }
 
         return endpoints.Where(one => one.Lookup is not null);

@@ -23,17 +23,25 @@ internal sealed record LedgerPart(
     IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,
     DateTimeOffset Began, IReadOnlyDictionary<string, string>? Writers = null);
 
+/// <summary>A node that has answered with its ledger.</summary>
+internal sealed record CountedNode(string Id, string Name, DateTimeOffset SpoolCreatedAt);
+
 /// <summary>What all nodes account for.</summary>
 /// <param name="Since">The beginning of the first hour.</param>
 /// <param name="Missing">Whose lines are not in it, and why.</param>
 /// <param name="Began">When the first node began to count.</param>
+/// <param name="Departed">Names of the hosts that are counted as of their last report, by id.</param>
 internal sealed record WholeLedger(
-    DateTimeOffset Since, IReadOnlyList<LedgerBalance> Rows, IReadOnlyList<string> Missing, DateTimeOffset Began);
+    DateTimeOffset Since, IReadOnlyList<LedgerBalance> Rows, IReadOnlyList<string> Missing, DateTimeOffset Began,
+    IReadOnlyDictionary<string, string> Departed);
 
 /// <summary>Adds up the ledgers of all nodes.</summary>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
 internal sealed class ClusterLedger(Participation cluster)
 {
+    /// <summary>Supplies the totals of departed hosts; null: only running nodes are counted.</summary>
+    public IHostInventory? Inventory { get; init; }
+
     /// <param name="since">The beginning of an hour.</param>
     public async Task<WholeLedger> ReadAsync(DateTimeOffset since, LedgerGrouping by, CancellationToken cancel)
     {
@@ -50,18 +58,19 @@ internal sealed class ClusterLedger(Participation cluster)
         }
 
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
+        var departed = DepartedLines.Sum(Inventory?.ReadLedgers(first.Since) ?? [], second.Nodes, first.Since, by);
         return new WholeLedger(
-            first.Since, LedgerView.Group(rows.Select(row => row with { Destination = null })),
+            first.Since, LedgerView.Group(rows.Select(row => row with { Destination = null }).Concat(departed.Rows)),
             [
-                .. second.Errors,
-                .. silent.Select(node => $"node {cluster.Members.Names.Of(node)} is not there: "
-                    + "what it read is not counted, what writers delivered of it is"),
-                .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster)
+                .. second.Errors, .. departed.Gaps,
+                .. silent.Select(node => $"node {cluster.Members.Names.Of(node)} is unreachable: "
+                    + "its lines are counted as delivered, but not as read"),
+                .. cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster, departed.Names)
                     : JoinedLedger.IsSettled(second.Ledgers) ? [] : second.Ledgers.SilentWriters.Select(
-                        writer => $"writer {second.Writers[writer]} is not there: "
-                            + "what it delivered counts as with the broker"),
+                        writer => $"writer {second.Writers[writer]} is unreachable: "
+                            + "the lines that it delivered are counted as still in the broker"),
             ],
-            first.Began);
+            first.Began, departed.Names);
     }
 
     private async Task<Reading> AskAsync(
@@ -95,7 +104,12 @@ internal sealed class ClusterLedger(Participation cluster)
             destination => shards > 0
                 && parts.Sum(part => part.EmptyShards?.GetValueOrDefault(destination) ?? 0) >= shards,
             [.. answers.Where(answer => answer.Answer.IsError).Select(answer => answer.Answer.Error)],
-            parts.Select(part => part.Began).DefaultIfEmpty().Min(), writers);
+            parts.Select(part => part.Began).DefaultIfEmpty().Min(), writers,
+            [
+                .. answers.Where(answer => !answer.Answer.IsError).Zip(parts).Join(
+                    members, one => one.First.Node, member => member.Id,
+                    (one, member) => new CountedNode(member.Id, member.State.Name, one.Second.Began)),
+            ]);
     }
 
     /// <inheritdoc cref="JoinedLedger.CountOnce"/>
@@ -115,5 +129,5 @@ internal sealed class ClusterLedger(Participation cluster)
 
     private sealed record Reading(
         DateTimeOffset Since, NodeLedgers Ledgers, Func<string, bool> IsEmpty, IReadOnlyList<string> Errors,
-        DateTimeOffset Began, IReadOnlyDictionary<string, string> Writers);
+        DateTimeOffset Began, IReadOnlyDictionary<string, string> Writers, IReadOnlyList<CountedNode> Nodes);
 }

@@ -5,6 +5,7 @@ using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operations.Ledger;
 
@@ -12,8 +13,8 @@ namespace Weir.Node.Operations.Ledger;
 internal static class LedgerCommand
 {
     private const string Remedy =
-        "The difference is a defect: weir ledger --by hour tells when, weir audit compares with the endpoint; "
-        + "docs/runbook.md says what to do.";
+        "A difference indicates a bug. `weir ledger --by hour` shows when it arose, and `weir audit` checks the "
+        + "endpoint. See docs/runbook.md.";
 
     public static Command Create()
     {
@@ -21,13 +22,13 @@ internal static class LedgerCommand
         var since = SinceOption.Create();
         var by = new Option<string>("--by")
         {
-            Description = "What to add up by: source, destination, tenant, node or hour.",
+            Description = "Group the counts by source, destination, tenant, node or hour.",
             DefaultValueFactory = _ => "source",
         };
         by.AcceptOnlyFromAmong([.. Enum.GetNames<LedgerGrouping>().Select(name => name.ToLowerInvariant())]);
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
-            "ledger", "Say what became of every line. Exit code 1: some were missed, lost or doubled.")
+            "ledger", "Show the outcome of every line. Exit code 1: lines were missed, lost or duplicated.")
         {
             since, by, json,
         };
@@ -55,20 +56,26 @@ internal static class LedgerCommand
         // A row for each node: what one component reads is one line here.
         foreach (var same in answer.Rows.GroupBy(row => (row.Key, row.Kind)))
         {
-            var key = answer.By == LedgerGrouping.Node ? names.Of(same.Key.Key!) : same.Key.Key!;
+            var key = same.Key.Key!;
+            if (answer.By == LedgerGrouping.Node)
+                key = answer.Departed?.GetValueOrDefault(key) is { } name ? $"{name} (departed)" : names.Of(key);
             Add(table, key.Length > 0 ? key : "(none)", LedgerView.Sum(same));
         }
 
         if (answer.Rows.Count != 1) Add(table, "total", answer.Total);
         if (answer.Rows.Count != 1 && answer.Samples is { } samples) Add(table, "total", samples);
         table.Print(screen);
+        if (answer.Total.Read.Lines > 0)
+            screen.WriteLine("Bytes are measured after processing, and exclude lines that a pipeline dropped.");
+        if (answer.Departed is { Count: > 0 } departed)
+            screen.WriteLine($"Includes the last reported totals of {Amount.Of(departed.Count, "departed host")}.");
         foreach (var (reason, lines) in answer.Total.Dropped)
             screen.WriteLine($"dropped by rules, {reason}: {Readable.Count(lines)}");
         foreach (var (reason, lines) in MissedIn(answer))
         {
             var meaning = reason == MissedLines.FileRemoved
                 ? "this counts files that were removed unread, because their number of lines is unknown"
-                : "their source could not wait and cannot read them again";
+                : "Weir could not accept these lines, and their source cannot replay them";
             screen.WriteLine($"missed, {reason}: {Readable.Count(lines)}; {meaning}", Tone.Bad);
         }
 
@@ -96,8 +103,8 @@ internal static class LedgerCommand
     {
         { Difference: 0 } => "0",
         { Doubled: 0 } => $"{Readable.Count(balance.Lost)} lost",
-        { Lost: 0 } => $"{Readable.Count(balance.Doubled)} doubled",
-        _ => $"{Readable.Count(balance.Lost)} lost, {Readable.Count(balance.Doubled)} doubled",
+        { Lost: 0 } => $"{Readable.Count(balance.Doubled)} duplicated",
+        _ => $"{Readable.Count(balance.Lost)} lost, {Readable.Count(balance.Doubled)} duplicated",
     };
 
     /// <returns>"-" for none, so that a column without any is left out on a terminal.</returns>

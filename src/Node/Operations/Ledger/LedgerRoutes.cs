@@ -10,9 +10,11 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Total">Of lines.</param>
 /// <param name="Samples">The total of samples; null where there are none.</param>
 /// <param name="Missing">Nodes whose lines are not in it, and why.</param>
+/// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
-    LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing);
+    LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,
+    IReadOnlyDictionary<string, string>? Departed = null);
 
 /// <summary><c>/api/v1/ledger</c>: every line read is delivered, waiting, dropped by a rule, a dead letter or
 /// discarded.</summary>
@@ -28,7 +30,7 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
         if (byText.Length > 0 && !Enum.TryParse(byText, ignoreCase: true, out by))
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                $"by={byText} is none of source, destination, tenant, node and hour");
+                $"by={byText} is invalid: use source, destination, tenant, node or hour");
             return;
         }
 
@@ -46,10 +48,11 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
     private async Task<LedgerAnswer> ReadAsync(
         DateTimeOffset since, DateTimeOffset now, LedgerGrouping by, CancellationToken cancel)
     {
-        var ledger = await new ClusterLedger(cluster).ReadAsync(since, by, cancel);
+        var ledger = await new ClusterLedger(cluster) { Inventory = cluster.Members.Inventory }
+            .ReadAsync(since, by, cancel);
         return new LedgerAnswer(
             ledger.Since, now, by, [.. ledger.Rows.Select(row => row.As(by))], TotalOf(LedgerKind.Lines)!,
-            TotalOf(LedgerKind.Samples), ledger.Missing);
+            TotalOf(LedgerKind.Samples), ledger.Missing, ledger.Departed);
 
         LedgerBalance? TotalOf(LedgerKind kind)
         {

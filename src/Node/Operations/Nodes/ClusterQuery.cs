@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Weir.Node.Operations.Nodes;
 
-/// <summary>The query parameters that select one page of <c>/api/v1/cluster</c>.</summary>
+/// <summary>The query parameters that select one page of <c>/api/v1/cluster</c> or <c>/api/v1/hosts</c>.</summary>
 /// <param name="List">One of <see cref="Members"/>, <see cref="Lanes"/> and <see cref="Names"/>.</param>
 /// <param name="Limit">Rows on a page; 1 to <see cref="LimitMax"/>.</param>
 /// <param name="Sort">A sort key of the list; "" puts rows in trouble first.</param>
@@ -18,6 +18,9 @@ internal sealed record ClusterQuery(
     public string ToPath() => string.Create(CultureInfo.InvariantCulture,
         $"/api/v1/cluster?list={List}&limit={Limit}&offset={Offset}&sort={Sort}")
         + $"&filter={Uri.EscapeDataString(Filter)}&node={Uri.EscapeDataString(Node)}";
+
+    /// <summary>A list can shrink between two requests: an offset past its end gives the last page.</summary>
+    public int GetOffset(int matched) => Offset < matched ? Offset : Math.Max(matched - 1, 0) / Limit * Limit;
 
     /// <param name="query">Null: the request has no <c>limit</c>, and gets all rows.</param>
     /// <param name="error">Names the invalid parameter; "" on success.</param>

@@ -42,8 +42,7 @@ internal static class PagedCluster
         var members = query.List == ClusterQuery.Members ? FindMembers(all, query, names) : [];
         var lanes = query.List == ClusterQuery.Lanes ? FindLanes(all, query, names) : [];
         var matched = members.Count + lanes.Count;
-        // A list can shrink between two requests: an offset past its end gives the last page.
-        var offset = query.Offset < matched ? query.Offset : Math.Max(matched - 1, 0) / query.Limit * query.Limit;
+        var offset = query.GetOffset(matched);
         var page = all with
         {
             Members = [.. members.Skip(offset).Take(query.Limit)], Lanes = [.. lanes.Skip(offset).Take(query.Limit)],

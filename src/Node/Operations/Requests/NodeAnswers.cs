@@ -72,13 +72,16 @@ internal static class NodeAnswers
 
     /// <summary>Names the nodes whose counts are missing from a sum. Without a broker, no other node has them.
     /// </summary>
-    public static IEnumerable<string> DescribeAbsent(Participation cluster)
+    /// <param name="reported">The hosts whose last report is in the sum, by id.</param>
+    public static IEnumerable<string> DescribeAbsent(
+        Participation cluster, IReadOnlyDictionary<string, string>? reported = null)
     {
         var names = cluster.Members.Names;
         return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
             .Select(member => (member.Id, Name: names.Of(member.Id)))
             .UnionBy((cluster.Members.Inventory?.FindProblems() ?? []).Select(one => (one.Id, one.Name)), one => one.Id)
-            .Select(node => $"node {node.Name} is not there: its lines are not counted");
+            .Select(node => $"node {node.Name} is unreachable: its lines are "
+                + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"));
     }
 
     public static T Read<T>(in NodeAnswer answer) =>

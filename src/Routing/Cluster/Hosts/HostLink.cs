@@ -102,13 +102,14 @@ internal sealed class HostLink(
     /// <summary>Repeats the goodbye after the host's last push, and waits until the writer has read it. Best effort.
     /// </summary>
     /// <param name="backlogBytes">What stays in the spool.</param>
-    public async Task ConfirmGoodbyeAsync(long backlogBytes)
+    /// <param name="ledger">The final ledger totals, encoded.</param>
+    public async Task ConfirmGoodbyeAsync(long backlogBytes, ByteString ledger)
     {
         var version = _ended.Version;
         lock (_gate)
         {
             if (_goodbye is null || _outbox is null) return;
-            var last = new NodeMessage(_goodbye) { Goodbye = new Goodbye { BacklogBytes = backlogBytes } };
+            var last = new NodeMessage(_goodbye) { Goodbye = new() { BacklogBytes = backlogBytes, Ledger = ledger } };
             if (!_outbox.TryPost(new LinkMessage { Envelope = new Envelope { Message = last.ToByteString() } })) return;
         }
 

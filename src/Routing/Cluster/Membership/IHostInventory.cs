@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Routing.Cluster.Membership;
 
@@ -12,13 +13,19 @@ internal sealed record InventoryHost(
     public bool IsProblem => Status == HostStatus.Missing || (Status == HostStatus.Stopped && BacklogBytes > 0);
 }
 
+/// <summary>The ledger totals that a host reported before it stopped, went missing or was revoked.</summary>
+internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary);
+
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
 internal interface IHostInventory
 {
     /// <summary>The hosts that are missing, or stopped with a backlog.</summary>
     IReadOnlyList<InventoryHost> FindProblems();
 
+    /// <summary>The ledgers of the hosts that departed since the given time, the latest departure first.</summary>
+    IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since);
+
     /// <summary>A node has appeared, said goodbye or gone silent. Not under a lock.</summary>
-    /// <param name="backlogBytes">From its last goodbye; null: only its last state tells.</param>
-    void Record(Member member, long? backlogBytes = null);
+    /// <param name="last">Its last goodbye; null: only its last state tells.</param>
+    void Record(Member member, Goodbye? last = null);
 }

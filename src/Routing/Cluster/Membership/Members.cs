@@ -165,14 +165,14 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     /// <summary>A node said goodbye, or its link has broken.</summary>
     public void Leave(NodeMessage message)
     {
-        long? backlogBytes = message.Goodbye is { HasBacklogBytes: true } last ? last.BacklogBytes : null;
+        var last = message.Goodbye is { HasBacklogBytes: true } ? message.Goodbye : null;
         KnownNode? known;
         bool wasHere;
         lock (_gate)
         {
             if (!_known.TryGetValue(message.From, out known) || known.StartedAtMs != message.StartedAtMs) return;
             wasHere = known.IsHere;
-            if (!wasHere && backlogBytes is null) return;
+            if (!wasHere && last is null) return;
             known.Unlink(time);
             if (message.Goodbye is { IsLost: true }) return;
             known.HasLeft = true;
@@ -180,7 +180,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
         }
 
         if (wasHere && message.From != self.Id) _events.MemberLost(message.From, known.State.Name, hasLeft: true);
-        Record(message.From, backlogBytes);
+        Record(message.From, last);
     }
 
     /// <summary>Stops showing a node that went silent, because it is not expected back.</summary>
@@ -256,9 +256,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     /// <summary>Nobody can be heard, or could be until some moments ago.</summary>
     private bool IsDeaf => _deafAt != 0 && time.GetElapsedTime(_deafAt) < MembershipLimits.HeardAgainWithin;
 
-    private void Record(string id, long? backlogBytes = null)
+    private void Record(string id, Goodbye? last = null)
     {
-        if (Inventory is { } inventory && Find(id) is { IsWriter: false } host) inventory.Record(host, backlogBytes);
+        if (Inventory is { } inventory && Find(id) is { IsWriter: false } host) inventory.Record(host, last);
     }
 
     private void NoteSelf(NodeState state)

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Ledger;
 using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
@@ -12,6 +14,7 @@ internal sealed class HostInventory : IHostInventory
     private const int KeepingUpMsMax = 5000;
 
     private readonly Decisions _decisions;
+    private readonly StoredLedgers _ledgers;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
 
@@ -24,7 +27,7 @@ internal sealed class HostInventory : IHostInventory
     /// <param name="decisions">Still empty.</param>
     public HostInventory(Decisions decisions, TimeProvider time)
     {
-        (_decisions, _time) = (decisions, time);
+        (_decisions, _ledgers, _time) = (decisions, new StoredLedgers(decisions), time);
         decisions.Changed += decision =>
         {
             if ((decision.Enrolled?.Id ?? decision.Revoked?.Id) is not { } id) return;
@@ -64,6 +67,13 @@ internal sealed class HostInventory : IHostInventory
     public IReadOnlyList<InventoryHost> FindProblems() =>
         [.. Current.Where(host => host.IsProblem).OrderBy(host => (host.Name, host.Id))];
 
+    public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => _ledgers.LatestFirst
+        // A stopping host still commits after it was last seen, perhaps in the next hour.
+        .TakeWhile(record => StoredLedgers.GetDepartureMs(record)
+            >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour)
+        .Select(record => LedgerSummary.Decode(StoredLedgers.GetLedger(record)) is { } summary
+            ? new DepartedLedger(Describe(record), summary) : null).OfType<DepartedLedger>();
+
     /// <param name="decision">An enrolment or a revocation.</param>
     public InventoryHost Describe(ClusterDecision decision)
     {
@@ -91,7 +101,7 @@ internal sealed class HostInventory : IHostInventory
         }
     }
 
-    public void Record(Member member, long? backlogBytes = null)
+    public void Record(Member member, Goodbye? last = null)
     {
         lock (_gate)
         {
@@ -108,10 +118,11 @@ internal sealed class HostInventory : IHostInventory
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(),
-                BacklogBytes = Math.Max(backlogBytes ?? SumBacklog(member, status), 0),
+                BacklogBytes = Math.Max(last?.BacklogBytes ?? SumBacklog(member, status), 0),
+                Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
             };
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
-            if (IsNews(record, before, isLastWord: backlogBytes is not null)) Decide(record, decision);
+            if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
             else if (before.Status is HostStatus.Stopped or HostStatus.Retired) _members?.Dismiss(member.Id);
         }
     }
@@ -128,13 +139,30 @@ internal sealed class HostInventory : IHostInventory
         }
     }
 
+    /// <summary>Revokes a host. The revocation replaces its record, and so takes over its ledger totals.</summary>
+    public void Revoke(string id, string name)
+    {
+        lock (_gate)
+        {
+            var ledger = StoredLedgers.GetLedger(_decisions.Find($"host/{id}"));
+            if (ledger.IsEmpty && _members?.Find(id) is { } running) ledger = Check(running.State.Ledger);
+            _decisions.Decide(new ClusterDecision { Revoked = new() { Id = id, Name = name, Ledger = ledger } });
+            _ledgers.Trim();
+        }
+    }
+
+    private static ByteString Check(ByteString ledger) =>
+        LedgerSummary.Decode(ledger) is null ? ByteString.Empty : ledger;
+
     /// <summary>Every writer sees a host come and go. Only the first has to record it, and one that missed the
     /// goodbye must not contradict one that heard it.</summary>
     private static bool IsNews(HostRecord record, HostRecord before, bool isLastWord)
     {
         if (record.StartedAtMs != before.StartedAtMs)
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
-        if (isLastWord) return (record.Status, record.BacklogBytes) != (before.Status, before.BacklogBytes);
+        if (isLastWord)
+            return (record.Status, record.BacklogBytes, record.Ledger)
+                != (before.Status, before.BacklogBytes, before.Ledger);
         return record.Status != before.Status
             && (record.Status == HostStatus.Alive || before.Status is HostStatus.Alive or HostStatus.Unknown
                 || (record.Status, before.Status) == (HostStatus.Stopped, HostStatus.Missing));
@@ -159,7 +187,9 @@ internal sealed class HostInventory : IHostInventory
     private ClusterDecision Decide(HostRecord record, ClusterDecision before)
     {
         if (record.JoinedAtMs == 0) record.JoinedAtMs = before.AtMs;
-        return _decisions.Decide(new ClusterDecision { Enrolled = record });
+        var decision = _decisions.Decide(new ClusterDecision { Enrolled = record });
+        _ledgers.Trim();
+        return decision;
     }
 
     private HostRecord? FindRecord(string id) => _decisions.Find($"host/{id}")?.Enrolled;

@@ -34,6 +34,10 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
     /// <summary>Lacking lines are also looked for under its former tenants; null: there are none.</summary>
     internal EndpointCoverage? Coverage { get; init; }
 
+    /// <summary>Lines that departed hosts have delivered to unknown streams. Where only counts can be compared, a
+    /// surplus of up to this many is no evidence of duplicates.</summary>
+    internal long DepartedLines { get; init; }
+
     /// <param name="streams">Of the destination and tenant.</param>
     /// <param name="from">The first hour, as <see cref="StreamCount.HourOf"/> gives it.</param>
     /// <param name="to">The last one.</param>
@@ -142,7 +146,7 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         var current = await ReadAsync(names, absent, hour, _tenant, own, cancel);
         var (lacking, doubled) = current is { } read
             ? (LackingOf(hour, read), Math.Max(stored - read.Lines - read.OfOthers, 0))
-            : (Math.Max(hour.Entries - stored, 0), Math.Max(stored - hour.Entries, 0));
+            : (Math.Max(hour.Entries - stored, 0), Math.Max(stored - hour.Entries - DepartedLines, 0));
         var isUnread = false;
         foreach (var former in Coverage?.GetFormerTenants(hour.Hour) ?? [])
         {

@@ -59,8 +59,8 @@ public sealed class AuditCommandTests : OperatorTrial
         };
 
         Assert.Equal([2, 2, 2], codes);
-        Assert.Contains("endpoint one is not asked: reconcile is off", Errors.ToString());
-        Assert.Contains("no line was sent since 2023-11-14 22:00:00Z that {job=\"other\"}", Errors.ToString());
+        Assert.Contains("endpoint one is not queried: reconcile is off", Errors.ToString());
+        Assert.Contains("sent lines that match {job=\"other\"} since 2023-11-14 22:00:00Z", Errors.ToString());
         Assert.Contains("answers 400: selector: ", Errors.ToString());
     }
 

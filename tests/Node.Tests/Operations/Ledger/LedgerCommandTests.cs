@@ -27,6 +27,7 @@ public sealed class LedgerCommandTests : OperatorTrial
         var byNode = await RunAsync(a, "ledger", "--by", "node");
 
         Assert.Equal((0, 0, ""), (code, byNode, Errors.ToString()));
+        Assert.Contains("Bytes are measured after processing", Output.ToString());
         Assert.Matches(@"(?m)^source +read +bytes +copies ", Output.ToString());
         Assert.Matches(@"(?m)^loki\.source\.file\.app +3 +6B +2 +- +- +- +- +4 +1 +- +0$", Output.ToString());
         Assert.Matches(@"(?m)^web-1 +2 +3B +2 +- +- +- +- +4 +- +- +0$", Output.ToString());
@@ -51,7 +52,7 @@ public sealed class LedgerCommandTests : OperatorTrial
 
     [Theory]
     [InlineData("since=yesterday", "since=yesterday is neither a duration such as 24h nor a time")]
-    [InlineData("by=stream", "by=stream is none of source, destination, tenant, node and hour")]
+    [InlineData("by=stream", "by=stream is invalid: use source, destination, tenant, node or hour")]
     public async Task What_it_does_not_know_is_refused_with_what_it_knows(string query, string problem)
     {
         await using var rig = await ClusterRig.StartAsync();

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
@@ -9,6 +10,8 @@ namespace Weir.Routing.Tests.Cluster.Offers;
 
 public sealed class HostInventoryTests
 {
+    private static readonly ByteString Ledger = new LedgerTotals { LastHour = 1 }.ToByteString();
+
     private readonly ManualTime _time = new();
 
     [Theory]
@@ -138,6 +141,34 @@ public sealed class HostInventoryTests
         Assert.Empty(writer.Problems);
     }
 
+    [Fact]
+    public void The_last_reported_ledger_outlasts_a_crash_a_restart_and_a_revocation_but_not_a_return()
+    {
+        var writer = StartWithHost();
+        writer.Lose();
+        var restarted = new Writer(_time, writer);
+
+        writer.Hear();
+        restarted.Inventory.Revoke("h", "web-1");
+
+        Assert.Empty(writer.Inventory.ReadLedgers(default));
+        Assert.Equal("web-1", Assert.Single(restarted.Inventory.ReadLedgers(default)).Host.Name);
+    }
+
+    [Fact]
+    public void Only_the_latest_departures_keep_their_ledgers()
+    {
+        var writer = StartWithHost();
+        for (var i = 0; i < StoredLedgers.HostsMax; i++)
+            writer.Decisions.Merge(new ClusterDecision { AtMs = i, Revoked = new() { Id = $"{i}", Ledger = Ledger } });
+
+        writer.Lose();
+
+        var kept = writer.Inventory.ReadLedgers(default).Select(one => one.Host.Id).ToList();
+        Assert.Equal((StoredLedgers.HostsMax, "h", "1"), (kept.Count, kept[0], kept[^1]));
+        Assert.True(writer.Decisions.IsRevoked("0"));
+    }
+
     private Writer StartWithHost(HostLifetime lifetime = HostLifetime.Permanent, long backlog = 0)
     {
         var writer = new Writer(_time);
@@ -183,7 +214,7 @@ public sealed class HostInventoryTests
             From = "h", StartedAtMs = HostStartedAt,
             State = new NodeState
             {
-                Name = "web-1", Roles = { NodeSelf.Agent },
+                Name = "web-1", Roles = { NodeSelf.Agent }, Ledger = Ledger,
                 Lanes = { new Protocol.Cluster.LaneState { State = "retrying", BacklogBytes = backlog } },
             },
         }, 100);

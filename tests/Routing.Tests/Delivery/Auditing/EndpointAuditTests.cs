@@ -102,6 +102,21 @@ public sealed class EndpointAuditTests
         Assert.Empty(result.Findings);
     }
 
+    [Theory]
+    [InlineData(true, 5, 0)]
+    [InlineData(false, 5, 0)]
+    [InlineData(false, 3, 2)]
+    public async Task Lines_of_departed_hosts_in_a_shared_stream_are_no_duplicates(
+        bool canReadLines, long departed, long doubled)
+    {
+        _held.AddRange(Enumerable.Range(0, 5).Select(line => EntryOf(Streams[0], First, line) with { Line = "other" }));
+        _loki.Instead = query => canReadLines || query.Limit == 0 ? null : ScriptedLogQuery.Status(500);
+
+        var result = await AuditAsync(departed: departed);
+
+        Assert.Equal(("", doubled), (result.Problem, result.Findings.Sum(one => one.Doubled + one.Lacking)));
+    }
+
     private static int HourOf(AuditFinding finding) => (int)(finding.Hour - DateTimeOffset.UnixEpoch).TotalHours;
 
     private static ReceivedEntry EntryOf(string stream, int hour, int line)
@@ -120,7 +135,7 @@ public sealed class EndpointAuditTests
     private void Double(string stream, int hour, int lines) =>
         _held.AddRange(Enumerable.Range(LinesOfHour - lines, lines).Select(line => EntryOf(stream, hour, line)));
 
-    private async Task<AuditResult> AuditAsync(bool readsAll = false) => await new EndpointAudit(
+    private async Task<AuditResult> AuditAsync(bool readsAll = false, long departed = 0) => await new EndpointAudit(
         Destination,
         new EndpointSettings
         {
@@ -129,5 +144,5 @@ public sealed class EndpointAuditTests
             Client = new ScriptedPushClient((_, _) => throw new NotSupportedException()),
             Lookup = new EndpointLookup(_loki, sharesServer: true, isInsisted: false, new ManualTime()),
         },
-        "acme").CompareAsync(_sent, First, First + Hours, readsAll, default);
+        "acme") { DepartedLines = departed }.CompareAsync(_sent, First, First + Hours, readsAll, default);
 }
