@@ -82,5 +82,23 @@ internal static class CrowdScenario
         Console.WriteLine($"`weir status` while lines flow: {string.Join(", ", seconds)} s. Peak RSS of the writer "
             + $"after it: {fleet.Writers[0].Cost.PeakMebibytes} MB. It begins:");
         foreach (var line in output.Split('\n').Take(6)) Console.WriteLine($"    {line}");
+        await TimeClusterScreenAsync(fleet);
+    }
+
+    /// <summary>Sends the requests of the web UI's Cluster screen at the same time, as a browser does.</summary>
+    private static async Task TimeClusterScreenAsync(LocalFleet fleet)
+    {
+        string[] paths = ["cluster?limit=1&node=self", "cluster?limit=100", "hosts?limit=25"];
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var seconds = new List<string>();
+        for (var i = 0; i < StatusCalls; i++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            await Task.WhenAll(
+                paths.Select(path => http.GetStringAsync(new Uri($"http://{fleet.AdminAddress}/api/v1/{path}"))));
+            seconds.Add($"{Stopwatch.GetElapsedTime(started).TotalSeconds:F2}");
+        }
+
+        Console.WriteLine($"The requests of the Cluster screen: {string.Join(", ", seconds)} s.");
     }
 }

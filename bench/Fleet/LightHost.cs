@@ -9,6 +9,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Bench.Fleet;
 
@@ -112,6 +113,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             UptimeMs = (long)(now - _startedAt).TotalMilliseconds, ClockMs = now.ToUnixTimeMilliseconds(),
             Address = "127.0.0.1:12345", Spool = new SpoolState { BytesMax = 1 << 30, IsHealthy = true },
             Traffic = new TrafficState { ReadLines = rate, ReadBytes = rate * FedFile.LineBytes },
+            Ledger = ByteString.CopyFrom(new byte[LedgerSummary.BytesMax]), // a writer decodes it only at a departure
             Destinations = { new DestinationState { Id = endpoint.Destination } },
             Lanes =
             {

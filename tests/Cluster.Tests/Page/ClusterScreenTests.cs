@@ -22,7 +22,7 @@ public sealed class ClusterScreenTests(PageTrial trial) : IClassFixture<PageTria
         await Expect(page.GetByRole(AriaRole.Table, new() { Name = "Nodes" }).Locator("tbody")).ToHaveCountAsync(3);
         await Expect(page.GetByRole(AriaRole.Table, new() { Name = "Shards" })).ToContainTextAsync("writer-1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Rebalance" }).ClickAsync();
-        await Expect(page.GetByRole(AriaRole.Status)).ToContainTextAsync("with the right writer already");
+        await Expect(page.GetByRole(AriaRole.Status)).ToContainTextAsync("already balanced");
         var row = page.Locator("tbody").Filter(new() { HasText = "agent" }).Filter(new() { HasText = "web-2" });
         await row.GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain and stop" })

@@ -38,6 +38,8 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         Assert.NotEmpty(CreateAnswer(alone, new Uri(address, "?limit=1"), writerCanPage));
         await page.RouteAsync(url => url.Contains("/api/v1/cluster", StringComparison.Ordinal), route =>
             route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), writerCanPage) }));
+        await page.RouteAsync("**/api/v1/hosts?*", route =>
+            route.FulfillAsync(new() { Body = CreateInventory(new Uri(route.Request.Url)) }));
         var rows = page.GetByRole(AriaRole.Table, new() { Name = "Nodes" }).Locator("tbody");
 
         await page.ReloadAsync();
@@ -46,14 +48,31 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         var writers = page.GetByRole(AriaRole.Table, new() { Name = "Cluster of writers" }).Locator("tbody");
         await Expect(writers.First).ToContainTextAsync("Leader");
         await Expect(writers.Last).ToContainTextAsync("Unreachable");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Next" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Next" }).First.ClickAsync();
         await Expect(page.GetByText("101 to 200 of 250")).ToBeVisibleAsync();
         await Expect(rows.First).ToContainTextAsync("web-100");
-        await page.GetByRole(AriaRole.Searchbox).PressSequentiallyAsync("web-249", new() { Delay = 30 });
+        var search = page.GetByPlaceholder("Name, version or role");
+        await search.PressSequentiallyAsync("web-249", new() { Delay = 30 });
         await Expect(rows).ToHaveCountAsync(1);
-        await Expect(page.GetByRole(AriaRole.Searchbox)).ToBeFocusedAsync();
+        await Expect(search).ToBeFocusedAsync();
+
+        var inventory = page.GetByRole(AriaRole.Region, new() { Name = "Host inventory" });
+        await Expect(inventory).ToContainTextAsync("Stopped with a backlog");
+        await Expect(inventory).ToContainTextAsync("weir cluster forget 7f");
+        await inventory.GetByRole(AriaRole.Button, new() { Name = "Next" }).ClickAsync();
+        await Expect(inventory).ToContainTextAsync("26 to 50 of 60");
+        await inventory.GetByRole(AriaRole.Searchbox).FillAsync("db");
+        await inventory.GetByRole(AriaRole.Checkbox).CheckAsync();
+        await Expect(inventory).ToContainTextAsync("filter=db&all=true&offset=0");
         await page.CloseAsync();
     }
+
+    /// <summary>The host's name repeats the query.</summary>
+    private static string CreateInventory(Uri request) => $$"""
+        {"offset": {{System.Web.HttpUtility.ParseQueryString(request.Query)["offset"]}}, "matched": 60, "hosts": [
+          {"id": "7f", "name": "{{request.Query}}", "status": "stopped", "backlog_bytes": 2048,
+           "last_seen": "2026-01-01T00:00:00Z"}]}
+        """;
 
     private static string CreateAnswer(string alone, Uri request, bool canPage)
     {

@@ -1,19 +1,21 @@
-// The nodes, what each does and how it is; the broker between them, where there is one.
+// The nodes and their health, the host inventory and the writers, or the broker and its shards.
 import { post, useAnswer } from '../api.js';
 import { ago, bytes, count, duration, many, share } from '../format.js';
 import { Act, Bar, Empty, Failure, Search, State, Table, Title, Waiting, href } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
+import { Inventory } from './cluster-inventory.js';
+import { Pager } from './cluster-pager.js';
 
 const conditions = {
-  late: ['late', 'Silent for seconds'], gone: ['wrong', 'Gone'], left: ['paused', 'Stopped'],
-  unknown: ['late', 'Not heard'],
+  late: ['late', 'Not responding'], gone: ['wrong', 'Unreachable'], left: ['paused', 'Stopped'],
+  unknown: ['late', 'Unknown'],
 };
 
 function stateOf(member) {
   if (conditions[member.condition]) return conditions[member.condition];
   if (member.is_draining) return ['paused', 'Draining'];
-  if (!member.is_healthy) return ['wrong', 'Needs a look'];
-  return member.degraded.length > 0 ? ['late', 'Works, look at it'] : ['well', 'Well'];
+  if (!member.is_healthy) return ['wrong', 'Unhealthy'];
+  return member.degraded.length > 0 ? ['late', 'Degraded'] : ['well', 'Healthy'];
 }
 
 /** Nodes on a page. The node sorts them: those in trouble first, then by name. */
@@ -22,7 +24,7 @@ const pageSize = 100;
 const drain = (member, refresh) => async () => {
   await post(`/api/v1/nodes/${member.id}/drain`);
   refresh();
-  return `${member.name} finishes what it has, and stops.`;
+  return `${member.name} is delivering its backlog and will then stop.`;
 };
 
 async function rebalance() {
@@ -30,8 +32,8 @@ async function rebalance() {
   const wrong = writers.filter(writer => writer.error);
   if (wrong.length > 0) throw new Error(wrong.map(writer => `${writer.node}: ${writer.error}`).join('\n'));
   const moved = writers.reduce((all, writer) => all + writer.given_back, 0);
-  return moved > 0 ? `${many(moved, 'shard')} handed to other writers.`
-    : 'Every shard is with the right writer already.';
+  return moved > 0 ? `${many(moved, 'shard')} moved to other writers.`
+    : 'The shards are already balanced.';
 }
 
 const Reasons = ({ member }) => {
@@ -61,7 +63,7 @@ function Shards({ shards, names }) {
     ['Shard', shard => html`<b>${shard.shard}</b> <small>${shard.destination}</small>`, 'wide'],
     ['Writer', shard => (shard.owner ? names.get(shard.owner) ?? shard.owner
       : html`<${State} mood="wrong">None<//>`)],
-    ['Waiting', shard => html`${count(shard.ready + shard.unacknowledged)}
+    ['Backlog', shard => html`${count(shard.ready + shard.unacknowledged)}
       ${shard.parked_lanes > 0 && html`
         <small><a href=${href('lanes')}>${many(shard.parked_lanes, 'parked lane')}</a></small>`}`, 'number'],
     ['Oldest', shard => (shard.oldest_age_seconds > 0 ? duration(shard.oldest_age_seconds) : '–'), 'number'],
@@ -96,22 +98,6 @@ function Writers({ writers: { leader, members } }) {
 }
 
 /**
- * Buttons for the previous and the next page; nothing if all nodes fit on one.
- * @param {{ page: { offset: number, matched: number }, setOffset: (offset: number) => void }} props
- */
-function Pager({ page: { offset, matched }, setOffset }) {
-  const end = Math.min(offset + pageSize, matched);
-  return matched > pageSize && html`
-    <p class="tools pager">
-      <button type="button" aria-disabled=${offset === 0}
-        onClick=${() => setOffset(Math.max(offset - pageSize, 0))}>Previous</button>
-      <button type="button" aria-disabled=${end === matched}
-        onClick=${() => setOffset(end < matched ? end : offset)}>Next</button>
-      <span aria-live="polite">${count(offset + 1)} to ${count(end)} of ${count(matched)}</span>
-    </p>`;
-}
-
-/**
  * A host forwards requests to a writer, and a writer of an older release answers with all nodes.
  * @param {{ members: { id: string, name: string, version: string, roles: string[] }[] }} cluster
  * @param {{ node?: string, offset?: number, filter?: string }} parameters
@@ -141,9 +127,9 @@ function usePage(parameters) {
  * @returns {string}
  */
 function describe({ members, broker, page }) {
-  if (page.nodes !== 1 || members.length === 0) return `${many(page.nodes, 'node')}, as this one knows them.`;
+  if (page.nodes !== 1 || members.length === 0) return `${many(page.nodes, 'node')}, as seen from this node.`;
   return broker || members[0].roles.includes('writer') ? 'One node. No other has joined it.'
-    : 'This is one host of a cluster. The page of a writer shows all of it.';
+    : 'This is one host of a cluster. Open the web UI of a writer to see all nodes.';
 }
 
 export function Cluster({ path: [wanted] }) {
@@ -164,17 +150,17 @@ export function Cluster({ path: [wanted] }) {
       const [mood, text] = stateOf(member);
       return html`<${State} mood=${mood}>${text}<//>`;
     }],
-    ['Runs for', member => (member.condition === 'alive' ? duration(member.uptime_seconds) : '–'), 'number'],
+    ['Uptime', member => (member.condition === 'alive' ? duration(member.uptime_seconds) : '–'), 'number'],
     ['Components', member => html`
       <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`, 'number'],
-    ['Waiting', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'push', 'pushes') : '–'), 'number'],
+    ['Backlog', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'fragment') : '–'), 'number'],
     ['Spool on disk', member => html`${bytes(member.spool.bytes)}
       <small><${Bar} part=${member.spool.bytes / member.spool.bytes_max} />
         ${share(member.spool.bytes / member.spool.bytes_max)} of ${bytes(member.spool.bytes_max)}</small>`, 'number'],
     ['Actions', member => member.condition === 'alive' && !member.is_draining && html`
       <${Act} run=${drain(member, refresh)} ask=${{
         title: `Drain ${member.name}?`, verb: 'Drain and stop',
-        text: 'It hands its work to others, delivers what it can, and ends. A supervisor may start it again.',
+        text: 'The node hands over its work, delivers its backlog and exits. A service manager may restart it.',
       }}>Drain<//>`, 'act'],
   ];
   return html`
@@ -183,10 +169,11 @@ export function Cluster({ path: [wanted] }) {
     ${wanted ? html`<p class="tools"><a href=${href('cluster')}>Show all nodes</a></p>`
       : (cluster.page.nodes > 5 || search !== '') && html`
         <div class="tools"><${Search} value=${search} set=${filter} label="Name, version or role" /></div>`}
-    ${found.length === 0 && html`<${Empty} title="No such node">It may have left the cluster.<//>`}
-    <${Pager} page=${cluster.page} setOffset=${setOffset} />
+    ${found.length === 0 && html`<${Empty} title="No matching node">It may have stopped or left the cluster.<//>`}
+    <${Pager} page=${cluster.page} size=${pageSize} setOffset=${setOffset} />
     <${Table} label="Nodes" columns=${columns} rows=${found} keyOf=${member => member.id}
       below=${member => Reasons({ member })} />
+    ${cluster.writer_cluster && html`<${Inventory} wanted=${wanted} />`}
     ${cluster.writer_cluster && html`<${Writers} writers=${cluster.writer_cluster} />`}
     ${cluster.broker && html`<${Broker} broker=${cluster.broker} names=${names} />`}
     ${cluster.shards.length > 0 && html`<${Shards} shards=${cluster.shards} names=${names} />`}`;

@@ -1,0 +1,70 @@
+// The enrolled hosts of a fleet, including those that are not running.
+import { useAnswer } from '../api.js';
+import { ago, bytes } from '../format.js';
+import { Failure, Search, State, Table } from '../parts.js';
+import { html, useRef, useState } from '../preact.js';
+import { Pager } from './cluster-pager.js';
+
+/**
+ * @typedef {{ id: string, name: string, status: string, is_revoked: boolean, last_seen: string | null,
+ *   backlog_bytes: number }} Host
+ */
+
+const pageSize = 25;
+
+/**
+ * @param {Host} host
+ * @returns {[string, string]} the mood and the text
+ */
+function stateOf({ status, is_revoked: isRevoked, backlog_bytes: backlog }) {
+  if (status === 'alive') return ['well', 'Alive'];
+  if (status === 'missing') return ['wrong', 'Missing'];
+  if (status === 'stopped') return backlog > 0 ? ['wrong', 'Stopped with a backlog'] : ['paused', 'Stopped'];
+  if (status === 'retired') return ['plain', isRevoked ? 'Retired (revoked)' : 'Retired'];
+  return ['plain', 'Unknown'];
+}
+
+/** @type {[string, (host: Host) => unknown, string?][]} */
+const columns = [
+  ['Host', host => html`<b>${host.name}</b><small>${host.id}</small>`, 'wide'],
+  ['State', host => {
+    const [mood, text] = stateOf(host);
+    return html`<${State} mood=${mood}>${text}<//>`;
+  }],
+  ['Last seen', host => (host.status === 'alive' ? 'now' : host.last_seen ? ago(host.last_seen) : '–'), 'number'],
+  ['Backlog left behind', host => (host.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–'), 'number'],
+];
+
+/** @param {Host} host */
+const remedyOf = host => stateOf(host)[0] === 'wrong' && html`
+  <p class="why">Start Weir on this host. If it is gone for good, run <code>weir cluster forget ${host.id}</code>.</p>`;
+
+/** @param {{ wanted?: string }} props the id of the only host to show */
+export function Inventory({ wanted }) {
+  const [query, setQuery] = useState({ filter: '', all: false, offset: 0 });
+  const parameters = new URLSearchParams({ limit: pageSize, ...(wanted ? { filter: wanted, all: true } : query) });
+  const { data, failure } = useAnswer(`/api/v1/hosts?${parameters}`, 5);
+  // The previous page stays until the next one arrives.
+  const last = useRef(null);
+  if (data?.hosts) last.current = data;
+  const page = last.current;
+  if (wanted && page?.matched === 0) return null;
+  return html`
+    <section aria-labelledby="inventory">
+      <h2 id="inventory">Host inventory</h2>
+      <${Failure} failure=${failure} />
+      ${!wanted && html`
+        <div class="tools">
+          <${Search} value=${query.filter} label="Host name, id or state"
+            set=${(/** @type {string} */ filter) => setQuery({ ...query, filter, offset: 0 })} />
+          <label><input type="checkbox" checked=${query.all}
+            onChange=${() => setQuery({ ...query, all: !query.all, offset: 0 })} /> Include retired hosts</label>
+        </div>`}
+      ${page && html`
+        <${Pager} page=${page} size=${pageSize}
+          setOffset=${(/** @type {number} */ offset) => setQuery({ ...query, offset })} />
+        ${page.matched === 0 ? html`<p>No hosts found.</p>` : html`
+          <${Table} label="Host inventory" columns=${columns} rows=${page.hosts}
+            keyOf=${(/** @type {Host} */ host) => host.id} below=${remedyOf} />`}`}
+    </section>`;
+}
