@@ -63,6 +63,12 @@ internal sealed record NodeSettings(
     /// <summary>Everybody may scrape <c>/metrics</c>, without a token.</summary>
     public bool MetricsArePublic { get; init; }
 
+    /// <summary>A change of the files at <c>Path</c> causes a reload.</summary>
+    public bool WatchesConfiguration { get; init; }
+
+    /// <summary>Alloy's <c>--cluster.enabled</c> is set.</summary>
+    public bool ExpectsPeers { get; init; }
+
     /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
     public string? StorageWarning { get; init; }
 

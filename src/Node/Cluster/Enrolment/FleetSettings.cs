@@ -27,6 +27,9 @@ internal sealed record FleetSettings
     /// <summary>The HTTP proxy through which a host reaches the writers.</summary>
     public ConfiguredProxy? Proxy { get; init; }
 
+    /// <summary>A host ignores its stored membership unless it is given a token.</summary>
+    public bool IsStandaloneWithoutToken { get; init; }
+
     public bool HasToken => Token is not null || TokenFile is not null;
 
     /// <summary>Reads the file each time: a token that has expired is replaced there.</summary>

@@ -15,6 +15,13 @@ internal static class MembershipFinder
         string storage, FleetSettings settings, IProcessLog log, TimeProvider time, CancellationToken cancel)
     {
         var member = Membership.Read(storage);
+        if (member is { IsWriter: false } && settings is { IsStandaloneWithoutToken: true, HasToken: false })
+        {
+            log.Write(LogSeverity.Info, "cluster", "no cluster token is configured, so the stored membership is "
+                + "ignored and this node pushes to its own endpoints");
+            return null;
+        }
+
         if (member is { IsWriter: true }) CheckWriterToken(member, settings, log);
         if (member is not null || !settings.HasToken) return member;
         member = Membership.Create(storage);
