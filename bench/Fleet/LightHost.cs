@@ -36,7 +36,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var issued = X509CertificateLoader.LoadCertificate((await EnrolAsync(key)).Span);
-        _channel = new WriterChannel(token.Addresses[0], token.Authority,
+        _channel = new WriterChannel(token.Addresses[0], Trust.Of(token),
             SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true));
         var link = new Links.LinksClient(_channel.Grpc).Attend(cancellationToken: _stop.Token);
         await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
@@ -71,7 +71,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
 
     private async Task<ByteString> EnrolAsync(ECDsa key)
     {
-        using var channel = new WriterChannel(token.Addresses[0], token.Authority, own: null);
+        using var channel = new WriterChannel(token.Addresses[0], Trust.Of(token), own: null);
         var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(new EnrolmentRequest
         {
             Protocol = OfferLimits.Protocol, Token = token, Name = _name,

@@ -64,7 +64,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             Amend = state =>
             {
                 NameEndpoints(state);
-                state.Ledger = _ledger.Poll();
+                (state.Ledger, state.KeyFingerprint) = (_ledger.Poll(), _member.SavedFingerprint);
             },
             Front = new OperatorProxy(_side.Calls, _side.Route.Addresses).HandleAsync,
         };

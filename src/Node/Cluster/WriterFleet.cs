@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Streams;
 using Weir.Node.Cluster.Enrolment;
@@ -29,9 +28,8 @@ internal sealed class WriterFleet : IFleet
     private readonly string _name;
     private readonly NodeEvents _events;
     private readonly TimeProvider _time;
-    private readonly Authority _authority;
+    private readonly WriterKeys _keys;
     private readonly WriterAddress _address;
-    private readonly X509Certificate2 _certificate;
     private readonly HostSide _side;
     private readonly Decisions _decisions;
     private readonly HostInventory _hosts;
@@ -43,6 +41,7 @@ internal sealed class WriterFleet : IFleet
     private readonly TokenRegistry _tokens;
     private readonly WriterDoor _door;
     private readonly HistoryRoutes _history;
+    private readonly KeyRotation _rotation;
     private readonly TokenAccess _access;
     private readonly TenantGates _gates;
     private readonly OpenLinks _open = new();
@@ -58,48 +57,49 @@ internal sealed class WriterFleet : IFleet
         Membership member, FleetSettings settings, ActorSystem actors, NodeEvents events, TimeProvider time)
     {
         (_member, _name, _events, _time) = (member, settings.NodeName, events, time);
-        _authority = new Authority(member.Stored.Key);
         _side = new HostSide(member, actors.Materializer(), () => null, events, time);
         member.Change(settings.ApplyTo);
         _address = WriterAddress.Of(member.Stored);
         member.Change(stored => stored.Journal = stored.Journal.Length > 0 ? stored.Journal : _address.Advertised);
-        _certificate = member.OpenCertificate()!;
+        _keys = new WriterKeys(member, _side.Calls, events.Log, time);
         var database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
         _hosts = new HostInventory(_decisions, time);
         _journal = new JournalHealth(database.Remedy, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
-            new ClusterSettings(member.Id, _address, database, _certificate, _authority.PublicKey, Refusals),
+            new ClusterSettings(member.Id, _address, database, _keys, Refusals),
             _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
         _known = new KnownWriters(
             new KnownWriter { Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true },
             _decisions);
-        _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _journal, events.Log, time);
-        _tokens = new TokenRegistry(_decisions, _known, time);
-        _door = new WriterDoor(_authority, _decisions, _sync.Ready, Refusals, time);
-        _history = new HistoryRoutes(new ActionHistory(_known.Self, _decisions));
-        _access = new TokenAccess(_authority, _tokens, _door, _history, _sync.Ready, Refusals, time);
+        _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
+        _tokens = new TokenRegistry(_decisions, _known, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
+        _door = new WriterDoor(_keys, _decisions, _sync.Ready, Refusals, time);
+        var actions = new ActionHistory(_known.Self, _decisions);
+        _history = new HistoryRoutes(actions);
+        _rotation = new KeyRotation(_keys, _cluster, _known, _hosts, actions, _sync, time);
+        _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }
 
     public FragmentRoute Route => _side.Route;
 
-    public string Unready =>
-        _sync.Ready.IsCompleted ? "" : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
+    public string Unready => _keys.IsLeftOut ? _keys.Trouble!.Value.Text
+        : _sync.Ready.IsCompleted ? "" : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
 
     private RefusalEvents Refusals => _side.Route.Refusals;
 
     public ClusterLinks Attach(NodeDelivery delivery)
     {
         var context = new IntakeContext(_events, _time, Random.Shared, Refusals) { Pauses = delivery.Pauses };
-        var intake = new Intake(context, _gates, _slots, _side.Calls, _authority.Hide, _authority.Key.Slots)
+        var intake = new Intake(context, _gates, _slots, _side.Calls, _keys.Authority.Hide, _keys.Authority.Key.Slots)
         {
             IsRevoked = _decisions.IsRevoked,
         };
         var proxy = new OperatorProxy(_side.Calls, _side.Route.Addresses);
-        var directories = new Directories(intake, _known, _authority.Hide);
+        var directories = new Directories(intake, _known, _keys.Authority.Hide);
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));
         WriterGauges.Register(_events.Metrics, intake, router, _cluster, _hosts);
@@ -129,10 +129,10 @@ internal sealed class WriterFleet : IFleet
         FollowCluster(peers, node.Participation.Presence);
         FollowDecisions();
         _server = new WriterServer(
-            _address.Listen, _certificate, _door, new OfferService(_door, intake, _sync.Ready),
+            _address.Listen, _keys, _door, new OfferService(_door, intake, _sync.Ready),
             new LinkService(_door, router, _open, _cluster, _hosts, Refusals, _time),
-            new EnrolmentService(_authority, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
-            new PeerService(_member.Id, _door, _decisions, _tokens, _sync), _access, node.Routes);
+            new EnrolmentService(_keys, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
+            new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation), _access, node.Routes);
         await _server.StartAsync(stop);
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
@@ -190,6 +190,11 @@ internal sealed class WriterFleet : IFleet
             _side.Remember(writer.Address);
         };
         _cluster.Lost += _open.End;
+        _keys.Changed += () =>
+        {
+            _open.End(null);
+            if (!_keys.Authority.IsRotating) _access.EndRequests(null);
+        };
         directories.SetWriters([_address.Advertised]);
     }
 
@@ -226,6 +231,14 @@ internal sealed class WriterFleet : IFleet
     private IEnumerable<ComponentState> FindTroubles()
     {
         if (_cluster.Trouble is var (text, since)) yield return ClusterHealth.StateOf("cluster.writers", since, text);
+        if (_keys.Trouble is var (problem, began))
+        {
+            yield return ClusterHealth.StateOf(
+                "cluster.key", began, problem, _keys.IsLeftOut ? HealthState.Unhealthy : HealthState.Degraded);
+        }
+
+        if (_door.Rejected.Review(id => _members?.Find(id) is { IsLive: true }) is var (rejected, calledAt))
+            yield return ClusterHealth.StateOf("cluster.rejected_hosts", calledAt, rejected, HealthState.Degraded);
         if (_sync.Trouble is var (waiting, startedAt))
             yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
         if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)

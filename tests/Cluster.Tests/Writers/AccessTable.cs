@@ -9,7 +9,7 @@ internal enum Roles
     Anonymous = 1, NodeToken = 2, Operator = 4, Reader = 8, TenantReader = 16, JoinToken = 32, InvalidToken = 64,
 
     // By certificate.
-    Host = 128, RevokedHost = 256, Writer = 512,
+    Host = 128, RevokedHost = 256, Writer = 512, RotatedOut = 1024,
 }
 
 /// <summary>Who may call each route of the admin endpoint, and each gRPC method of a writer.</summary>
@@ -60,6 +60,8 @@ internal static class AccessTable
         ("Peers/ReadDecisions", Roles.Writer),
         ("Peers/MergeDecisions", Roles.Writer),
         ("Peers/AddToken", Roles.Writer),
+        ("Peers/ReadKey", Roles.Writer),
+        ("Peers/RotateKey", Roles.Writer),
         ("Links/Leave", Roles.Host | Roles.Writer),
     ];
 

@@ -58,13 +58,13 @@ public sealed class AccessTableTests(ITestOutputHelper output)
         writer.Variables.Add($"WEIR_TOKEN={NodeToken}");
         await writer.StartAsync("cluster", "create");
         var callers = await CreateCallersAsync(fleet, writer);
-        var authority = Membership.Read(writer.Storage)!.Stored.Authority;
+        var trust = Trust.Of(Membership.Read(writer.Storage)!.Stored);
         using var admin = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{writer.Port}") };
         var wrong = new List<string>();
 
         foreach (var (role, token, member) in callers)
         {
-            using var channel = new WriterChannel($"127.0.0.1:{port}", authority, member?.CreateCallerContext());
+            using var channel = new WriterChannel($"127.0.0.1:{port}", trust, member?.CreateCallerContext());
             foreach (var (method, pattern, allowed) in AccessTable.Routes)
             {
                 var path = Regex.Replace(pattern, "{.*?}", "0");
@@ -90,9 +90,22 @@ public sealed class AccessTableTests(ITestOutputHelper output)
     private static async Task<List<(Roles Role, string Token, Membership? Member)>> CreateCallersAsync(
         TrialFleet fleet, FleetNode writer)
     {
-        var (reader, join) = (await CreateAsync("--name=reader", "--reader"), await CreateAsync("--name=hosts"));
+        var join = await CreateAsync();
+        List<(Roles, string, Membership?)> rotatedOut =
+        [
+            (Roles.InvalidToken, join, null),
+            (Roles.InvalidToken, await CreateAsync("--writer"), null),
+            (Roles.InvalidToken, await CreateAsync("--operator"), null),
+            (Roles.InvalidToken, await CreateAsync("--name=reader", "--reader"), null),
+            (Roles.RotatedOut, "", await EnrolAsync("old")),
+            (Roles.RotatedOut, "", Membership.Read(writer.Storage)),
+        ];
+        (await writer.ClusterAsync("rotate", "--yes")).Expect(0);
+        (await writer.ClusterAsync("rotate", "--finish", "--force")).Expect(0);
+        (var reader, join) = (await CreateAsync("--name=reader", "--reader"), await CreateAsync("--name=hosts"));
         List<(Roles, string, Membership?)> callers =
         [
+            .. rotatedOut,
             (Roles.InvalidToken, await CreateAsync("--name=expired", "--operator", "--expires=1ms"), null),
             (Roles.InvalidToken, await CreateAsync("--name=revoked", "--operator"), null),
             (Roles.InvalidToken, await CreateAsync("--name=revoked-hosts"), null),
@@ -168,7 +181,8 @@ public sealed class AccessTableTests(ITestOutputHelper output)
                 "Leave" => Refusal.Parser.ParseFrom(answer),
                 _ => null,
             };
-            return refusal?.Reason is not ("foreign_certificate" or "revoked" or "foreign_token" or "revoked_token");
+            return refusal?.Reason is not ("foreign_certificate" or "revoked" or "foreign_token" or "revoked_token"
+                or "rotated_key" or "rotated_token");
         }
         catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
         {

@@ -41,6 +41,8 @@ internal sealed class FleetNode : IAsyncDisposable
 
     public WeirProcess Process => _lives[^1];
 
+    public bool IsRunning => _lives is [.., { HasExited: false }];
+
     /// <summary>Of all its lives.</summary>
     public string Log => string.Join("-- started again\n", _lives.Select(life => life.Log));
 
@@ -53,14 +55,33 @@ internal sealed class FleetNode : IAsyncDisposable
     /// <param name="command">None: <c>run</c>.</param>
     public async Task StartAsync(params string[] command)
     {
-        var path = Path.Combine(_folder, $"{Name}.alloy");
-        await File.WriteAllTextAsync(path, Configuration);
+        await LaunchAsync(command);
+        await Eventually.SeeAsync($"{Name} is ready", () => GetAsync("/-/ready"), answer => answer.IsOk);
+    }
+
+    /// <summary>Starts the node, and waits only for its admin endpoint.</summary>
+    public async Task LaunchAsync(params string[] command)
+    {
+        var path = await SaveConfigurationAsync();
         var line = CommandLine([
             .. command.DefaultIfEmpty("run"), path, "--storage.path", Storage, "--cluster.node-name", Name,
             "--server.http.listen-addr", $"127.0.0.1:{Port}", .. Flags]);
         _lives.Add(WeirProcess.RunAs(line[0], _folder, line[1..]));
         await Process.AddressAsync();
-        await Eventually.SeeAsync($"{Name} is ready", () => GetAsync("/-/ready"), answer => answer.IsOk);
+    }
+
+    public async Task ReloadAsync()
+    {
+        await SaveConfigurationAsync();
+        (await AskAsync("reload")).Expect(0);
+    }
+
+    /// <summary>Waits until <c>weir status --check</c> finds no problem.</summary>
+    public async Task HealthyAsync()
+    {
+        await Eventually.SeeAsync($"{Name} reports no problem", () => GetAsync("/api/v1/overview"),
+            answer => $"{JsonNode.Parse(answer.Text)!["level"]}" == "ok");
+        await Eventually.SeeAsync("exit code 0", () => AskAsync("status", "--check"), result => result.ExitCode == 0);
     }
 
     public Task JoinAsync(string token) => StartAsync("cluster", "join", token);
@@ -125,6 +146,13 @@ internal sealed class FleetNode : IAsyncDisposable
         foreach (var life in _lives) await life.DisposeAsync();
         _client.Dispose();
         await Machine.DisposeAsync();
+    }
+
+    private async Task<string> SaveConfigurationAsync()
+    {
+        var path = Path.Combine(_folder, $"{Name}.alloy");
+        await File.WriteAllTextAsync(path, Configuration);
+        return path;
     }
 
     private string[] CommandLine(string[] arguments) =>

@@ -39,7 +39,6 @@ internal sealed class TrialFleet : IAsyncDisposable
     public string HostToken { get; private set; } = "";
 
     /// <summary>Runs a trial with a fleet of its own. When it fails, the output has the logs of all nodes.</summary>
-    /// <remarks>Most of a trial is waiting, so a test runs several side by side.</remarks>
     public static async Task TryAsync(
         ITestOutputHelper output, Func<TrialFleet, Task> trial,
         [CallerArgumentExpression(nameof(trial))] string name = "")

@@ -22,6 +22,7 @@ internal static class ClusterCommand
         ClusterDecisionCommands.CreateForget(),
         ClusterDecisionCommands.CreateLimit(),
         ClusterDecisionCommands.CreateHistory(),
+        new RotateCommand().Create(),
         ClusterLeaveCommand.Create(),
     };
 

@@ -108,7 +108,7 @@ internal static class ClusterLeaveCommand
 
         async Task<Outcome> AskAsync(string address, bool isCheck)
         {
-            using var channel = new WriterChannel(address, member.Stored.Authority, own, proxy);
+            using var channel = new WriterChannel(address, Trust.Of(member.Stored), own, proxy);
             try
             {
                 var answer = await new Links.LinksClient(channel.Grpc).LeaveAsync(

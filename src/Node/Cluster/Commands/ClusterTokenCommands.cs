@@ -70,11 +70,14 @@ internal static class ClusterTokenCommands
         Membership writer, bool isForWriters, TimeSpan life, string[]? tenants = null, string[]? addresses = null,
         string id = "", HostLifetime lifetime = HostLifetime.Permanent)
     {
-        var named = addresses is [_, ..] ? Complete(addresses)
-            : writer.Addresses.Prepend(WriterAddress.Of(writer.Stored).Advertised).Distinct().Take(AddressesMax);
+        var named = ChooseAddresses(writer, addresses);
         return JoinToken.Write(new Authority(writer.Stored.Key).CreateToken(
             named, isForWriters, TimeProvider.System.GetUtcNow() + life, tenants ?? [], id, lifetime));
     }
+
+    public static IEnumerable<string> ChooseAddresses(Membership writer, string[]? given) => given is [_, ..]
+        ? Complete(given)
+        : writer.Addresses.Prepend(WriterAddress.Of(writer.Stored).Advertised).Distinct().Take(AddressesMax);
 
     public static Option<bool> EphemeralOption() => new("--ephemeral")
     {

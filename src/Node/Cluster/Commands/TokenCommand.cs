@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Net;
 using System.Security.Cryptography;
-using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
@@ -17,7 +15,6 @@ internal sealed class TokenCommand
     private const int IdLength = 16;
 
     private static readonly TimeSpan BearerLifeDefault = TimeSpan.FromDays(90);
-    private static readonly TimeSpan RegisterWithin = TimeSpan.FromSeconds(30);
 
     private readonly Option<string?> _name = new("--name")
     {
@@ -34,6 +31,12 @@ internal sealed class TokenCommand
     private readonly Option<bool> _reader = new("--reader")
     {
         Description = "Like --operator, but read-only. Needs --name.",
+    };
+
+    private readonly Option<bool> _founding = new("--founding")
+    {
+        Description = "A writer token that contains the cluster key and never expires, like writers/token of "
+            + "`weir cluster prepare`. Replace that file with it after a key rotation.",
     };
 
     private readonly Option<bool> _ephemeral = ClusterTokenCommands.EphemeralOption();
@@ -60,7 +63,7 @@ internal sealed class TokenCommand
     {
         var command = new Command("token", "Print a token for nodes, operators or readers. Run it on a writer.")
         {
-            _name, _writer, _operator, _reader, _ephemeral, _tenants, _life, _addresses, _storage,
+            _name, _writer, _operator, _reader, _founding, _ephemeral, _tenants, _life, _addresses, _storage,
         };
         command.Validators.Add(Validate);
         command.SetAction((parsed, cancel) => ClusterCommand.RunAsync(parsed, () => PrintAsync(parsed, cancel)));
@@ -76,12 +79,24 @@ internal sealed class TokenCommand
             parsed.AddError("--writer, --operator and --reader exclude each other");
         else if (Count(_writer, _operator, _reader, _ephemeral) > 1) parsed.AddError("--ephemeral is for hosts only");
         else if (Count(_reader) > Count(_name)) parsed.AddError("--reader needs --name");
+        else if (Count(_founding) > 0 && Count(_name, _operator, _ephemeral, _tenants, _life) > 0)
+            parsed.AddError("--founding can only be combined with --address");
     }
 
     private async Task<int> PrintAsync(ParseResult parsed, CancellationToken cancel)
     {
         var member = ClusterCommand.ReadMembership(InstalledService.StorageOr(parsed.GetValue(_storage)));
         if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer makes tokens");
+        var authority = new Authority(member.Stored.Key);
+        if (parsed.GetValue(_founding))
+        {
+            if (authority.IsRotating) throw new EnrolmentException("run `weir cluster rotate --finish` first");
+            var addresses = ClusterTokenCommands.ChooseAddresses(member, parsed.GetValue(_addresses));
+            await parsed.InvocationConfiguration.Output.WriteLineAsync(
+                JoinToken.Write(ClusterTokenCommands.FoundingToken(authority, addresses)));
+            return ExitCodes.Done;
+        }
+
         var role = parsed.GetValue(_writer) ? TokenRole.Writer : parsed.GetValue(_operator) ? TokenRole.Operator
             : parsed.GetValue(_reader) ? TokenRole.Reader : TokenRole.Host;
         var (name, tenants) = (parsed.GetValue(_name), parsed.GetValue(_tenants) ?? []);
@@ -92,17 +107,20 @@ internal sealed class TokenCommand
         var life = parsed.GetValue(_life) is { } text ? ClusterTokenCommands.LifeOf(text)
             : isBearer ? BearerLifeDefault : ClusterTokenCommands.LifeDefault;
         var id = name is null ? "" : RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
-        var token = isBearer ? new Authority(member.Stored.Key).CreateBearer(role, id) : ClusterTokenCommands.Write(
+        var token = isBearer ? authority.CreateBearer(role, id) : ClusterTokenCommands.Write(
             member, role == TokenRole.Writer, life, tenants, parsed.GetValue(_addresses), id,
             ClusterTokenCommands.GetLifetime(parsed.GetValue(_ephemeral)));
         if (name is not null)
         {
             var now = TimeProvider.System.GetUtcNow();
-            var receipt = await RegisterAsync(member, new TokenRecord
+            var record = new TokenRecord
             {
                 Id = id, Name = name, Role = role, Tenants = { tenants.Distinct() },
                 CreatedAt = now.ToUnixTimeSeconds(), ExpiresAt = (now + life).ToUnixTimeSeconds(),
-            }, cancel);
+                KeyGeneration = authority.Generation,
+            };
+            var receipt = await LocalWriter.CallAsync(
+                member, "named tokens", (writer, options) => writer.AddTokenAsync(record, options), cancel);
             if (receipt.Problem.Length > 0) throw new EnrolmentException(receipt.Problem);
             if (!receipt.IsStored)
                 await parsed.InvocationConfiguration.Error.WriteLineAsync(ClusterDecisionCommands.NotStored);
@@ -110,30 +128,5 @@ internal sealed class TokenCommand
 
         await parsed.InvocationConfiguration.Output.WriteLineAsync(token);
         return ExitCodes.Done;
-    }
-
-    private static async Task<DecisionReceipt> RegisterAsync(
-        Membership writer, TokenRecord token, CancellationToken cancel)
-    {
-        var address = WriterAddress.Of(writer.Stored).Listen;
-        if (address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
-            address = new IPEndPoint(IPAddress.Loopback, address.Port);
-        using var channel = new WriterChannel($"{address}", writer.Stored.Authority, writer.CreateCallerContext());
-        try
-        {
-            return await new Peers.PeersClient(channel.Grpc).AddTokenAsync(
-                token, deadline: (TimeProvider.System.GetUtcNow() + RegisterWithin).UtcDateTime,
-                cancellationToken: cancel);
-        }
-        catch (RpcException failure)
-        {
-            throw new EnrolmentException(failure.StatusCode switch
-            {
-                StatusCode.Unimplemented => "the running writer is of a release without named tokens; upgrade it",
-                StatusCode.DeadlineExceeded => $"the writer at {address} is not ready; `weir status` says why",
-                _ => $"the writer at {address} is unreachable ({WriterChannel.Describe(failure)}); start it, because "
-                    + "it has to record a named token",
-            });
-        }
     }
 }

@@ -9,9 +9,10 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>The certificate authority of a cluster. All of it follows from one secret, so each writer is the whole
-/// authority, and none is the first. Any thread.</summary>
+/// <summary>The certificate authority of a cluster. All of it follows from the cluster key, so each writer is the
+/// whole authority, and none is the first. Immutable: a rotation makes another one.</summary>
 /// <seealso href="docs/decisions/0061-trust.md"/>
+/// <seealso href="docs/decisions/0071-key-rotation.md"/>
 internal sealed class Authority
 {
     public const int SlotsDefault = 16;
@@ -27,45 +28,74 @@ internal sealed class Authority
     /// <summary>A host's certificate is replaced when it is so old.</summary>
     public static readonly TimeSpan RenewAfter = TimeSpan.FromDays(30);
 
-    private const int SecretBytes = 32;
     private const int SignatureBytes = 16;
     private const int HiddenMax = 10_000;
 
     private static readonly X500DistinguishedName Name = new("CN=Weir cluster");
 
     private readonly ConcurrentDictionary<(string, string), string> _hidden = new();
-    private readonly ECParameters _signing;
+    private readonly ClusterSecret[] _secrets; // by generation
 
     public Authority(ClusterKey key)
     {
         Key = key;
-        var scalar = Derive("authority");
-        scalar[0] &= 0x7f; // below the order of the curve
-        using var pair = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar });
-        _signing = pair.ExportParameters(includePrivateParameters: true);
-        PublicKey = ByteString.CopyFrom([.. _signing.Q.X!, .. _signing.Q.Y!]);
+        _secrets = [.. key.RotatedSecrets.Prepend(key.Secret).Select(secret => new ClusterSecret(secret))];
+        Trust = new Trust(PublicKey, Generation == 0 ? null : new Endorsement
+        {
+            Generation = Generation, Signer = _secrets[^1].PublicKey, ConfirmedWriters = { key.ConfirmedWriters },
+        });
     }
 
     public ClusterKey Key { get; }
 
-    /// <summary>X and Y. It is the fingerprint that tokens hold.</summary>
-    public ByteString PublicKey { get; }
+    /// <summary>X and Y of the first key. It identifies the cluster in tokens and memberships.</summary>
+    public ByteString PublicKey => _secrets[0].PublicKey;
+
+    public Trust Trust { get; }
+
+    /// <summary>The number of rotations.</summary>
+    public int Generation => _secrets.Length - 1;
+
+    public bool IsRotating => Key.ConfirmedWriters.Count > 0;
+
+    /// <summary>The oldest generation whose host certificates and bearer tokens are accepted.</summary>
+    public int GenerationMin => IsRotating ? Generation - 1 : Generation;
+
+    /// <summary>Grows with the start and with the finish of each rotation.</summary>
+    public int Stage => Generation + GenerationMin;
+
+    public DateTimeOffset RotatedAt => DateTimeOffset.FromUnixTimeMilliseconds(Key.RotatedAtMs);
 
     /// <summary>Lets its holder see and steer the fleet, on any node.</summary>
-    public string OperatorToken => OperatorPrefix + Convert.ToHexStringLower(Derive("operator"), 0, 20);
+    public string OperatorToken => CreateBearer(TokenRole.Operator, "");
 
-    public static Authority Create(int slots) => new(new ClusterKey
+    public static Authority Create(int slots) =>
+        new(new ClusterKey { Secret = ClusterSecret.Generate(), Slots = slots });
+
+    /// <param name="writers">Ids of the writers that may fetch the new key; at least one.</param>
+    public Authority StartRotation(IEnumerable<string> writers, DateTimeOffset now) => new(new ClusterKey(Key)
     {
-        Secret = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(SecretBytes)), Slots = slots,
+        RotatedSecrets = { ClusterSecret.Generate() }, ConfirmedWriters = { writers },
+        RotatedAtMs = now.ToUnixTimeMilliseconds(),
     });
+
+    public Authority FinishRotation()
+    {
+        var key = Key.Clone();
+        key.ConfirmedWriters.Clear();
+        return new Authority(key);
+    }
+
+    /// <param name="certificate">One that <see cref="NodeCertificates.Read"/> accepts.</param>
+    public bool IsIssuedBy(X509Certificate2 certificate, int generation) =>
+        generation == 0 || NodeCertificates.IsEndorsed(certificate, _secrets[generation].PublicKey);
 
     /// <summary>The name by which hosts know an endpoint. They cannot test a guess of its address against it.</summary>
     public string Hide(string destination, string endpoint)
     {
         if (_hidden.Count > HiddenMax) _hidden.Clear(); // hosts name their own endpoints
-        return _hidden.GetOrAdd(
-            (destination, endpoint),
-            _ => $"@endpoint-{Convert.ToHexStringLower(Derive($"endpoint {destination}\n{endpoint}"), 0, 6)}");
+        return _hidden.GetOrAdd((destination, endpoint), _ =>
+            $"@endpoint-{Convert.ToHexStringLower(_secrets[0].Derive($"endpoint {destination}\n{endpoint}"), 0, 6)}");
     }
 
     /// <returns>The role that a bearer token claims; null when it is no operator or reader token.</returns>
@@ -75,22 +105,15 @@ internal sealed class Authority
 
     /// <summary>Signs the token of an operator or reader. Its tenants and expiry are in its record.</summary>
     /// <param name="id">"" for the unnamed operator token.</param>
-    public string CreateBearer(TokenRole role, string id)
-    {
-        if (role == TokenRole.Operator && id.Length == 0) return OperatorToken;
-        var signed = (role == TokenRole.Operator ? OperatorPrefix : ReaderPrefix) + id;
-        return $"{signed}-{Convert.ToHexStringLower(Derive($"bearer {signed}"), 0, SignatureBytes)}";
-    }
+    public string CreateBearer(TokenRole role, string id) => CreateBearer(_secrets[^1], role, id);
 
-    /// <returns>The id of the token's record; null when this cluster has not signed it.</returns>
-    public string? IdentifyBearer(string bearer)
-    {
-        if (GetClaimedRole(bearer) is not { } role) return null;
-        var id = bearer.Split('-') is [_, _, var named, _] ? named : "";
-        var isSigned = CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(bearer), Encoding.UTF8.GetBytes(CreateBearer(role, id)));
-        return !isSigned ? null : id.Length > 0 ? id : TokenRegistry.GetUnnamedId(role);
-    }
+    /// <returns>The id of the token's record; null when no accepted key of this cluster has signed it.</returns>
+    public string? IdentifyBearer(string bearer) => IdentifyBearer(_secrets[GenerationMin..], bearer);
+
+    public bool IsRotatedOut(string bearer) => IdentifyBearer(_secrets[..GenerationMin], bearer) is not null;
+
+    public bool IsRotatedOut(TokenRecord token) =>
+        token.KeyGeneration < (token.Role is TokenRole.Host or TokenRole.Writer ? Generation : GenerationMin);
 
     /// <param name="tenants">Empty: all.</param>
     /// <param name="id">"" for an unnamed token.</param>
@@ -100,7 +123,9 @@ internal sealed class Authority
     {
         var token = new TokenContent
         {
-            Protocol = OfferLimits.Protocol, Addresses = { addresses }, Authority = PublicKey, Id = id,
+            Protocol = isForWriters && Generation > 0 ? JoinToken.RotatedWriterVersion : OfferLimits.Protocol,
+            Addresses = { addresses }, Authority = PublicKey, Id = id,
+            Rotated = Generation == 0 ? null : new() { Generation = Generation, Signer = _secrets[^1].PublicKey },
             IsForWriters = isForWriters, ExpiresAt = expiresAt.ToUnixTimeSeconds(), Tenants = { tenants },
             Lifetime = isForWriters ? HostLifetime.Unspecified : lifetime,
         };
@@ -111,6 +136,7 @@ internal sealed class Authority
     /// <returns>Null when the token lets its holder in.</returns>
     public Refusal? Check(TokenContent? token, DateTimeOffset now)
     {
+        if (token?.Authority == PublicKey && Trust.Of(token!).Generation < Generation) return Refusals.RotatedToken;
         if (token is null || !CryptographicOperations.FixedTimeEquals(token.Signature.Span, SignatureOf(token)))
         {
             return Refusals.Of("foreign_token",
@@ -129,10 +155,21 @@ internal sealed class Authority
         grant.Id = NodeCertificates.IdOf(key);
         var request =
             new CertificateRequest(new X500DistinguishedName($"CN={grant.Id}"), key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509Extension(NodeCertificates.GrantOid, grant.ToByteArray(), false));
-        using var signer = ECDsa.Create(_signing);
+        var (rights, expiresAt) = (grant.ToByteArray(), now + CertificateLife);
+        request.CertificateExtensions.Add(new X509Extension(NodeCertificates.GrantOid, rights, false));
+        if (Trust.Rotated?.Clone() is { } endorsement)
+        {
+            // Earlier keys sign too, so that a node which has missed rotations still recognises its writers.
+            var content = NodeCertificates.GetEndorsedContent(key, rights, expiresAt, endorsement);
+            endorsement.Signatures.Add(
+                _secrets.Skip(1).Reverse().Take(NodeCertificates.SignaturesMax).Select(one => one.Sign(content)));
+            request.CertificateExtensions.Add(
+                new X509Extension(NodeCertificates.EndorsementOid, endorsement.ToByteArray(), false));
+        }
+
+        using var signer = _secrets[0].OpenSigner();
         using var certificate = request.Create(
-            Name, X509SignatureGenerator.CreateForECDsa(signer), now.AddDays(-1), now + CertificateLife,
+            Name, X509SignatureGenerator.CreateForECDsa(signer), now.AddDays(-1), expiresAt,
             RandomNumberGenerator.GetBytes(16));
         return ByteString.CopyFrom(certificate.RawData);
     }
@@ -142,9 +179,24 @@ internal sealed class Authority
         var signed = token.Clone();
         signed.Signature = ByteString.Empty;
         // With a separate key, an older writer rejects named tokens, whose revocation it would ignore.
-        var key = Derive(token.Id.Length > 0 ? "named tokens" : "tokens");
+        var key = _secrets[^1].Derive(token.Id.Length > 0 ? "named tokens" : "tokens");
         return HMACSHA256.HashData(key, signed.ToByteArray())[..SignatureBytes];
     }
 
-    private byte[] Derive(string purpose) => HMACSHA256.HashData(Key.Secret.Span, Encoding.UTF8.GetBytes(purpose));
+    private static string CreateBearer(ClusterSecret secret, TokenRole role, string id)
+    {
+        if (role == TokenRole.Operator && id.Length == 0)
+            return OperatorPrefix + Convert.ToHexStringLower(secret.Derive("operator"), 0, 20);
+        var signed = (role == TokenRole.Operator ? OperatorPrefix : ReaderPrefix) + id;
+        return $"{signed}-{Convert.ToHexStringLower(secret.Derive($"bearer {signed}"), 0, SignatureBytes)}";
+    }
+
+    private static string? IdentifyBearer(ClusterSecret[] secrets, string bearer)
+    {
+        if (GetClaimedRole(bearer) is not { } role) return null;
+        var id = bearer.Split('-') is [_, _, var named, _] ? named : "";
+        var isSigned = Array.Exists(secrets, secret => CryptographicOperations.FixedTimeEquals(
+            Encoding.UTF8.GetBytes(bearer), Encoding.UTF8.GetBytes(CreateBearer(secret, role, id))));
+        return !isSigned ? null : id.Length > 0 ? id : TokenRegistry.GetUnnamedId(role);
+    }
 }

@@ -18,6 +18,9 @@ internal static class Enroller
         Membership member, TokenContent token, string name, TimeProvider time, CancellationToken cancel,
         ConfiguredProxy? proxy = null)
     {
+        // The node would trust a thief of the old key again.
+        if (TokenMismatch.CompareKeys(member, token) < 0)
+            throw new EnrolmentException(Refusals.RotatedToken.Text) { Refusal = Refusals.RotatedToken };
         name = member.ReadGrant()?.Name ?? name;
         var answer = token.Key is { } key
             ? new EnrolmentAnswer
@@ -52,7 +55,7 @@ internal static class Enroller
         var failures = new List<(string Address, string Why)>();
         foreach (var address in token.Addresses)
         {
-            using var channel = new WriterChannel(address, token.Authority, own: null, proxy);
+            using var channel = new WriterChannel(address, Trust.Of(token), own: null, proxy);
             try
             {
                 var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
@@ -83,7 +86,7 @@ internal static class Enroller
     private static async Task KnockAsync(
         string address, ConfiguredProxy? proxy, TimeProvider time, CancellationToken cancel)
     {
-        using var channel = new WriterChannel(address, authority: null, own: null, proxy);
+        using var channel = new WriterChannel(address, trust: null, own: null, proxy);
         using var call = new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(
             new EnrolmentRequest { Protocol = OfferLimits.Protocol },
             deadline: (time.GetUtcNow() + OfferLimits.TurnMax).UtcDateTime, cancellationToken: cancel);

@@ -3,7 +3,6 @@ using System.Buffers.Text;
 using Google.Protobuf;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Cluster.Enrolment;
 
@@ -11,6 +10,9 @@ namespace Weir.Node.Cluster.Enrolment;
 internal static class JoinToken
 {
     public const string Prefix = "weir1-";
+
+    /// <summary>A writer of release 0.2 rejects such a token. It would accept the rotated-out key.</summary>
+    public const uint RotatedWriterVersion = 2;
 
     public static string Write(TokenContent token)
     {
@@ -32,7 +34,7 @@ internal static class JoinToken
             throw new EnrolmentException($"a token begins with {Prefix}; `weir cluster token` on a writer prints one");
         var token = Decode(text.AsSpan(Prefix.Length)) ?? throw new EnrolmentException(
             "the token is mistyped or cut off; copy the whole word that `weir cluster token` prints");
-        return token.Protocol <= OfferLimits.Protocol ? token
+        return token.Protocol <= RotatedWriterVersion ? token
             : throw new EnrolmentException("the token is of a newer version of Weir; upgrade this node");
     }
 
@@ -45,6 +47,7 @@ internal static class JoinToken
         try
         {
             return TokenContent.Parser.ParseFrom(content) is { Addresses.Count: > 0, Authority.Length: 64 } token
+                && token.Rotated is null or { Signer.Length: 64 }
                 && token.Addresses.All(WriterAddress.IsOne) ? token : null;
         }
         catch (InvalidProtocolBufferException)

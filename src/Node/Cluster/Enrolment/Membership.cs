@@ -17,6 +17,10 @@ internal sealed class Membership
 
     private const uint Version = 1;
 
+    /// <summary>Of a writer with a rotated key. Release 0.2 refuses it, because it would accept the first key.
+    /// </summary>
+    private const uint RotatedVersion = 2;
+
     /// <summary>Addresses that are kept of writers that are away: they may be the first to come back.</summary>
     private const int FormerWritersMax = 16;
 
@@ -30,6 +34,7 @@ internal sealed class Membership
         using var key = OpenKey();
         PublicKey = new PublicKey(key);
         Id = NodeCertificates.IdOf(PublicKey);
+        SavedFingerprint = Trust.Of(stored).Fingerprint;
     }
 
     public string Folder { get; }
@@ -40,6 +45,9 @@ internal sealed class Membership
 
     /// <summary>Never changed: see <see cref="Change"/>.</summary>
     public StoredMembership Stored => _stored;
+
+    /// <summary>Of the cluster key in the certificate that is on disk.</summary>
+    public string SavedFingerprint { get; private set; }
 
     public bool IsWriter => _stored.Key is not null;
 
@@ -66,7 +74,7 @@ internal sealed class Membership
         {
             var stored = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true))
                 .Parse<StoredMembership>(File.ReadAllText(path));
-            return stored.Version <= Version ? new Membership(storage, stored)
+            return stored.Version <= RotatedVersion ? new Membership(storage, stored)
                 : throw new EnrolmentException($"{path} is of a newer version of Weir: upgrade this node");
         }
         catch (Exception none) when (none is FileNotFoundException or DirectoryNotFoundException)
@@ -116,6 +124,7 @@ internal sealed class Membership
         {
             var (before, changed) = (_stored, _stored.Clone());
             change(changed);
+            if (changed.Key?.RotatedSecrets.Count > 0) changed.Version = RotatedVersion;
             _stored = changed;
             return !changed.Equals(before);
         }
@@ -147,8 +156,10 @@ internal sealed class Membership
         const UnixFileMode Owners = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Directory.CreateDirectory(Folder, Owners | UnixFileMode.UserExecute);
-        var text = new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(_stored);
+        var stored = _stored;
+        var text = new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(stored);
         await WholeFile.ReplaceAsync(PathIn(Folder), text + "\n", Owners);
+        SavedFingerprint = Trust.Of(stored).Fingerprint;
     }
 
     private ECDsa OpenKey()

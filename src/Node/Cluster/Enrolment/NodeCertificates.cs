@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -12,6 +13,12 @@ internal static class NodeCertificates
 {
     /// <summary>Of the extension that holds a <see cref="Caller"/>. Below 2.25, a random UUID is anybody's.</summary>
     public const string GrantOid = "2.25.14920975931712939471969152942763255440";
+
+    /// <summary>Of the extension that holds an <see cref="Endorsement"/>.</summary>
+    public const string EndorsementOid = GrantOid + ".1";
+
+    /// <summary>Of an endorsement.</summary>
+    public const int SignaturesMax = 8;
 
     /// <summary>Characters of a node's name.</summary>
     public const int NameLengthMax = 253;
@@ -37,19 +44,69 @@ internal static class NodeCertificates
             var parts = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.DER).ReadSequence();
             var signed = parts.ReadEncodedValue();
             _ = parts.ReadEncodedValue(); // the algorithm: only one is accepted
-            var half = authority.Length / 2;
-            using var key = ECDsa.Create(new ECParameters
-            {
-                Curve = ECCurve.NamedCurves.nistP256,
-                Q = new ECPoint { X = authority.Span[..half].ToArray(), Y = authority.Span[half..].ToArray() },
-            });
-            return key.VerifyData(
+            using var key = OpenVerifier(authority);
+            var isSigned = key.VerifyData(
                 signed.Span, parts.ReadBitString(out _), HashAlgorithmName.SHA256,
-                DSASignatureFormat.Rfc3279DerSequence) ? Caller.Parser.ParseFrom(grant.RawData) : null;
+                DSASignatureFormat.Rfc3279DerSequence);
+            // A thief of the cluster key can sign any id, but only for a key of its own.
+            return isSigned && Caller.Parser.ParseFrom(grant.RawData) is var caller
+                && caller.Id == IdOf(certificate.PublicKey) ? caller : null;
         }
-        catch (Exception malformed) when (malformed is AsnContentException or CryptographicException)
+        catch (Exception malformed)
+            when (malformed is AsnContentException or CryptographicException or InvalidProtocolBufferException)
         {
             return null;
         }
+    }
+
+    /// <returns>Not verified; null when the certificate has none.</returns>
+    public static Endorsement? ReadEndorsement(X509Certificate2 certificate)
+    {
+        try
+        {
+            return certificate.Extensions[EndorsementOid] is { } extension
+                && Endorsement.Parser.ParseFrom(extension.RawData)
+                    is { Signer.Length: 64, Signatures.Count: <= SignaturesMax } endorsement ? endorsement : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="certificate">One that <see cref="Read"/> accepts.</param>
+    /// <param name="signer">The public part of a rotated key.</param>
+    public static bool IsEndorsed(X509Certificate2 certificate, ByteString signer)
+    {
+        if (ReadEndorsement(certificate) is not { } endorsement) return false;
+        var content = GetEndorsedContent(
+            certificate.PublicKey, certificate.Extensions[GrantOid]!.RawData, certificate.NotAfter.ToUniversalTime(),
+            endorsement);
+        using var key = OpenVerifier(signer);
+        return endorsement.Signatures.Any(one => key.VerifyData(content, one.Span, HashAlgorithmName.SHA256));
+    }
+
+    /// <summary>Covers every part of a certificate that Weir reads, because the first key may have leaked.</summary>
+    public static byte[] GetEndorsedContent(
+        PublicKey key, byte[] grant, DateTimeOffset expiresAt, Endorsement endorsement)
+    {
+        var (expiry, unsigned) = (new byte[sizeof(long)], endorsement.Clone());
+        BinaryPrimitives.WriteInt64BigEndian(expiry, expiresAt.ToUnixTimeSeconds());
+        unsigned.Signatures.Clear();
+        return
+        [
+            .. SHA256.HashData(key.ExportSubjectPublicKeyInfo()), .. SHA256.HashData(grant), .. expiry,
+            .. unsigned.ToByteArray(),
+        ];
+    }
+
+    private static ECDsa OpenVerifier(ByteString point)
+    {
+        var half = point.Length / 2;
+        return ECDsa.Create(new ECParameters
+        {
+            Curve = ECCurve.NamedCurves.nistP256,
+            Q = new ECPoint { X = point.Span[..half].ToArray(), Y = point.Span[half..].ToArray() },
+        });
     }
 }

@@ -2,7 +2,7 @@ namespace Weir.Node.Cluster.Enrolment;
 
 /// <summary>A token as the API lists it.</summary>
 /// <param name="Tenants">Empty: all.</param>
-/// <param name="State">active, expired or revoked.</param>
+/// <param name="State">active, expired, revoked or rotated.</param>
 /// <param name="CreatedAt">Null, like <paramref name="ExpiresAt"/>, for the unnamed tokens of a role.</param>
 internal sealed record ListedToken(
     string Name, string Role, IReadOnlyList<string> Tenants, string State, DateTimeOffset? CreatedAt,

@@ -13,14 +13,18 @@ internal static class TokenMismatch
         if (token.Authority != member.Stored.Authority) return $"it belongs to another cluster; {Leave}";
         if (token.IsForWriters != member.IsWriter)
             return $"it is for {(token.IsForWriters ? "writers" : "hosts")}; {Leave}";
-        if (member.IsWriter) return null;
+        if (member.IsWriter || CompareKeys(member, token) < 0) return null;
         if (!HasSameTenants(member, token)) return $"it has other tenants than this host's certificate; {Join}";
         return token.Addresses.Intersect(member.Addresses).Any() ? null : $"it has other writer addresses; {Join}";
     }
 
-    /// <summary>Whether a host already has the addresses and tenants of a token of its own cluster.</summary>
-    public static bool IsApplied(Membership member, TokenContent token) =>
-        HasSameTenants(member, token) && member.Stored.TokenAddresses.ToHashSet().SetEquals(token.Addresses);
+    /// <returns>How many key rotations the token is ahead of the node; 0 for a token of another cluster.</returns>
+    public static int CompareKeys(Membership member, TokenContent token) => token.Authority != member.Stored.Authority
+        ? 0 : Trust.Of(token).Generation - Trust.Of(member.Stored).Generation;
+
+    /// <summary>Whether a host already has the key, addresses and tenants of a token of its own cluster.</summary>
+    public static bool IsApplied(Membership member, TokenContent token) => CompareKeys(member, token) <= 0
+        && HasSameTenants(member, token) && member.Stored.TokenAddresses.ToHashSet().SetEquals(token.Addresses);
 
     private static bool HasSameTenants(Membership member, TokenContent token) =>
         member.ReadGrant() is { } grant && grant.Tenants.ToHashSet().SetEquals(token.Tenants);

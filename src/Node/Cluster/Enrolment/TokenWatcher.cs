@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Enrolment;
 
-/// <summary>Enrols a running host again with its configured token, if its certificate has expired or its known
-/// addresses answer as the token's cluster. Logs any other mismatch.</summary>
+/// <summary>Enrols a running host again with its configured token, if its certificate has expired, it has missed a
+/// key rotation, or its known addresses answer as the token's cluster. Logs any other mismatch.</summary>
 /// <param name="isLinked">Whether a writer accepts the current certificate.</param>
 /// <param name="replaced">Called after the membership has changed.</param>
 internal sealed class TokenWatcher(
@@ -45,7 +45,8 @@ internal sealed class TokenWatcher(
         if (MembershipMarks.IsRevoked(member))
             return "this host is revoked; to enrol it again, run `weir cluster leave --force` first";
         var isForeign = token.Authority != member.Stored.Authority;
-        if (!member.IsExpired(time.GetUtcNow()) && !(isForeign && await IsClusterReplacedAsync(token, cancel)))
+        var isOutdated = member.IsExpired(time.GetUtcNow()) || TokenMismatch.CompareKeys(member, token) > 0;
+        if (!isOutdated && !(isForeign && await IsClusterReplacedAsync(token, cancel)))
             return TokenMismatch.Find(member, token);
 
         await Enroller.EnrolAsync(member, token, settings.NodeName, time, cancel, settings.Proxy);
@@ -55,16 +56,16 @@ internal sealed class TokenWatcher(
                 + "the backlog for the former cluster's endpoints stays in the spool until `weir lanes move`; "
                 + "lines that had no endpoint yet go to the new cluster");
         }
-        else log.Write(LogSeverity.Info, "cluster", "replaced the expired certificate using the configured token");
+        else log.Write(LogSeverity.Info, "cluster", "replaced the outdated certificate using the configured token");
         return null;
     }
 
     /// <summary>True when a known address answers as the token's cluster, and none as the host's own.</summary>
     private async Task<bool> IsClusterReplacedAsync(TokenContent token, CancellationToken cancel)
     {
-        var own = member.Stored.Authority;
+        var (own, other) = (Trust.Of(member.Stored), Trust.Of(token));
         var answers = await Task.WhenAll(member.Addresses.Select(
-            address => WriterChannel.IdentifyAsync(address, [own, token.Authority], settings.Proxy, cancel)));
-        return answers.Contains(token.Authority) && !answers.Contains(own);
+            address => WriterChannel.IdentifyAsync(address, [own, other], settings.Proxy, cancel)));
+        return answers.Contains(other) && !answers.Contains(own);
     }
 }

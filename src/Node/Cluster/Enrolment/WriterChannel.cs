@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Weir.Node.Platform.Http.Clients;
@@ -22,12 +21,11 @@ internal sealed class WriterChannel : IDisposable
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(20);
 
-    /// <param name="authority">Its public key. Null: any server will do, so nothing secret is sent.</param>
+    /// <param name="trust">Null: any server will do, so nothing secret is sent.</param>
     /// <param name="own">Null before the enrolment.</param>
     /// <param name="proxy">Null: the connection is direct.</param>
-    public WriterChannel(
-        string address, ByteString? authority, SslStreamCertificateContext? own, ConfiguredProxy? proxy = null)
-        : this(shown => authority is null || IsWriterOf(shown, authority), address, own, proxy)
+    public WriterChannel(string address, Trust? trust, SslStreamCertificateContext? own, ConfiguredProxy? proxy = null)
+        : this(shown => trust is null || trust.IsWriter(shown as X509Certificate2), address, own, proxy)
     {
     }
 
@@ -67,11 +65,11 @@ internal sealed class WriterChannel : IDisposable
     public GrpcChannel Grpc { get; }
 
     /// <summary>Finds the cluster of the writer at an address from the TLS handshake. Sends no request.</summary>
-    /// <returns>One of the authorities; null when the server is unreachable or a writer of none of them.</returns>
-    public static async Task<ByteString?> IdentifyAsync(
-        string address, ByteString[] authorities, ConfiguredProxy? proxy, CancellationToken cancel)
+    /// <returns>The first that trusts it; null when the server is unreachable or a writer of none of them.</returns>
+    public static async Task<Trust?> IdentifyAsync(
+        string address, Trust[] clusters, ConfiguredProxy? proxy, CancellationToken cancel)
     {
-        ByteString? found = null;
+        Trust? found = null;
         using var channel = new WriterChannel(Inspect, address, own: null, proxy);
         using var request = new HttpRequestMessage { Version = System.Net.HttpVersion.Version20 };
         await ((Task)channel.Http.SendAsync(request, cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -80,7 +78,7 @@ internal sealed class WriterChannel : IDisposable
 
         bool Inspect(X509Certificate? shown)
         {
-            found = Array.Find(authorities, authority => IsWriterOf(shown, authority));
+            found = Array.Find(clusters, trust => trust.IsWriter(shown as X509Certificate2));
             return false;
         }
     }
@@ -99,7 +97,4 @@ internal sealed class WriterChannel : IDisposable
     }
 
     public void Dispose() => Grpc.Dispose();
-
-    private static bool IsWriterOf(X509Certificate? shown, ByteString authority) =>
-        NodeCertificates.Read(shown as X509Certificate2, authority) is { IsWriter: true };
 }

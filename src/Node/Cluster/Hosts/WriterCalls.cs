@@ -49,7 +49,7 @@ internal sealed class WriterCalls(Membership member, IMaterializer streams, Time
 
             if (!_channels.TryGetValue(address, out var channel))
             {
-                channel = new WriterChannel(address, stored.Authority, _certificate.Value.Context, proxy);
+                channel = new WriterChannel(address, Trust.Of(stored), _certificate.Value.Context, proxy);
                 _channels[address] = channel;
             }
 

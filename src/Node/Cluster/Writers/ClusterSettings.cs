@@ -8,7 +8,6 @@ using Akka.Configuration;
 using Akka.DistributedData;
 using Akka.Persistence.Sql;
 using Akka.Remote.Transport.DotNetty;
-using Google.Protobuf;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform.Actors;
 using Weir.Routing.Cluster.Calls;
@@ -18,8 +17,7 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Makes the actor system by which a writer is a member of its cluster.</summary>
 internal sealed record ClusterSettings(
-    string Id, WriterAddress Address, JournalDatabase Database, X509Certificate2 Certificate, ByteString Authority,
-    RefusalEvents Refusals)
+    string Id, WriterAddress Address, JournalDatabase Database, WriterKeys Keys, RefusalEvents Refused)
 {
     /// <summary>Begin the roles by which members tell each other their id, and where hosts reach them.</summary>
     public const string IdRole = "id-", AddressRole = "at-";
@@ -67,12 +65,13 @@ internal sealed record ClusterSettings(
         }
         akka.actor.internal-dispatcher.executor = default-executor
         akka.persistence.journal.sql { recovery-event-timeout = 15s, initialization-retry-delay = 3s }
+        akka.persistence.snapshot-store.sql.initialization-retry-delay = 3s
         """;
 
     public ActorSystem CreateSystem(IProcessLog log, TimeProvider time)
     {
         var tls = new DotNettySslSetup(
-            Certificate, suppressValidation: false, requireMutualAuthentication: true,
+            Keys.Certificate.TargetCertificate, suppressValidation: false, requireMutualAuthentication: true,
             (shown, _, peer, _, _) => Admits(shown, peer));
         var settings = ConfigurationFactory.ParseString(Describe())
             .WithFallback(ConfigurationFactory.ParseString(Timing))
@@ -83,11 +82,12 @@ internal sealed record ClusterSettings(
 
     private bool Admits(X509Certificate2? shown, string peer)
     {
-        var caller = NodeCertificates.Read(shown, Authority);
-        if (caller is { IsWriter: true }) return true;
+        if (Keys.Authority.Trust.IsWriter(shown)) return true;
+        var caller = NodeCertificates.Read(shown, Keys.Authority.PublicKey);
         var text = $"the writer refuses a caller on its port {Address.ActorPort}, which is for writers alone; hosts "
             + $"call {Address.Advertised}";
-        Refusals.Refused(new() { Reason = "actor_port", Text = text }, caller?.Name ?? peer);
+        Refused.Refused(
+            caller is { IsWriter: true } ? Refusals.RotatedKey : Refusals.Of("actor_port", text), caller?.Name ?? peer);
         return false;
     }
 
@@ -113,7 +113,9 @@ internal sealed record ClusterSettings(
           journal.plugin = "akka.persistence.journal.sql"
           journal.sql.provider-name = {{Quote(Database.Provider)}}
           journal.sql.connection-string = {{Quote(Database.Connection.Reveal())}}
-          snapshot-store.plugin = "akka.persistence.no-snapshot-store"
+          snapshot-store.plugin = "akka.persistence.snapshot-store.sql"
+          snapshot-store.sql.provider-name = {{Quote(Database.Provider)}}
+          snapshot-store.sql.connection-string = {{Quote(Database.Connection.Reveal())}}
         }
         """;
 

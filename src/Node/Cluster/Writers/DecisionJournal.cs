@@ -12,11 +12,17 @@ namespace Weir.Node.Cluster.Writers;
 /// has missed.</remarks>
 internal sealed class DecisionJournal(string id, Decisions decisions, JournalHealth health) : UntypedPersistentActor
 {
+    /// <summary>Events between two snapshots, and so about the most that a start replays.</summary>
+    public const int SnapshotEvery = 10_000;
+
     private static readonly TimeSpan RestartMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(15);
 
     private readonly IActorRef _self = Context.Self;
     private readonly Dictionary<string, ClusterDecision> _stored = [];
+    private long _snapshotAt; // the sequence number of the last attempt
+    private long _keptAt; // and of the last snapshot that is stored
+    private int _pending; // events that are being written
 
     /// <summary>Is answered with itself when all that is in force by now is stored.</summary>
     public sealed record Flush : INoSerializationVerificationNeeded;
@@ -24,9 +30,6 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     private sealed record Queued(Flush Flush) : INoSerializationVerificationNeeded;
 
     public override string PersistenceId => id;
-
-    /// <summary>The journal has few events, and no snapshots.</summary>
-    public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
     public static Props CreateSupervisedProps(string id, Decisions decisions, JournalHealth health) =>
         BackoffSupervisor.Props(Backoff.OnStop(
@@ -41,11 +44,17 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
                 if (IsNews(decision)) _stored[Decisions.SubjectOf(decision)] = decision;
                 decisions.Merge(decision);
                 break;
+            case SnapshotOffer { Snapshot: ClusterDecisions snapshot } offer:
+                _keptAt = _snapshotAt = offer.Metadata.SequenceNr;
+                foreach (var decision in snapshot.Decisions) OnRecover(decision);
+                break;
             case RecoveryCompleted:
+                RemoveExpired();
                 decisions.Changed += Post;
                 var missed = decisions.All.Where(IsNews).ToList();
                 foreach (var decision in missed) Post(decision);
                 health.NoteRecovered(isComplete: missed.Count == 0);
+                SnapshotIfDue();
                 break;
         }
     }
@@ -56,9 +65,19 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
         {
             case ClusterDecision decision when IsNews(decision):
                 _stored[Decisions.SubjectOf(decision)] = decision;
-                PersistAsync(decision, _ => health.NoteStored());
+                _pending++;
+                PersistAsync(decision, _ =>
+                {
+                    health.NoteStored();
+                    if (--_pending == 0) SnapshotIfDue();
+                });
                 break;
-            case ClusterDecision: break;
+            case SaveSnapshotSuccess saved:
+                DeleteUpTo(_keptAt);
+                _keptAt = saved.Metadata.SequenceNr;
+                break;
+            // Akka logs a failed snapshot or deletion. The events are still there, and the next one tries again.
+            case ClusterDecision or DeleteMessagesSuccess or DeleteSnapshotsSuccess: break;
             case Flush flush: // it may have waited for the recovery, and so be ahead of what that has posted
                 Self.Forward(new Queued(flush));
                 break;
@@ -85,6 +104,30 @@ internal sealed class DecisionJournal(string id, Decisions decisions, JournalHea
     {
         decisions.Changed -= Post;
         base.PostStop();
+    }
+
+    private void SnapshotIfDue()
+    {
+        if (LastSequenceNr - _snapshotAt < SnapshotEvery) return;
+        _snapshotAt = LastSequenceNr;
+        RemoveExpired();
+        SaveSnapshot(new ClusterDecisions { Decisions = { _stored.Values } });
+    }
+
+    /// <summary>Keeps the previous snapshot and the events after it. So the first snapshot deletes nothing, and release
+    /// 0.2, which reads only events, can still be restored after an upgrade.</summary>
+    private void DeleteUpTo(long previous)
+    {
+        if (previous == 0) return;
+        DeleteMessages(previous);
+        DeleteSnapshots(new SnapshotSelectionCriteria(previous - 1));
+    }
+
+    private void RemoveExpired()
+    {
+        decisions.RemoveExpired();
+        foreach (var subject in _stored.Keys)
+            if (decisions.Find(subject) is null) _stored.Remove(subject);
     }
 
     private bool IsNews(ClusterDecision decision) =>

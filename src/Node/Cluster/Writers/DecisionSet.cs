@@ -22,10 +22,27 @@ internal sealed class DecisionSet : IReplicatedData<DecisionSet>
     public bool Covers(ClusterDecision decision) =>
         !Decisions.Wins(decision, _bySubject.GetValueOrDefault(Decisions.SubjectOf(decision)));
 
-    public DecisionSet With(IEnumerable<ClusterDecision> decisions) => decisions.Aggregate(
-        this, (set, one) => set.Covers(one) ? set : new(set._bySubject.SetItem(Decisions.SubjectOf(one), one)));
+    /// <summary>Leaves out expired records. Every writer does, so the sets still converge.</summary>
+    public DecisionSet With(IEnumerable<ClusterDecision> decisions)
+    {
+        var (merged, now) = (_bySubject.ToBuilder(), TimeProvider.System.GetUtcNow());
+        foreach (var decision in decisions)
+        {
+            var subject = Decisions.SubjectOf(decision);
+            var before = merged.GetValueOrDefault(subject);
+            var winner = Decisions.Wins(decision, before) ? decision : before!;
+            if (Decisions.IsExpired(winner, now)) merged.Remove(subject);
+            else if (!ReferenceEquals(winner, before)) merged[subject] = winner;
+        }
 
-    public DecisionSet Merge(DecisionSet other) => With(other.All);
+        return merged.ToImmutable() is var result && result == _bySubject ? this : new DecisionSet(result);
+    }
+
+    public DecisionSet Merge(DecisionSet other)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        return With(other.All.Concat(All.Where(own => Decisions.IsExpired(own, now))));
+    }
 
     IReplicatedData IReplicatedData.Merge(IReplicatedData other) => Merge((DecisionSet)other);
 

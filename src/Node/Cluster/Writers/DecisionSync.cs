@@ -13,7 +13,7 @@ namespace Weir.Node.Cluster.Writers;
 /// anybody, and when a token is created or revoked.</summary>
 internal sealed class DecisionSync(
     Membership member, HostSide side, WriterCluster cluster, Decisions decisions, KnownWriters writers,
-    JournalHealth journal, IProcessLog log, TimeProvider time)
+    WriterKeys keys, JournalHealth journal, IProcessLog log, TimeProvider time)
 {
     private const string Waiting = "this new writer serves no host until another writer has sent it the cluster's "
         + "revocations; start another writer, or if all are gone for good, stop this one and run `weir cluster create`";
@@ -35,6 +35,13 @@ internal sealed class DecisionSync(
 
     /// <summary>Cause and remedy while a new writer finds no other; else null.</summary>
     public (string Text, DateTimeOffset Since)? Trouble => _isLate && !Ready.IsCompleted ? (Waiting, _startedAt) : null;
+
+    /// <summary>Those that are down too, unless they are forgotten.</summary>
+    public IEnumerable<KnownWriter> OtherWriters => writers.All
+        .UnionBy(
+            cluster.Members.Select(one => new KnownWriter { Id = one.Id, Name = one.Address, Address = one.Address }),
+            one => one.Id)
+        .Where(one => one.Id != member.Id && !one.IsForgotten);
 
     /// <summary>Whether a new writer can rely on the decisions of this one.</summary>
     public async Task<bool> HasDecisionsAsync()
@@ -73,12 +80,7 @@ internal sealed class DecisionSync(
     public async Task<(bool IsStored, string[] Unreached)> PublishAsync(List<ClusterDecision> decided)
     {
         var storing = cluster.FlushAsync();
-        var others = writers.All.Where(one => !one.IsForgotten)
-            .UnionBy(cluster.Members.Select(one => new KnownWriter
-            {
-                Id = one.Id, Name = one.Address, Address = one.Address,
-            }), one => one.Id)
-            .Where(one => one.Id != member.Id && one.Address.Length > 0).ToList();
+        var others = OtherWriters.Where(one => one.Address.Length > 0).ToList();
         var sent = await Task.WhenAll(others.Select(one => TrySendAsync(one.Address, decided)));
         return (await storing, [.. others.Where((_, i) => !sent[i]).Select(one => one.Name)]);
     }
@@ -86,12 +88,11 @@ internal sealed class DecisionSync(
     /// <returns>Whether the writer need not ask again.</returns>
     private async Task<bool> TryFetchAsync(FirstStart start, CancellationToken cancel)
     {
-        List<Reply> replies =
-        [
-            .. await Task.WhenAll(
-                member.Addresses.Except([writers.Self.Address]).Select(address => FetchAsync(address, cancel))),
-        ];
-        if (start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
+        string[] others = [.. member.Addresses.Except([writers.Self.Address])];
+        var fetchingKey = Task.WhenAll(others.Select(keys.FetchAsync));
+        List<Reply> replies = [.. await Task.WhenAll(others.Select(address => FetchAsync(address, cancel)))];
+        await fetchingKey;
+        if (keys.IsLeftOut || start == FirstStart.Done || replies.Contains(Reply.Complete)) return true;
         if (replies.Contains(Reply.OlderRelease)) return await cluster.TryReadDecisionsAsync(cancel);
         // The cluster is new when all its writers are. An address that leads back here may be a load balancer.
         return start == FirstStart.Founding && !replies.Contains(Reply.None)

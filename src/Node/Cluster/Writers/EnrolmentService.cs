@@ -11,13 +11,13 @@ namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Gives a certificate to a node that has a token.</summary>
 internal sealed class EnrolmentService(
-    Authority authority, Decisions decisions, TokenRegistry tokens, HostInventory hosts, Directories directories,
+    WriterKeys keys, Decisions decisions, TokenRegistry tokens, HostInventory hosts, Directories directories,
     RefusalEvents refusals, IProcessLog log, TimeProvider time) : Enrolments.EnrolmentsBase
 {
     public override Task<EnrolmentAnswer> Enrol(EnrolmentRequest request, ServerCallContext context)
     {
         var (now, from) = (time.GetUtcNow(), WriterDoor.AddressOf(context.GetHttpContext()));
-        var key = ReadKey(request);
+        var (authority, key) = (keys.Authority, ReadKey(request));
         var refusal = Refusals.OfProtocol(request.Protocol) ?? authority.Check(request.Token, now)
             ?? tokens.Check(GetId(request.Token))
             ?? (key is null ? Refusals.OfMalformed("malformed", "a node without a key") : null)

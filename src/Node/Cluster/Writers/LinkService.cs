@@ -21,11 +21,12 @@ internal sealed class LinkService(
         IAsyncStreamReader<LinkMessage> requestStream, IServerStreamWriter<LinkMessage> responseStream,
         ServerCallContext context)
     {
-        var http = context.GetHttpContext();
+        var (http, superseded) = (context.GetHttpContext(), door.Superseded);
         var (caller, refusal) = door.Admit(http);
         using var call = new GrpcCall<LinkMessage, LinkMessage>(responseStream, requestStream);
         using var late = new CancellationTokenSource(OfferLimits.TurnMax, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, late.Token);
+        using var ended =
+            CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, late.Token, superseded);
         try
         {
             if (caller is not null)

@@ -24,6 +24,7 @@ internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) :
         ServerCallContext context)
     {
         await ready.WaitAsync(context.CancellationToken);
+        var superseded = door.Superseded;
         var (caller, refusal) = door.Admit(context.GetHttpContext());
         if (caller is null)
         {
@@ -32,6 +33,6 @@ internal sealed class OfferService(WriterDoor door, Intake intake, Task ready) :
         }
 
         using var call = new GrpcCall<WriterMessage, HostMessage>(writer, new HostMessageReader(reader));
-        await OfferCall.RunAsync(call, caller, intake, context.CancellationToken);
+        await OfferCall.RunAsync(call, caller, intake, context.CancellationToken, superseded);
     }
 }

@@ -4,10 +4,11 @@ using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
 
-/// <summary>The calls about decisions. Each needs a writer's certificate.</summary>
+/// <summary>The calls about decisions and the cluster key. Each needs a writer's certificate.</summary>
 /// <param name="self">The id of this writer.</param>
 internal sealed class PeerService(
-    string self, WriterDoor door, Decisions decisions, TokenRegistry tokens, DecisionSync sync) : Peers.PeersBase
+    string self, WriterDoor door, Decisions decisions, TokenRegistry tokens, DecisionSync sync, WriterKeys keys,
+    KeyRotation rotation) : Peers.PeersBase
 {
     /// <summary>Decisions in one message: about 30 KiB of enrolments.</summary>
     private const int PageMax = 500;
@@ -46,9 +47,22 @@ internal sealed class PeerService(
         }
     }
 
-    private void RequireWriter(ServerCallContext context)
+    public override Task<ClusterKey> ReadKey(Hello request, ServerCallContext context)
     {
-        if (door.Admit(context.GetHttpContext()).Caller is not { IsWriter: true })
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "this call needs a writer's certificate"));
+        // Read first: a caller that is admitted under the old key must not get the new one.
+        var key = keys.Authority.Key;
+        RequireWriter(context);
+        return Task.FromResult(key);
+    }
+
+    public override Task<RotationAnswer> RotateKey(RotationOrder request, ServerCallContext context) =>
+        RequireWriter(context).Id == self ? rotation.RunAsync(request, context.CancellationToken)
+        : throw new RpcException(new Status(StatusCode.PermissionDenied, "this call needs the writer's own key"));
+
+    private Caller RequireWriter(ServerCallContext context)
+    {
+        var (caller, refusal) = door.Admit(context.GetHttpContext());
+        return caller is { IsWriter: true } ? caller : throw new RpcException(
+            new Status(StatusCode.PermissionDenied, refusal?.Reason ?? "this call needs a writer's certificate"));
     }
 }

@@ -15,13 +15,16 @@ internal sealed class ProtobufSerializer(ExtendedActorSystem system) : Serialize
 
     /// <summary>The types that are bound to it.</summary>
     public static IEnumerable<Type> Types =>
-        [typeof(LocateSlot), typeof(SlotLocated), typeof(ClusterDecision), typeof(DecisionSet)];
+    [
+        typeof(LocateSlot), typeof(SlotLocated), typeof(ClusterDecision), typeof(DecisionSet), typeof(ClusterDecisions),
+    ];
 
     public override string Manifest(object o) => o switch
     {
         LocateSlot => "locate.v1",
         SlotLocated => "located.v1",
         ClusterDecision => "decision.v1",
+        ClusterDecisions => "snapshot.v1",
         DecisionSet => "decisions.v1",
         _ => throw new SerializationException($"{o.GetType().Name} is no message of writers"),
     };
@@ -34,6 +37,7 @@ internal sealed class ProtobufSerializer(ExtendedActorSystem system) : Serialize
         "locate.v1" => LocateSlot.Parser.ParseFrom(bytes),
         "located.v1" => SlotLocated.Parser.ParseFrom(bytes),
         "decision.v1" => ClusterDecision.Parser.ParseFrom(bytes),
+        "snapshot.v1" => ClusterDecisions.Parser.ParseFrom(bytes),
         "decisions.v1" => DecisionSet.Empty.With(ClusterDecisions.Parser.ParseFrom(bytes).Decisions),
         _ => throw new SerializationException($"{manifest} is a message of a newer version of Weir"),
     };

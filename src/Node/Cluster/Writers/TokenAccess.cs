@@ -1,4 +1,3 @@
-using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
@@ -10,7 +9,7 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>Checks the bearer tokens of operators and readers on a writer.</summary>
 /// <param name="ready">Completes when the writer knows which tokens are revoked.</param>
 internal sealed class TokenAccess(
-    Authority authority, TokenRegistry tokens, WriterDoor door, HistoryRoutes history, Task ready,
+    WriterKeys keys, TokenRegistry tokens, WriterDoor door, HistoryRoutes history, Task ready,
     RefusalEvents refusals, TimeProvider time)
 {
     /// <summary>Of one request with a named token. A timer cannot wait for more than 49 days.</summary>
@@ -23,7 +22,8 @@ internal sealed class TokenAccess(
     private readonly OpenLinks _reading = new();
 
     /// <summary>Ends the open tails and searches of a token.</summary>
-    public void EndRequests(TokenRecord token) => _reading.End(token.Id);
+    /// <param name="token">Null: of all tokens.</param>
+    public void EndRequests(TokenRecord? token) => _reading.End(token?.Id);
 
     /// <summary>Guards the routes of the fleet, to which members forward requests.</summary>
     public async Task CheckForwardedAsync(HttpContext context, RequestDelegate next)
@@ -31,7 +31,12 @@ internal sealed class TokenAccess(
         await ready.WaitAsync(context.RequestAborted);
         var (caller, refusal) = door.Admit(context);
         var id = Identify(context.Request);
-        if (caller is not null && id is null) refusals.Refused(refusal = WrongToken, caller.Name);
+        if (caller is not null && id is null)
+        {
+            refusal = IsRotatedOut(context.Request) ? Refusals.RotatedToken : WrongToken;
+            refusals.Refused(refusal, caller.Name);
+        }
+
         // A forgotten browser tab with an expired token is routine, so that is not counted as a refused host.
         if ((refusal ?? tokens.Check(id!)) is { } refused)
         {
@@ -54,7 +59,8 @@ internal sealed class TokenAccess(
     {
         if (Identify(context.Request) is not { } id)
         {
-            await history.ServeAsync(context, next, context.Request.Path, "");
+            await (IsRotatedOut(context.Request) ? ForbidAsync(context, Refusals.RotatedToken.Text)
+                : history.ServeAsync(context, next, context.Request.Path, ""));
             return;
         }
 
@@ -72,12 +78,17 @@ internal sealed class TokenAccess(
         await _reading.RunAsync(token.Id, async ended =>
         {
             await using var abort = ended.Register(context.Abort);
-            // It may have been revoked before this request was registered.
-            await (tokens.Check(token.Id) is { } refusal ? ForbidAsync(context, refusal.Text) : next(context));
+            // It may have been revoked or rotated out before this request was registered.
+            var refusal = IsRotatedOut(context.Request) ? Refusals.RotatedToken : tokens.Check(token.Id);
+            await (refusal is null ? next(context) : ForbidAsync(context, refusal.Text));
         }, expired.Token);
     }
 
-    private string? Identify(HttpRequest request) => authority.IdentifyBearer(RequestCredentials.GetBearer(request));
+    private string? Identify(HttpRequest request) =>
+        keys.Authority.IdentifyBearer(RequestCredentials.GetBearer(request));
+
+    private bool IsRotatedOut(HttpRequest request) =>
+        keys.Authority.IsRotatedOut(RequestCredentials.GetBearer(request));
 
     private static Task ForbidAsync(HttpContext context, string reason) =>
         AdminServer.TextAsync(context, StatusCodes.Status403Forbidden, reason);

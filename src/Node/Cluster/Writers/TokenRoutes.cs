@@ -51,7 +51,8 @@ internal sealed class TokenRoutes(TokenRegistry tokens, DecisionSync sync) : IAd
 
     private ListedToken Describe(TokenRecord token) => new(
         token.Name, TokenRegistry.GetRoleName(token.Role), [.. token.Tenants],
-        token.IsRevoked ? "revoked" : tokens.IsActive(token) ? "active" : "expired",
+        token.IsRevoked ? "revoked" : tokens.IsActive(token) ? "active"
+        : tokens.IsRotatedOut(token) ? "rotated" : "expired",
         ToTime(token.CreatedAt), ToTime(token.ExpiresAt));
 
     private static DateTimeOffset? ToTime(long seconds) =>

@@ -12,7 +12,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Keeps a writer in the cluster of writers. It joins those that it remembers, or founds a cluster when none
-/// answers. When it is downed, or meets a larger cluster, it begins again with a new actor system.</summary>
+/// answers. When it is downed, meets a larger cluster or gets a new key, it begins again with a new actor system.
+/// </summary>
 /// <param name="remembered">Addresses at which writers have been.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
@@ -48,6 +49,7 @@ internal sealed class WriterCluster(
     {
         Protocol = OfferLimits.Protocol, Id = settings.Id, Address = settings.Address.Advertised,
         ActorAddress = _actorAddress, Members = { _members.Select(member => member.Id) },
+        Key = new() { Stage = settings.Keys.Authority.Stage, Fingerprint = settings.Keys.Authority.Trust.Fingerprint },
     };
 
     /// <summary>Why it is a member of no cluster, with the remedy; null when it is one.</summary>
@@ -66,8 +68,27 @@ internal sealed class WriterCluster(
     public void Meet(Introduction other)
     {
         if (other.Id == settings.Id) return;
-        Met?.Invoke(new WriterMember(other.Id, other.Address));
+        Note(other);
         if (_members.Count > 0 && ClusterChoice.Choose(Self, [other]) is not null) _changed.Set();
+    }
+
+    /// <summary>Of the two writers, the one with the older cluster key then fetches the newer one.</summary>
+    /// <returns>Null when the other writer does not answer, or refuses this one.</returns>
+    public async Task<Introduction?> IntroduceAsync(string address, CancellationToken cancel)
+    {
+        try
+        {
+            var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
+                Self, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
+            if (other.Id != settings.Id) Note(other);
+            return other;
+        }
+        catch (RpcException failure)
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (failure.StatusCode == StatusCode.PermissionDenied) await settings.Keys.FetchAsync(address);
+            return null;
+        }
     }
 
     /// <returns>False when the decisions that are in force are not stored within some seconds.</returns>
@@ -92,11 +113,14 @@ internal sealed class WriterCluster(
     {
         while (true)
         {
+            // Akka checks a certificate only when a connection opens, and cannot replace its own.
+            var superseded = settings.Keys.Superseded;
+            await using var waking = superseded.Register(_changed.Set);
             var system = await Task.Run(() => settings.CreateSystem(events.Log, time), cancel);
             try
             {
                 Start(system);
-                await FollowAsync(system, cancel);
+                await FollowAsync(system, superseded, cancel);
             }
             finally
             {
@@ -120,14 +144,15 @@ internal sealed class WriterCluster(
     }
 
     /// <summary>Returns when the writer has to begin again.</summary>
-    private async Task FollowAsync(ActorSystem system, CancellationToken cancel)
+    private async Task FollowAsync(ActorSystem system, CancellationToken superseded, CancellationToken cancel)
     {
         var (cluster, wasMember) = (Akka.Cluster.Cluster.Get(system), false);
         for (var looks = 1; !cluster.IsTerminated && !(wasMember && _members.Count == 0); looks++)
         {
             string[] strangers =
                 [.. remembered().Except(_members.Select(one => one.Address).Append(settings.Address.Advertised))];
-            var others = (await Task.WhenAll(strangers.Select(one => AskAsync(one, cancel)))).OfType<Introduction>();
+            var others = (await Task.WhenAll(strangers.Select(one => IntroduceAsync(one, cancel))))
+                .OfType<Introduction>().Where(other => other.ActorAddress.Length > 0);
             var self = Self;
             wasMember |= self.Members.Count > 0;
             if (ClusterChoice.Choose(self, others) is { } chosen)
@@ -140,26 +165,17 @@ internal sealed class WriterCluster(
             var pause = strangers.Length == 0 && wasMember ? Timeout.InfiniteTimeSpan
                 : LookPause.Delay(wasMember ? looks : Math.Min(looks, 4));
             if (await _changed.WaitAsync(pause, time, cancel)) looks = 0;
+            if (superseded.IsCancellationRequested) return;
         }
 
         events.Log.Write(LogSeverity.Warn, "cluster",
             "this writer was cut off from other writers: it joins them again, and works for hosts meanwhile");
     }
 
-    private async Task<Introduction?> AskAsync(string address, CancellationToken cancel)
+    private void Note(Introduction other)
     {
-        try
-        {
-            var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
-                Self, deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime, cancellationToken: cancel);
-            if (other.Id != settings.Id) Met?.Invoke(new WriterMember(other.Id, other.Address));
-            return other.ActorAddress.Length > 0 ? other : null;
-        }
-        catch (RpcException)
-        {
-            cancel.ThrowIfCancellationRequested();
-            return null;
-        }
+        Met?.Invoke(new WriterMember(other.Id, other.Address));
+        if (other.Key?.Stage > settings.Keys.Authority.Stage) _ = settings.Keys.FetchAsync(other.Address);
     }
 
     private void NoteMembers(IReadOnlyList<WriterMember> members, IActorRef? region)

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections.Features;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
@@ -10,41 +11,44 @@ namespace Weir.Node.Cluster.Writers;
 /// refused is told why.</summary>
 /// <param name="ready">Completes when the writer has the cluster's decisions.</param>
 internal sealed class WriterDoor(
-    Authority authority, Decisions decisions, Task ready, RefusalEvents refusals, TimeProvider time)
+    WriterKeys keys, Decisions decisions, Task ready, RefusalEvents refusals, TimeProvider time)
 {
     private static readonly Refusal Unknown = Refusals.Of("foreign_certificate",
         "the writer refuses a node without a certificate of its cluster; on that node: `weir cluster leave --force`, "
         + "then `weir cluster join`");
 
+    /// <summary>Which cluster key has issued a certificate.</summary>
+    private enum Issuer { Current, BeingRotated, RotatedOut }
+
+    public RejectedHosts Rejected { get; } = new(decisions, time);
+
+    /// <inheritdoc cref="WriterKeys.Superseded"/>
+    public CancellationToken Superseded => keys.Superseded;
+
     /// <returns>Who calls, or why it is refused. A refusal is counted.</returns>
     public (Caller? Caller, Refusal? Refusal) Admit(HttpContext context)
     {
-        var (caller, expiresAt) = Read(context);
-        // A writer can issue its own certificate, so its dates would prove nothing.
-        var refusal = caller is null ? Unknown
-            : caller.IsWriter ? null
-            : decisions.IsRevoked(caller.Id) ? Refusals.Revoked
-            : expiresAt >= time.GetUtcNow() ? null
-            : Refusals.Of("expired_certificate",
-                $"the writer refuses the host, whose certificate expired at {expiresAt:u}; if the writer's clock is "
-                + "right: `weir cluster join` with a new token on the host");
-        if (refusal is null && caller is { IsWriter: false }) Record(caller, expiresAt - Authority.CertificateLife);
-        if (refusal is null) return (caller, null);
-        refusals.Refused(refusal, caller?.Name ?? AddressOf(context));
-        return (null, refusal);
+        var known = Read(context);
+        if (FindRefusal(known) is { } refusal)
+        {
+            if (known.Caller is { IsWriter: false }) Rejected.Add(known.Caller.Id);
+            refusals.Refused(refusal, known.Caller?.Name ?? AddressOf(context));
+            return (null, refusal);
+        }
+
+        if (known.Caller is { IsWriter: false } host) Record(host, known.ExpiresAt - Authority.CertificateLife);
+        return (known.Caller, null);
     }
 
-    /// <returns>A new certificate for a host whose own is getting old; else null.</returns>
+    /// <returns>A new certificate for a host whose own is getting old, or is of the old key; else null.</returns>
     public LinkMessage? Renew(HttpContext context)
     {
-        var (caller, expiresAt) = Read(context);
-        var now = time.GetUtcNow();
-        return caller is { IsWriter: false } && expiresAt - now < Authority.CertificateLife - Authority.RenewAfter
-            ? new LinkMessage
-            {
-                Certificate = authority.Issue(context.Connection.ClientCertificate!.PublicKey, caller.Clone(), now),
-            }
-            : null;
+        var (known, now) = (Read(context), time.GetUtcNow());
+        var isDue = known.Issuer == Issuer.BeingRotated
+            || known.ExpiresAt - now < Authority.CertificateLife - Authority.RenewAfter;
+        if (!isDue || known.Caller is not { IsWriter: false } host || FindRefusal(known) is not null) return null;
+        var key = context.Connection.ClientCertificate!.PublicKey;
+        return new LinkMessage { Certificate = known.Authority.Issue(key, host.Clone(), now) };
     }
 
     /// <summary>Holds every call until the writer knows who is revoked. Writers pass: they bring that news.</summary>
@@ -52,10 +56,25 @@ internal sealed class WriterDoor(
     {
         if (!ready.IsCompleted && Read(context).Caller is not { IsWriter: true })
             await ready.WaitAsync(context.RequestAborted);
-        await next(context);
+        if (keys.IsLeftOut) context.Abort(); // callers go to another writer, as if this one were down
+        else await next(context);
     }
 
     public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "";
+
+    private Refusal? FindRefusal(Known known)
+    {
+        if (known.Caller is not { } caller) return Unknown;
+        // A writer can issue its own certificate, so its dates would prove nothing.
+        if (caller.IsWriter) return known.Issuer == Issuer.Current ? null : Refusals.RotatedKey;
+        var record = decisions.Find($"host/{caller.Id}");
+        if (record?.Revoked is not null) return Refusals.Revoked;
+        // A thief of the old key can issue certificates, but not for the keys of the hosts that were enrolled.
+        if ((known.Issuer, record) is (Issuer.RotatedOut, _) or (Issuer.BeingRotated, null)) return Refusals.RotatedKey;
+        return known.ExpiresAt >= time.GetUtcNow() ? null : Refusals.Of("expired_certificate",
+            $"the writer refuses the host, whose certificate expired at {known.ExpiresAt:u}; if the writer's clock is "
+            + "right: `weir cluster join` with a new token on the host");
+    }
 
     /// <summary>Lists a host that joined after the backup which this writer was restored from.</summary>
     private void Record(Caller host, DateTimeOffset issuedAt)
@@ -68,21 +87,30 @@ internal sealed class WriterDoor(
         });
     }
 
-    /// <summary>The signature is checked once for a connection.</summary>
+    /// <summary>The signature is checked once for a connection and cluster key.</summary>
     private Known Read(HttpContext context)
     {
         var items = context.Features.Get<IConnectionItemsFeature>()!.Items;
         lock (items)
         {
-            if (items.TryGetValue(this, out var kept)) return (Known)kept!;
-            var certificate = context.Connection.ClientCertificate;
-            var known = new Known(
-                NodeCertificates.Read(certificate, authority.PublicKey),
-                certificate?.NotAfter.ToUniversalTime() ?? DateTimeOffset.MinValue);
-            items[this] = known;
+            var authority = keys.Authority;
+            if (!items.TryGetValue(this, out var kept) || kept is not Known known || known.Authority != authority)
+                items[this] = known = Verify(context.Connection.ClientCertificate, authority);
             return known;
         }
     }
 
-    private sealed record Known(Caller? Caller, DateTimeOffset ExpiresAt);
+    private static Known Verify(X509Certificate2? certificate, Authority authority)
+    {
+        if (certificate is null || NodeCertificates.Read(certificate, authority.PublicKey) is not { } caller)
+            return new Known(authority, null, DateTimeOffset.MinValue, Issuer.RotatedOut);
+        var isCurrent = caller.IsWriter
+            ? authority.Trust.IsWriter(certificate) : authority.IsIssuedBy(certificate, authority.Generation);
+        return new Known(
+            authority, caller, certificate.NotAfter.ToUniversalTime(),
+            isCurrent ? Issuer.Current
+            : authority.IsIssuedBy(certificate, authority.GenerationMin) ? Issuer.BeingRotated : Issuer.RotatedOut);
+    }
+
+    private sealed record Known(Authority Authority, Caller? Caller, DateTimeOffset ExpiresAt, Issuer Issuer);
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -32,12 +31,12 @@ internal sealed class WriterServer : IAsyncDisposable
 
     /// <param name="operators">Reached with an operator or reader token.</param>
     public WriterServer(
-        IPEndPoint address, X509Certificate2 certificate, WriterDoor door, OfferService offers, LinkService links,
+        IPEndPoint address, WriterKeys keys, WriterDoor door, OfferService offers, LinkService links,
         EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators)
     {
         _address = address;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, certificate));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, keys));
         builder.WebHost.UseKestrelHttpsConfiguration();
         // A connection's own work never blocks, and each change of thread wakes one.
         builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
@@ -85,7 +84,7 @@ internal sealed class WriterServer : IAsyncDisposable
         await _application.DisposeAsync();
     }
 
-    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, X509Certificate2 certificate)
+    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, WriterKeys keys)
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
@@ -99,10 +98,14 @@ internal sealed class WriterServer : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http2;
             listen.UseHttps(new HttpsConnectionAdapterOptions
             {
-                ServerCertificate = certificate, ClientCertificateMode = ClientCertificateMode.AllowCertificate,
+                ServerCertificate = keys.Certificate.TargetCertificate,
+                ClientCertificateMode = ClientCertificateMode.AllowCertificate,
                 ClientCertificateValidation = (_, _, _) => true, // WriterDoor does it
                 OnAuthenticate = (_, handshake) =>
-                    (handshake.CertificateChainPolicy, handshake.AllowTlsResume) = (NodeCertificates.NoChain, false),
+                {
+                    (handshake.CertificateChainPolicy, handshake.AllowTlsResume) = (NodeCertificates.NoChain, false);
+                    handshake.ServerCertificateContext = keys.Certificate; // a key rotation replaces it
+                },
             });
         });
     }

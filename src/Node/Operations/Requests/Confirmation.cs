@@ -3,10 +3,14 @@ namespace Weir.Node.Operations.Requests;
 /// <summary>Asks back before something that cannot be undone.</summary>
 internal static class Confirmation
 {
+    public static Task<bool> AskAsync(
+        string question, TextReader terminal, AdminClient client, CancellationToken cancel) =>
+        AskAsync(question, terminal, client.Errors, cancel);
+
     public static async Task<bool> AskAsync(
-        string question, TextReader terminal, AdminClient client, CancellationToken cancel)
+        string question, TextReader terminal, TextWriter errors, CancellationToken cancel)
     {
-        client.Errors.Write($"{question} [y/N] ");
+        errors.Write($"{question} [y/N] ");
         return (await terminal.ReadLineAsync(cancel))?.Trim() is "y" or "Y" or "yes";
     }
 }

@@ -10,12 +10,19 @@ internal static class Refusals
     public const string ClockReason = "clock";
 
     public static Refusal Twin { get; } = Of("copied_storage",
-        "two hosts use one certificate: a storage folder was copied; on the copy, stop weir, remove the folder, and "
-        + "run `weir cluster join`");
+        "two hosts use one certificate: a storage folder was copied; on the copy, stop Weir, and run "
+        + "`weir cluster leave --force` and then `weir cluster join`");
 
     public static Refusal Revoked { get; } = Of("revoked",
         "the writer refuses the host, whose certificate is revoked; to let it in again: `weir cluster leave --force` "
         + "and `weir cluster join` on the host");
+
+    public static Refusal RotatedKey { get; } = Of("rotated_key",
+        "the writer refuses a certificate from before the key rotation; on that node, run `weir cluster join` with a "
+        + "new token");
+
+    public static Refusal RotatedToken { get; } = Of("rotated_token",
+        "the token is from before the key rotation; create a new one with `weir cluster token` on a writer");
 
     public static Refusal NoEndpoint { get; } = Of("unknown_endpoint",
         "the writer has no such endpoint; give all writers the same endpoints");

@@ -7,11 +7,17 @@ namespace Weir.Routing.Cluster.Writers;
 /// thread.</summary>
 internal sealed class Decisions(TimeProvider time)
 {
+    /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
+    public static readonly TimeSpan HostRecordLife = TimeSpan.FromDays(395);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ClusterDecision> _all = new(StringComparer.Ordinal);
 
     /// <summary>A decision has come in force. Not under a lock.</summary>
     public event Action<ClusterDecision>? Changed;
+
+    /// <summary>A host's record is removed. Under the lock, so that a new record cannot overtake it.</summary>
+    public event Action<ClusterDecision>? Expired;
 
     public IReadOnlyList<ClusterDecision> All
     {
@@ -46,6 +52,21 @@ internal sealed class Decisions(TimeProvider time)
             || (order == 0 && !one.Equals(other) && string.CompareOrdinal(one.ToString(), other.ToString()) > 0);
     }
 
+    /// <summary>Whether it is the record of a host that went without leaving a problem, and whose certificate has
+    /// expired. A revocation stays, or the host could enrol again with its token file.</summary>
+    public static bool IsExpired(ClusterDecision decision, DateTimeOffset now) =>
+        decision.AtMs < (now - HostRecordLife).ToUnixTimeMilliseconds()
+        && decision.Enrolled is { Status: HostStatus.Unknown or HostStatus.Retired }
+            or { Lifetime: not HostLifetime.Permanent, Status: not HostStatus.Alive, BacklogBytes: 0 };
+
+    public void RemoveExpired()
+    {
+        var now = time.GetUtcNow();
+        lock (_gate)
+            foreach (var (subject, decision) in _all)
+                if (IsExpired(decision, now) && _all.Remove(subject)) Expired?.Invoke(decision);
+    }
+
     public ClusterDecision? Find(string subject)
     {
         lock (_gate) return _all.GetValueOrDefault(subject);
@@ -69,7 +90,9 @@ internal sealed class Decisions(TimeProvider time)
         var subject = SubjectOf(decision);
         lock (_gate)
         {
-            if (!Wins(decision, _all.GetValueOrDefault(subject))) return;
+            // An expired record still replaces an earlier one, which may say that the host is alive.
+            var before = _all.GetValueOrDefault(subject);
+            if (before is null ? IsExpired(decision, time.GetUtcNow()) : !Wins(decision, before)) return;
             _all[subject] = decision;
         }
 

@@ -28,8 +28,10 @@ internal sealed class HostInventory : IHostInventory
     public HostInventory(Decisions decisions, TimeProvider time)
     {
         (_decisions, _ledgers, _time) = (decisions, new StoredLedgers(decisions), time);
+        decisions.Expired += record => _current.TryRemove(record.Enrolled.Id, out _);
         decisions.Changed += decision =>
         {
+            if (decision.Writer is { IsForgotten: true } writer) _members?.Dismiss(writer.Id);
             if ((decision.Enrolled?.Id ?? decision.Revoked?.Id) is not { } id) return;
             var status = FindRecord(id)?.Status ?? HostStatus.Retired;
             if (status is HostStatus.Unknown or HostStatus.Retired) _current.TryRemove(id, out _);
@@ -40,8 +42,8 @@ internal sealed class HostInventory : IHostInventory
     }
 
     /// <summary>The hosts that have reported at some time and are not retired.</summary>
-    public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}")!)
-        .Select(Describe).Where(host => host.Status != HostStatus.Retired);
+    public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}"))
+        .OfType<ClusterDecision>().Select(Describe).Where(host => host.Status != HostStatus.Retired);
 
     /// <summary>Hosts have had the time to reconnect since this writer started.</summary>
     private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
@@ -73,6 +75,14 @@ internal sealed class HostInventory : IHostInventory
             >= since.ToUnixTimeMilliseconds() - TimeSpan.MillisecondsPerHour)
         .Select(record => LedgerSummary.Decode(StoredLedgers.GetLedger(record)) is { } summary
             ? new DepartedLedger(Describe(record), summary) : null).OfType<DepartedLedger>();
+
+    /// <summary>The hosts that are expected to connect, and have not reported a certificate of the new key.</summary>
+    public IEnumerable<InventoryHost> FindWithoutKey(string fingerprint, DateTimeOffset rotatedAt) => _decisions.All
+        .Where(one => one.Enrolled is { } host
+            && (_members?.Find(host.Id)?.State.KeyFingerprint ?? host.KeyFingerprint) != fingerprint
+            && (host.Status != HostStatus.Unknown
+                || (host.Lifetime == HostLifetime.Permanent && one.AtMs <= rotatedAt.ToUnixTimeMilliseconds())))
+        .Select(Describe).Where(host => host.Status != HostStatus.Retired).OrderBy(host => (host.Name, host.Id));
 
     /// <param name="decision">An enrolment or a revocation.</param>
     public InventoryHost Describe(ClusterDecision decision)
@@ -107,8 +117,9 @@ internal sealed class HostInventory : IHostInventory
         {
             if (_decisions.Find($"host/{member.Id}") is not { Enrolled: { } before } decision)
             {
-                // The host is revoked, or is recorded when its enrolment arrives from another writer.
-                if (!member.IsLive && _decisions.IsRevoked(member.Id)) _members?.Dismiss(member.Id);
+                // A writer, a revoked host, or a host that is recorded when its enrolment arrives from another writer.
+                var isForgotten = _decisions.Find($"writer/{member.Id}") is { Writer.IsForgotten: true };
+                if (isForgotten || _decisions.IsRevoked(member.Id)) _members?.Dismiss(member.Id);
                 return;
             }
 
@@ -117,7 +128,7 @@ internal sealed class HostInventory : IHostInventory
             var record = new HostRecord(before)
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
-                LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(),
+                LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
                 BacklogBytes = Math.Max(last?.BacklogBytes ?? SumBacklog(member, status), 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
             };

@@ -39,6 +39,7 @@ internal static class HostRights
     private static void Confine(NodeState state, Caller host, Directories directories)
     {
         (state.Name, state.Broker, state.ShardCount) = (host.Name, null, 0);
+        if (state.KeyFingerprint.Length > MembershipLimits.IdLengthMax) state.KeyFingerprint = ""; // writers store it
         state.Roles.Clear();
         state.Roles.Add(NodeSelf.Agent);
         state.Pauses.Clear();

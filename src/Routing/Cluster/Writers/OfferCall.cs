@@ -31,15 +31,18 @@ internal sealed class OfferCall(
 
     /// <summary>Returns when the call is over, and nothing of its offer is left on this writer.</summary>
     /// <param name="cancel">The call has broken.</param>
+    /// <param name="readmit">The caller must be admitted again: the call ends after the offer in hand.</param>
     public static async Task RunAsync(
-        ICall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel)
+        ICall<WriterMessage, HostMessage> call, Caller caller, Intake intake, CancellationToken cancel,
+        CancellationToken readmit = default)
     {
         using var timed = new TimedCall<WriterMessage, HostMessage>(
             call, OfferLimits.TurnMax, intake.Context.Time, cancel);
         try
         {
             var said = await timed.ReceiveAsync();
-            while (await new OfferCall(timed, caller, intake, cancel).RunAsync(said.Proposal)
+            while (!readmit.IsCancellationRequested
+                && await new OfferCall(timed, caller, intake, cancel).RunAsync(said.Proposal)
                 && await ReceiveNextAsync(timed) is { } next) said = next;
         }
         catch (CallException failure) when (!cancel.IsCancellationRequested)

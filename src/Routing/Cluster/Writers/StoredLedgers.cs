@@ -17,6 +17,7 @@ internal sealed class StoredLedgers
     public StoredLedgers(Decisions decisions)
     {
         _decisions = decisions;
+        decisions.Expired += record => _bySubject.TryRemove(Decisions.SubjectOf(record), out _);
         decisions.Changed += decision =>
         {
             var subject = Decisions.SubjectOf(decision);

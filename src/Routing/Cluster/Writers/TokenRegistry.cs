@@ -22,6 +22,9 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
 
     private readonly Lock _adding = new();
 
+    /// <summary>Whether the cluster key that signed a named token no longer counts.</summary>
+    public Func<TokenRecord, bool> IsRotatedOut { get; init; } = _ => false;
+
     public List<TokenRecord> All =>
     [
         .. decisions.All.Select(one => one.Token).OfType<TokenRecord>().UnionBy(Unnamed, token => token.Id)
@@ -37,8 +40,8 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
     public TokenRecord? Find(string id) =>
         decisions.Find($"token/{id}")?.Token ?? Array.Find(Unnamed, token => token.Id == id);
 
-    public bool IsActive(TokenRecord token) =>
-        !token.IsRevoked && (IsUnnamed(token) || token.ExpiresAt > time.GetUtcNow().ToUnixTimeSeconds());
+    public bool IsActive(TokenRecord token) => !token.IsRevoked
+        && (IsUnnamed(token) || (token.ExpiresAt > time.GetUtcNow().ToUnixTimeSeconds() && !IsRotatedOut(token)));
 
     /// <param name="id">Of a token whose signature is valid.</param>
     /// <returns>Null when the token is accepted.</returns>
@@ -96,7 +99,8 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
             return $"a token can have up to {TenantsMax} tenants of up to {OfferLimits.NameLengthMax} characters";
         // In a search, the empty tenant means all tenants.
         if (token.Role == TokenRole.Reader && token.Tenants.Contains("")) return "--tenant must not be empty";
-        var active = All.FindAll(one => IsActive(one) && !IsUnnamed(one));
+        // During a key rotation, the replacement of a token may have the same name.
+        var active = All.FindAll(one => IsActive(one) && !IsUnnamed(one) && one.KeyGeneration == token.KeyGeneration);
         if (active.Exists(one => one.Name == token.Name))
             return $"the token {token.Name} exists; choose another name, or `weir cluster tokens revoke {token.Name}`";
         return active.Count < ActiveMax ? null

@@ -104,7 +104,7 @@ public sealed class TrustTests : IDisposable
     [Theory]
     [InlineData("", "is damaged")]
     [InlineData("""{"version": 1, "privateKey": "AAAA"}""", "is damaged")]
-    [InlineData("""{"version": 2, "somethingNew": 1}""", "newer version")]
+    [InlineData("""{"version": 3, "somethingNew": 1}""", "newer version")]
     public void A_membership_that_cannot_be_used_names_its_file_and_a_remedy(string text, string cause)
     {
         var path = Path.Combine(Directory.CreateDirectory(Path.Combine(_storage, "cluster")).FullName, "membership");

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Actor;
 using Akka.Streams;
 using Akka.TestKit.Xunit2;
+using Microsoft.Data.Sqlite;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Writers;
 using Weir.Protocol.Cluster;
@@ -84,6 +85,68 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
     }
 
     [Fact]
+    public async Task Snapshots_replace_old_events_and_keep_every_decision()
+    {
+        var first = Start("one");
+        await first.Health.Tried.WaitAsync(Signals.Patience);
+        first.Decisions.Decide(new ClusterDecision { Revoked = new() { Id = "stolen" } });
+
+        for (var snapshots = 1; snapshots <= 2; snapshots++)
+        {
+            for (var i = 0; i < DecisionJournal.SnapshotEvery; i++)
+                first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = $"{i % 100}" } });
+            await AwaitAssertAsync(() => Assert.Equal(snapshots, Query("count(*) from snapshot")), Signals.Patience);
+        }
+
+        await AwaitAssertAsync(() => Assert.True(Query("min(sequence_number) from journal") > 1), Signals.Patience);
+        first.Decisions.Decide(new ClusterDecision { Lane = new() { Id = "0", IsPaused = true } });
+        await first.Journal.Ask(new DecisionJournal.Flush(), Signals.Patience);
+        var restarted = Start("one");
+        await restarted.Health.Tried.WaitAsync(Signals.Patience);
+        Assert.Equal(
+            first.Decisions.All.OrderBy(Decisions.SubjectOf), restarted.Decisions.All.OrderBy(Decisions.SubjectOf));
+
+        long Query(string selection)
+        {
+            using var database = new SqliteConnection($"Data Source={_folder}/one/cluster/decisions.db");
+            database.Open();
+            using var command = new SqliteCommand($"select {selection}", database);
+            return (long)command.ExecuteScalar()!;
+        }
+    }
+
+    [Fact]
+    public void Only_records_of_hosts_that_left_no_problem_expire()
+    {
+        var old = (TimeProvider.System.GetUtcNow() - Decisions.HostRecordLife).ToUnixTimeMilliseconds() - 1000;
+        ClusterDecision[] kept =
+        [
+            Record("alive", HostStatus.Alive, old), Record("backlog", HostStatus.Stopped, old, backlogBytes: 1),
+            Record("missing", HostStatus.Missing, old, HostLifetime.Permanent),
+            Record("recent", HostStatus.Retired, old + 86_400_000), new() { AtMs = old, Revoked = new() { Id = "x" } },
+        ];
+        ClusterDecision[] all =
+        [
+            .. kept, Record("never-seen", HostStatus.Unknown, old), Record("stopped", HostStatus.Stopped, old),
+            Record("retired", HostStatus.Alive, old - 1), Record("retired", HostStatus.Retired, old),
+        ];
+        var decisions = new Decisions(TimeProvider.System);
+
+        foreach (var decision in all) decisions.Merge(decision);
+        decisions.RemoveExpired();
+
+        Assert.Equal(kept, decisions.All.OrderBy(Decisions.SubjectOf));
+        Assert.Equal(kept, DecisionSet.Empty.With(all).All);
+
+        static ClusterDecision Record(
+            string id, HostStatus status, long atMs, HostLifetime lifetime = default, long backlogBytes = 0) => new()
+        {
+            AtMs = atMs,
+            Enrolled = new() { Id = id, Status = status, Lifetime = lifetime, BacklogBytes = backlogBytes },
+        };
+    }
+
+    [Fact]
     public void No_message_between_writers_is_written_as_JSON()
     {
         var serialization = ((ExtendedActorSystem)Start("one").System).Serialization;
@@ -113,12 +176,12 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         var (time, log) = (TimeProvider.System, new RecordingLog());
         var member = Membership.Create(Path.Combine(_folder, name));
         Directory.CreateDirectory(member.Folder);
-        member.Change(stored => stored.Certificate =
-            _authority.Issue(member.PublicKey, new Caller { IsWriter = true }, time.GetUtcNow()));
+        member.Change(stored => (stored.Key, stored.Certificate) =
+            (_authority.Key, _authority.Issue(member.PublicKey, new Caller { IsWriter = true }, time.GetUtcNow())));
         var address = new WriterAddress(new IPEndPoint(IPAddress.Loopback, 1), "127.0.0.1", 1, LoopbackPort.Pick());
         var events = new NodeEvents(log, new MetricRegistry());
         var system = new ClusterSettings(
-            member.Id, address, JournalDatabase.Of(null, member), member.OpenCertificate()!, _authority.PublicKey,
+            member.Id, address, JournalDatabase.Of(null, member), new WriterKeys(member, null!, log, time),
             new(events, time)).CreateSystem(log, time);
         _systems.Add(system);
         Intake? intake = null;

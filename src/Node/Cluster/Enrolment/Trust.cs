@@ -1,0 +1,32 @@
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Cluster.Enrolment;
+
+/// <summary>The writers that a node trusts. It follows from the node's own certificate, or from its join token.
+/// </summary>
+/// <param name="Cluster">The public part of the cluster's first key. It identifies the cluster for good.</param>
+/// <param name="Rotated">The current key; null when the first one has never been rotated.</param>
+internal sealed record Trust(ByteString Cluster, Endorsement? Rotated = null)
+{
+    /// <summary>The number of rotations.</summary>
+    public int Generation => Rotated?.Generation ?? 0;
+
+    /// <summary>A short name of the current key; "" for the first one.</summary>
+    public string Fingerprint => Rotated is null ? "" : Convert.ToHexStringLower(Rotated.Signer.Span[..8]);
+
+    public static Trust Of(TokenContent token) => new(token.Authority, token.Rotated);
+
+    public static Trust Of(StoredMembership stored)
+    {
+        if (stored.Certificate.IsEmpty) return new Trust(stored.Authority);
+        using var certificate = X509CertificateLoader.LoadCertificate(stored.Certificate.Span);
+        return new Trust(stored.Authority, NodeCertificates.ReadEndorsement(certificate));
+    }
+
+    /// <summary>A confirmed writer is known by its own key, so it counts before it has the new cluster key.</summary>
+    public bool IsWriter(X509Certificate2? shown) => NodeCertificates.Read(shown, Cluster) is { IsWriter: true } writer
+        && (Rotated is null || Rotated.ConfirmedWriters.Contains(writer.Id)
+            || NodeCertificates.IsEndorsed(shown!, Rotated.Signer));
+}

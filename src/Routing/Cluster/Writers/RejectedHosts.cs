@@ -1,0 +1,37 @@
+using System.Collections.Concurrent;
+
+namespace Weir.Routing.Cluster.Writers;
+
+/// <summary>Enrolled hosts that keep calling with an outdated certificate. They cannot report their growing backlog,
+/// and the inventory may show them as stopped. Any thread.</summary>
+internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
+{
+    private const int NamesMax = 3;
+
+    /// <summary>A host calls the writers in turn, about every 10 s.</summary>
+    private static readonly TimeSpan ShownFor = TimeSpan.FromMinutes(2);
+
+    // At most one entry per record of the inventory.
+    private readonly ConcurrentDictionary<string, (DateTimeOffset First, DateTimeOffset Last)> _calls = new();
+
+    public void Add(string id)
+    {
+        var now = time.GetUtcNow();
+        if (FindName(id) is not null) _calls.AddOrUpdate(id, (now, now), (_, calls) => (calls.First, now));
+    }
+
+    /// <summary>Forgets the hosts that have stopped calling, are accepted again or are revoked.</summary>
+    /// <returns>Cause and remedy for the others; null without any.</returns>
+    public (string Text, DateTimeOffset Since)? Review(Func<string, bool> isLive)
+    {
+        foreach (var (id, (_, last)) in _calls)
+            if (time.GetUtcNow() - last > ShownFor || isLive(id) || FindName(id) is null) _calls.TryRemove(id, out _);
+        if (_calls.ToArray() is not [_, ..] all) return null;
+        var names = string.Join(", ", all.Select(one => FindName(one.Key)).Order(StringComparer.Ordinal).Take(NamesMax))
+            + (all.Length > NamesMax ? $" and {all.Length - NamesMax} more" : "");
+        return ($"the certificate of {names} has expired or predates the key rotation, so no lines are accepted; on "
+            + "each such host, run `weir cluster join` with a new token", all.Min(one => one.Value.First));
+    }
+
+    private string? FindName(string id) => decisions.Find($"host/{id}")?.Enrolled?.Name;
+}
