@@ -144,8 +144,8 @@ internal sealed class HostLink(
             catch (CallException failure)
             {
                 if (Trouble is null) failures = 1;
-                NoteTrouble($"no writer answers: {address}: {failure.Message}; see whether the writers run, and "
-                    + "whether this host can reach their port");
+                NoteTrouble($"no writer answers: {address}: {failure.Message}; check that the writers are running and "
+                    + "reachable; if all have new addresses, run `weir cluster join` with a new token");
             }
             catch (RefusedException refused)
             {

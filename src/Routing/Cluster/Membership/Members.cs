@@ -258,7 +258,7 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
 
     private void Record(string id, Goodbye? last = null)
     {
-        if (Inventory is { } inventory && Find(id) is { IsWriter: false } host) inventory.Record(host, last);
+        if (Inventory is { } inventory && Find(id) is { } node) inventory.Record(node, last);
     }
 
     private void NoteSelf(NodeState state)

@@ -13,7 +13,8 @@ internal sealed class NodeProblems : IProblemKind
         .Select(member => new Problem(
             ProblemLevel.Error, facts.Names.Of(member.Id), "node", $"nodes/{member.Id}",
             DescribeSilence(SumBacklog(member)),
-            "check that the host is up and that Weir runs there; it sends its backlog when it is back",
+            "check that the host is up and that Weir runs there; it sends its backlog when it is back"
+            + (facts.HasBroker ? "" : $"; if it is gone for good, run `weir cluster forget {member.Id}`"),
             member.LastSeen));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>

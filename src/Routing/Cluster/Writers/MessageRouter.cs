@@ -201,6 +201,10 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         var bytes = message.ToByteString();
         lock (_gate)
         {
+            // When a clone goes, its original must report again, or it would count as gone too.
+            if (message.Goodbye is not null && _routes.MayHaveTwin(message.From))
+                foreach (var twin in _hosts.Where(host => host != link && host.Peer.Id == message.From))
+                    twin.Outbox.TryPost(new LinkMessage { Prompt = true });
             var arrival = message.State is not null ? _routes.Take(link, message)
                 : message.Goodbye is null || _routes.TryRemove(link, message) || message.Goodbye.HasBacklogBytes
                     ? NodeRoutes.Arrival.Known : NodeRoutes.Arrival.Stale;

@@ -41,6 +41,10 @@ internal sealed class NodeRoutes(TimeProvider time)
 
     public Link? LinkOf(string node) => _routes.GetValueOrDefault(node)?.Link;
 
+    /// <summary>Whether the node's current run has replaced one that did not say goodbye, and may still be running.
+    /// </summary>
+    public bool MayHaveTwin(string node) => _routes.GetValueOrDefault(node)?.ReplacedRun is not null;
+
     public Arrival Take(Link link, NodeMessage message)
     {
         var former = _routes.GetValueOrDefault(message.From);
@@ -57,10 +61,10 @@ internal sealed class NodeRoutes(TimeProvider time)
         return isTwin ? Arrival.Twin : Arrival.Known;
     }
 
-    /// <returns>False when the node is reached over another link by now.</returns>
+    /// <returns>False when the node is reached over another link by now, or in another run.</returns>
     public bool TryRemove(Link link, NodeMessage goodbye)
     {
-        if (LinkOf(goodbye.From) != link) return false;
+        if (LinkOf(goodbye.From) != link || _routes[goodbye.From].Last.StartedAtMs != goodbye.StartedAtMs) return false;
         _routes.Remove(goodbye.From);
         if (_sharers.Remove(goodbye.From))
             foreach (var other in OwnSharers()) other.Link.TryPost("", goodbye.ToByteString());
