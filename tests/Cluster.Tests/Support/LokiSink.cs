@@ -68,6 +68,9 @@ public sealed class LokiSink : IAsyncDisposable
     /// <summary>The last push's credentials as they came; "" for none.</summary>
     public string Authorization { get; private set; } = "";
 
+    /// <summary>Set: a push with other basic credentials gets 401. As <c>user:password</c>.</summary>
+    public string? Account { get; set; }
+
     /// <summary>Set: it is given each body instead, with its tenant, one after the other; nothing is kept.</summary>
     public Action<string, PushRequest>? Received { get; set; }
 
@@ -170,6 +173,13 @@ public sealed class LokiSink : IAsyncDisposable
     private async Task TakeAsync(HttpContext context)
     {
         Authorization = context.Request.Headers.Authorization.ToString();
+        if (Account is { } account && context.Request.Headers.Authorization
+            != $"Basic {Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(account))}")
+        {
+            context.Response.StatusCode = StatusCodes.Status401Unauthorized;
+            return;
+        }
+
         if (Refusals.TryGetValue(context.Request.Headers["X-Scope-OrgID"].ToString(), out var refusal))
         {
             context.Response.StatusCode = refusal.Status;

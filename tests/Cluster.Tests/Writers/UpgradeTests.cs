@@ -1,0 +1,77 @@
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+using Xunit.Abstractions;
+
+namespace Weir.Cluster.Tests.Writers;
+
+/// <summary>A fleet of the last release is upgraded node by node.</summary>
+[Needs(Need.Namespaces, Need.FormerRelease)]
+public sealed class UpgradeTests(ITestOutputHelper output)
+{
+    private const string Hosts = "/api/v1/hosts";
+
+    [Fact]
+    public Task Backlogs_decisions_and_tokens_survive() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        var (token, paused) = await StartLastReleaseAsync(fleet);
+        var (first, second) = (fleet.Writers[0], fleet.Writers[1]);
+        await fleet.Sinks[0].LeaveAsync();
+
+        await fleet.Lines.WriteDuringAsync(fleet.Hosts[..2], UpgradeAllButOneHostAsync());
+
+        await fleet.Sinks[0].ReturnAsync();
+        foreach (var writer in fleet.Writers)
+        {
+            await writer.ShowsAsync(Hosts, "name", "h3", "is_revoked", "true");
+            await writer.ShowsAsync("lanes", "id", paused, "is_paused", "true");
+        }
+
+        (await Machine.RunAsync(fleet.Hosts[0].Asking(token, "lanes", "resume", paused))).Expect(0);
+        var late = await fleet.AddGuestAsync("late");
+        await late.JoinAsync(fleet.HostToken);
+        await fleet.Lines.FlowAsync(late);
+        await fleet.Lines.ArrivedOnceAsync();
+        foreach (var writer in fleet.Writers) await writer.HealthyAsync();
+
+        // A host of the last release keeps delivering during a rotation, and confirms the key once it is upgraded.
+        (await first.ClusterAsync("rotate", "--yes")).Expect(0);
+        await fleet.Lines.FlowAsync(fleet.Hosts[1]);
+        (await first.ClusterAsync("rotate", "--finish")).Expect(1, "h1 ");
+        await UpgradeAsync(fleet.Hosts[1], WeirProcess.Binary);
+        await Eventually.SeeAsync("finish", () => first.ClusterAsync("rotate", "--finish"), it => it.ExitCode == 0);
+        await fleet.Lines.FlowAsync(fleet.Hosts[..2]);
+        await fleet.Lines.ArrivedOnceAsync();
+
+        async Task UpgradeAllButOneHostAsync()
+        {
+            await UpgradeAsync(first, FleetNode.OrdinaryBuild);
+            await TrialFleet.UnitedAsync(fleet.Writers);
+            (await first.ClusterAsync("rotate", "--yes")).Expect(1, "older release");
+            await UpgradeAsync(second, FleetNode.OrdinaryBuild);
+            await UpgradeAsync(fleet.Hosts[0], WeirProcess.Binary);
+        }
+    });
+
+    /// <summary>The host h2 has died, h3 is revoked, and one lane is paused.</summary>
+    private static async Task<(string OperatorToken, string Lane)> StartLastReleaseAsync(TrialFleet fleet)
+    {
+        await fleet.GrowAsync(writers: 2, hosts: 4);
+        foreach (var node in fleet.Writers.Concat(fleet.Hosts))
+            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        await fleet.StartAsync(writers: 2, hosts: 4);
+        var writer = fleet.Writers[0];
+        await Task.WhenAll(fleet.Hosts[2].Process.KillAsync(), fleet.Hosts[3].StopAsync());
+        await writer.ShowsAsync(Hosts, "name", "h3");
+        (await writer.AskAsync("cluster", "revoke", "h3")).Expect(0);
+        var lane = $"{(await writer.ShowsAsync("lanes", "endpoint", "e1", "tenant", "t1"))["id"]}";
+        (await writer.AskAsync("lanes", "pause", lane)).Expect(0);
+        return ((await writer.ClusterAsync("token", "--operator")).Expect(0), lane);
+    }
+
+    private static async Task UpgradeAsync(FleetNode node, string program)
+    {
+        await node.StopAsync();
+        node.Program = program;
+        await node.StartAsync();
+    }
+}
