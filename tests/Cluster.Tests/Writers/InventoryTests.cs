@@ -20,6 +20,7 @@ public sealed class InventoryTests(ITestOutputHelper output)
         (await writer.AskAsync("cluster", "forget", "h1")).Expect(1, "is running");
         await clean.StopAsync();
         await BreakEndpointAsync(fleet, behind);
+        await ExpectLedgerAsync(writer, read: 306, waiting: 300);
         await behind.StopAsync();
         await fleet.Sinks[0].ReturnAsync();
         await writer.ShowsAsync(Hosts, "name", "h1", "status", "stopped");
@@ -31,9 +32,9 @@ public sealed class InventoryTests(ITestOutputHelper output)
         Assert.Matches("stopped with undelivered data.* lines=300 ", behind.Log);
         Assert.DoesNotContain("stopped with undelivered data", clean.Log, StringComparison.Ordinal);
         (await writer.AskAsync("status", "--check")).Expect(1, "1 host stopped with a backlog", id);
-        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is unreachable", "audited: 6 lines");
+        (await writer.AskAsync("audit", """{host="h1"}""")).Expect(2, "node h1 is unreachable", "audited: 312");
         (await writer.AskAsync("ledger", "--by=node")).Expect(0, "h0 (departed)", "as of its last report");
-        await ExpectLedgerAsync(writer, delivered: 6, waiting: 300);
+        await ExpectLedgerAsync(writer, read: 306, waiting: 300);
         Assert.Equal("2: h1", await ListAsync(writer, "limit=1"));
         Assert.Equal("2: h0", await ListAsync(writer, "limit=1&offset=1&filter=stopped"));
         Assert.Equal(2, await writer.Process.MetricAsync("""weir_fleet_inventory_hosts{status="stopped"}"""));
@@ -45,21 +46,21 @@ public sealed class InventoryTests(ITestOutputHelper output)
         var done = Assert.Single(await writer.ListAsync("/api/v1/history"))!;
         Assert.Equal(("ana", "forget", $"hosts/{id}"), ($"{done["actor"]}", $"{done["action"]}", $"{done["target"]}"));
         (await writer.AskAsync("cluster", "history")).Expect(0, "ana", "forget");
-        await ExpectLedgerAsync(writer, delivered: 6, discarded: 300);
+        await ExpectLedgerAsync(writer, read: 306, discarded: 300);
         Assert.Equal("0: ", await ListAsync(writer, "limit=9&filter=h1"));
         Assert.Equal("1: h1", await ListAsync(writer, "limit=9&filter=h1&all=true"));
 
         await behind.StartAsync();
         await writer.ShowsAsync(Hosts, "name", "h1", "status", "alive");
         await fleet.Lines.ArrivedOnceAsync();
-        await ExpectLedgerAsync(writer, delivered: 306);
+        await ExpectLedgerAsync(writer, read: 306);
 
         (await clean.ClusterAsync("leave")).Expect(0, "has left");
-        await ExpectLedgerAsync(writer, delivered: 306);
+        await ExpectLedgerAsync(writer, read: 306);
         await clean.JoinAsync(fleet.HostToken);
         await writer.ShowsAsync(Hosts, "name", "h0", "status", "alive");
         await fleet.Lines.FlowAsync(clean);
-        await ExpectLedgerAsync(writer, delivered: 309);
+        await ExpectLedgerAsync(writer, read: 309);
     });
 
     [Fact]
@@ -90,20 +91,21 @@ public sealed class InventoryTests(ITestOutputHelper output)
         fleet.Lines.Write(writer.Name, 7);
         await fleet.Sinks[0].LeaveAsync();
         await writer.StartAsync("cluster", "create");
-        await ExpectLedgerAsync(writer, delivered: 0, waiting: 21);
+        await ExpectLedgerAsync(writer, read: 21, waiting: 21);
 
         await writer.StopAsync();
 
         Assert.Matches("stopped with undelivered data.* lines=21 ", writer.Log);
     });
 
-    private static async Task ExpectLedgerAsync(FleetNode writer, int delivered, int waiting = 0, int discarded = 0) =>
-        await Eventually.SeeAsync($"{delivered} lines delivered, {waiting} waiting, {discarded} discarded", async () =>
+    /// <summary>The fleet has two endpoints, so each line has two outcomes.</summary>
+    private static async Task ExpectLedgerAsync(FleetNode writer, int read, int waiting = 0, int discarded = 0) =>
+        await Eventually.SeeAsync($"{read} lines read, {waiting} waiting, {discarded} discarded", async () =>
         {
             var total = JsonNode.Parse((await writer.GetAsync("/api/v1/ledger")).Text)!["total"]!;
             int Count(string outcome) => (int)total[outcome]!["lines"]!;
             return (Count("read"), Count("delivered"), Count("waiting"), Count("discarded"));
-        }, counts => counts == (delivered + waiting + discarded, delivered, waiting, discarded));
+        }, counts => counts == (read, 2 * read - waiting - discarded, waiting, discarded));
 
     private static async Task<string> ListAsync(FleetNode writer, string query)
     {

@@ -54,7 +54,7 @@ export function Inventory({ wanted }) {
       <h2 id="inventory">Host inventory</h2>
       <${Failure} failure=${failure} />
       ${!wanted && html`
-        <div class="tools">
+        <div class="tools" style=${{ alignItems: 'center' }}>
           <${Search} value=${query.filter} label="Host name, id or state"
             set=${(/** @type {string} */ filter) => setQuery({ ...query, filter, offset: 0 })} />
           <label><input type="checkbox" checked=${query.all}
