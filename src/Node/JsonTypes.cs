@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.Planning;
 using Weir.Node.Checking.XRay;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
@@ -29,6 +30,7 @@ using Weir.Node.Operations.Tenants;
 using Weir.Node.Platform.Logging;
 using Weir.Node.RemoteConfig;
 using Weir.Node.RemoteConfig.Managed;
+using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Node.Sources.Firehose;
@@ -91,6 +93,9 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ServicesAnswer))]
 [JsonSerializable(typeof(ValidationAnswer))]
 [JsonSerializable(typeof(XRayAnswer))]
+[JsonSerializable(typeof(HostPlan))]
+[JsonSerializable(typeof(NodePlanSetup))]
+[JsonSerializable(typeof(PlanReport))]
 // Answers in the words of Alloy, Promtail and Loki.
 [JsonSerializable(typeof(IEnumerable<AlloyComponent>))]
 [JsonSerializable(typeof(List<AlloyField>))]
@@ -114,6 +119,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(StreamCounts))]
 // Requests, and what is read back from a file.
 [JsonSerializable(typeof(ChosenLetters))]
+[JsonSerializable(typeof(PlanRequest))]
 [JsonSerializable(typeof(FileRestartRequest))]
 [JsonSerializable(typeof(FleetState))]
 [JsonSerializable(typeof(ManagedSettings))]
@@ -170,6 +176,7 @@ internal sealed partial class JsonTypes : JsonSerializerContext
             WriteAsText<LedgerKind>(options);
             WriteAsText<LineLevel>(options);
             WriteAsText<MemberCondition>(options);
+            WriteAsText<PlanOutcome>(options);
             WriteAsText<ProblemLevel>(options);
         }
     }

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Weir.Node.Checking;
+using Weir.Node.Checking.Planning;
 using Weir.Node.Cluster.Commands;
 using Weir.Node.Hosting;
 using Weir.Node.Migration;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Terminal;
 using Weir.Node.Wiring;
 
@@ -20,6 +22,7 @@ internal static class WeirCommand
             RunCommand.Create(),
             ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
             .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
+            ConfigCommand.Create(PlanCommand.Create()),
             .. CheckingFeature.CreateCommands(),
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),

@@ -1,10 +1,13 @@
 using System.CommandLine;
 using Weir.Node.Checking.Doctor;
+using Weir.Node.Checking.Planning;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Checking.XRay;
+using Weir.Node.Cluster;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Settings;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking;
@@ -29,5 +32,19 @@ internal static class CheckingFeature
 
         ConfigurationReader CreateReader() =>
             new(settings.Stability, settings.Format, new HostInspection()) { Role = roles.GetRole() };
+    }
+
+    /// <summary>Lets writers ask this node for plans.</summary>
+    /// <returns>The routes that plan for this node alone.</returns>
+    public static IAdminRoutes ServePlans(
+        HostPlanner planner, NodeSettings settings, ConfigurationState state, ClusterPart cluster,
+        CancellationToken stop)
+    {
+        cluster.Service.Extensions[Request.WhatOneofCase.PlanConfiguration] =
+            new PlanService(planner, settings.Managed.FindRejection, CreateReader, stop);
+        return new NodePlanRoutes(planner, settings, state, cluster.Participation.Self.Name, CreateReader);
+
+        ConfigurationReader CreateReader() =>
+            new(settings.Stability, settings.Format, new HostInspection(), isRunning: true);
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Weir.Node.Checking;
+using Weir.Node.Checking.Planning;
 using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
@@ -160,7 +161,9 @@ internal sealed class NodeProcess(
         MetricAliases.Register(_metrics, reader.IsPromtail);
         NodeGauges.Register(_metrics, configuration.ListAll);
 
-        await server.StartAsync(CreateRoutes(node, configuration, state, store), node.Links.Front, stop);
+        var planner = new HostPlanner(events, state, node.Running);
+        var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);
+        await server.StartAsync([.. CreateRoutes(node, configuration, state, store), plans], node.Links.Front, stop);
         await node.Delivery.StartAsync(stop);
         var errors = await configuration.LoadAsync(early ?? Read(server, access), stop);
         if (errors.Count > 0) return ReadConfiguration.Refuse(errors);

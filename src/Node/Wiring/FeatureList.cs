@@ -17,6 +17,7 @@ using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Operations.Tenants;
 using Weir.Node.RabbitMq;
+using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.RemoteConfig.Server;
 using Weir.Node.Sources.Faro;
 using Weir.Node.Sources.FileLog;
@@ -68,6 +69,7 @@ internal static class FeatureList
         new DeadLettersFeature(),
         new SearchFeature(),
         new PatternsFeature(),
+        new PlanningFeature(),
         new LiveTailFeature(),
         new MonitoringFeature(),
         new ViewsFeature(),

@@ -151,7 +151,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         var tails = _tails.ToLookup(known => known.Key.Path, StringComparer.Ordinal);
         foreach (var path in targets.GroupBy(target => target[FileMatcher.PathLabel], StringComparer.Ordinal))
         {
-            var sets = path.Select(target => LabelsOf(path.Key, target)).Distinct()
+            var sets = path.Select(target => GetLabels(path.Key, target, Labels)).Distinct()
                 .OrderBy(set => set.ToString(), StringComparer.Ordinal).ToList();
             foreach (var ((_, slot), tail) in tails[path.Key])
                 if (sets.Remove(tail.Labels)) wanted[(path.Key, slot)] = tail.Labels;
@@ -166,8 +166,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         return wanted;
     }
 
-    private LabelSet LabelsOf(string path, IReadOnlyDictionary<string, string> target) =>
-        Host.Labels.Of(target
+    internal static LabelSet GetLabels(string path, IReadOnlyDictionary<string, string> target, LabelSets sets) =>
+        sets.Of(target
             .Where(label => !label.Key.StartsWith(LabelSet.HiddenPrefix, StringComparison.Ordinal))
             .Append(new(FileNameLabel, path)));
 

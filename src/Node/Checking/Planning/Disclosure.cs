@@ -1,0 +1,26 @@
+using System.Text.RegularExpressions;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <summary>Masks the candidate's output, so that a plan reveals no text that the running pipeline drops or redacts.
+/// A token is shown only if each of its words occurs in text that is already disclosed.</summary>
+internal sealed partial class Disclosure(IEnumerable<string> disclosed, Disclosure? parent = null)
+{
+    public const string Mask = "***";
+
+    private HashSet<string> Words => field ??=
+        disclosed.SelectMany(ListWords).ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+    public string Filter(string text) =>
+        Token().Replace(text, token => ListWords(token.Value).All(IsDisclosed) ? token.Value : Mask);
+
+    private static IEnumerable<string> ListWords(string text) => Word().Matches(text).Select(word => word.Value);
+
+    private bool IsDisclosed(string word) => parent?.IsDisclosed(word) == true || Words.Contains(word);
+
+    [GeneratedRegex("""[^\s"'=,:{}\[\]]+""")]
+    private static partial Regex Token();
+
+    [GeneratedRegex(@"[\p{L}\p{N}]+")]
+    private static partial Regex Word();
+}

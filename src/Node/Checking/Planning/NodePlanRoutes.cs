@@ -1,0 +1,77 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Node.Settings;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Formatting;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <param name="KeyFolder">Contains the <see cref="PlanKey"/>.</param>
+/// <param name="RunsFolder">The node is in no cluster, and its configuration is a folder.</param>
+internal sealed record NodePlanSetup(string KeyFolder, bool RunsFolder);
+
+/// <summary>Plans a candidate for this node alone.</summary>
+/// <remarks>Access to the API does not include the right to configure the node. Even the counts of a plan would let a
+/// candidate test guesses about files, variables and redacted text. So without a proof, the candidate must be the text
+/// that a reload would read.</remarks>
+internal sealed class NodePlanRoutes(
+    HostPlanner planner, NodeSettings settings, ConfigurationState state, string name,
+    Func<ConfigurationReader> createReader) : IAdminRoutes
+{
+    public const string Route = "/api/v1/plan";
+
+    private readonly PlanKey _key = new(Path.GetFullPath(settings.StoragePath));
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(Route, async context =>
+        {
+            // On a full disk, the node's own file can still be planned.
+            await _key.StoreAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await AdminServer.JsonAsync(context, new NodePlanSetup(
+                _key.Folder, Directory.Exists(settings.Configuration) && Membership.Read(_key.Folder) is null));
+        });
+        routes.MapPost(Route, AnswerAsync);
+    }
+
+    private async Task AnswerAsync(HttpContext context)
+    {
+        if (await PlanRequest.ReadAsync(context) is not { } request) return;
+        var given = new Revision(request.Files);
+        var files = _key.IsProof(request.Proof ?? "", given) ? Place(given) : FindOnDisk(given);
+        if (files is null)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status403Forbidden,
+                "planning a new file requires read access to the node's storage folder. Run the command on the node "
+                + "with sudo" + (settings.Configuration is { } path ? $", or save the change in {path} first." : "."));
+            return;
+        }
+
+        var diff = ConfigurationDiff.Create(state.InForce?.Files ?? [], files);
+        var plan = await planner.PlanAsync(
+            createReader().ReadFiles(files), TimeSpan.FromSeconds(request.SampleSeconds), context.RequestAborted);
+        var outcome = diff.Length > 0 ? PlanOutcome.Changes : PlanOutcome.Unchanged;
+        var summary = new PlanSummary();
+        summary.Add(
+            new PlannedHost(name, outcome, string.Join(", ", given.Files.Keys)), plan, request.SampleSeconds > 0);
+        await AdminServer.JsonAsync(context, summary.CreateReport(diff, request.SampleSeconds));
+    }
+
+    /// <summary>Names the files as a reload would find them, which determines <c>module_path</c>.</summary>
+    private IReadOnlyList<SourceFile> Place(Revision given) =>
+    [
+        .. given.Files.Select(file => new SourceFile(
+            Directory.Exists(settings.Configuration) ? Path.Combine(settings.Configuration, file.Key)
+            : given.Files.Count == 1 && state.InForce?.Files is [var only] ? only.Name : file.Key, file.Value)),
+    ];
+
+    private IReadOnlyList<SourceFile>? FindOnDisk(Revision given) =>
+        settings.Configuration is { } path && createReader().ReadPath(path).Files is var files
+        && files.Select(file => file.Text).SequenceEqual(given.Files.Values) ? files : null;
+}

@@ -1,0 +1,109 @@
+using System.CommandLine;
+using Weir.Node.Configuration;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Expressions.Time;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <summary><c>weir config plan</c>: shows what a configuration would change, measured on real lines.</summary>
+internal static class PlanCommand
+{
+    private const int HasWarnings = 3;
+
+    public static Command Create()
+    {
+        var path = new Argument<string>("PATH")
+        {
+            Description = "A folder for the fleet's managed hosts, or a file for the node at --addr.",
+        };
+        var sample = new Option<string>("--sample")
+        {
+            Description = $"How long to sample lines, up to {PlanLimits.SampleSecondsMax}s. 0s skips sampling.",
+            DefaultValueFactory = _ => $"{PlanLimits.SampleSecondsDefault}s",
+        };
+        var hosts = new Option<int>("--hosts")
+        {
+            Description = $"How many hosts to sample, up to {PlanLimits.SampledHostsMax}. The others only check "
+                + "their file.",
+            DefaultValueFactory = _ => PlanLimits.SampledHostsDefault,
+        };
+        var json = new Option<bool>("--json") { Description = "Print the plan as JSON." };
+        var strict = new Option<bool>("--strict") { Description = $"Exit with {HasWarnings} if there are warnings." };
+        var command = new Command("plan", "Show what a configuration would change, measured on real log lines.")
+        {
+            path, sample, hosts, json, strict,
+        };
+        var options = new AdminClient.Options();
+        options.AddTo(command);
+        command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
+        {
+            var misuse = GoDuration.TryParse(parsed.GetValue(sample)!, out var duration, out var problem)
+                ? PlanLimits.Check(duration.TotalSeconds, parsed.GetValue(hosts)) : $"--sample: {problem}";
+            if (misuse is not null)
+            {
+                await client.Errors.WriteLineAsync($"weir: {misuse}");
+                return ExitCodes.Misused;
+            }
+            var report = await PlanAsync(
+                client, parsed.GetValue(path)!, duration.TotalSeconds, parsed.GetValue(hosts), token);
+            if (parsed.GetValue(json)) await client.Output.WriteLineAsync(JsonText.Write(report));
+            else if (report.Errors.Count == 0) new PlanPrinter(client.Screen).Print(report);
+            foreach (var line in report.Errors.SelectMany(error => error.Split('\n')))
+                await client.Errors.WriteLineAsync(Readable.Line(line));
+            return GetExitCode(report, parsed.GetValue(strict));
+        }, cancel));
+        return command;
+    }
+
+    private static int GetExitCode(PlanReport report, bool isStrict) =>
+        report.Errors.Count > 0 || report.Hosts.Any(host => host.Outcome == PlanOutcome.Rejects) ? ExitCodes.Failed
+        : report.Hosts.Any(host => host.Outcome == PlanOutcome.Failed) ? ExitCodes.Undecided
+        : isStrict && report.Warnings.Count > 0 ? HasWarnings : ExitCodes.Done;
+
+    private static async Task<PlanReport> PlanAsync(
+        AdminClient client, string path, double seconds, int hosts, CancellationToken cancel)
+    {
+        var isFolder = Directory.Exists(path);
+        var candidate = isFolder ? RevisionFolder.Read(path) : ReadFile(path);
+        var request = new PlanRequest(candidate.Files.ToDictionary(), seconds, hosts);
+        var report = await FindNodeAsync(client, isFolder, cancel) is { } node
+            ? await client.PostAsync<PlanReport>(
+                NodePlanRoutes.Route, request with { Proof = PlanKey.CreateProof(node.KeyFolder, candidate) }, cancel)
+            : await client.PostAsync<PlanReport>(FleetPlanRoutes.Route, request, cancel);
+        var secrets = candidate.Files.SelectMany(file => LiteralSecrets.Warn(new SourceFile(file.Key, file.Value)))
+            .Select(message => new PlanWarning(PlanWarning.LiteralSecret, message, []));
+        return report with { Warnings = [.. report.Warnings, .. secrets] };
+    }
+
+    /// <returns>Null if the plan is for the fleet.</returns>
+    private static async Task<NodePlanSetup?> FindNodeAsync(AdminClient client, bool isFolder, CancellationToken cancel)
+    {
+        try
+        {
+            var node = await client.GetAsync<NodePlanSetup>(NodePlanRoutes.Route, cancel);
+            return !isFolder || node.RunsFolder ? node : null;
+        }
+        catch (AdminRefusalException) when (isFolder)
+        {
+            return null; // an operator token does not open the node's own routes
+        }
+    }
+
+    private static Revision ReadFile(string path)
+    {
+        if (!File.Exists(path)) throw new IOException($"{path} does not exist; give a configuration file or a folder");
+        var file = TextFile.Read(path);
+        var candidate = new Revision([new(Path.GetFileName(path), file.Text)]);
+        var error = string.IsNullOrWhiteSpace(file.Text) ? "the file is empty"
+            : RevisionCheck.FindSizeError(candidate) is null ? file.Damage
+            : $"a plan accepts up to {Revision.BytesMax >> 10} KiB; check larger files with `weir validate`";
+        return error is null ? candidate : throw new IOException($"{path}: {error}");
+    }
+}

@@ -1,0 +1,52 @@
+using Weir.Node.Configuration;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Configuration.Diagnostics;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <summary>Plans a candidate for a writer. A node answers requests one at a time and within seconds, so the first
+/// request starts the plan, and later ones poll for its result.</summary>
+/// <param name="findRejection">Checks the opt-in and the signature.</param>
+/// <param name="stop">Cancelled when the node stops.</param>
+internal sealed class PlanService(
+    HostPlanner planner, Func<string, string?> findRejection, Func<ConfigurationReader> createReader,
+    CancellationToken stop) : INodeService
+{
+    /// <summary>Includes results that no writer has fetched. The oldest of those makes room.</summary>
+    private const int KeptMax = 2 * PlanLimits.ConcurrentMax;
+
+    private readonly OrderedDictionary<long, Task<HostPlan>> _plans = [];
+
+    /// <returns>A <see cref="HostPlan"/>, or an empty answer while it is in progress.</returns>
+    public ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
+    {
+        var wanted = request.PlanConfiguration;
+        var result = wanted.File.Length > 0 ? Start(wanted) : TakeResult(wanted.Plan);
+        return ValueTask.FromResult(new NodeAnswer("", result is null ? null : JsonText.ToBytes(result)));
+    }
+
+    private HostPlan? Start(PlanConfiguration wanted)
+    {
+        // Before parsing, because loading a configuration already reads modules and variables.
+        if (findRejection(wanted.Text) is { } rejection) return new() { Errors = [$"{wanted.File}: {rejection}"] };
+        if (_plans.Count >= KeptMax && !_plans.Remove(_plans.FirstOrDefault(plan => plan.Value.IsCompleted).Key))
+            return HostPlan.Busy;
+        var sample = TimeSpan.FromMilliseconds(Math.Clamp(wanted.SampleMs, 0, PlanLimits.SampleSecondsMax * 1000));
+        var file = new SourceFile(wanted.File, wanted.Text);
+        _plans[wanted.Plan] = Task.Run(() => planner.PlanAsync(createReader().Read([file]), sample, stop), stop);
+        return null;
+    }
+
+    private HostPlan? TakeResult(long id)
+    {
+        if (!_plans.TryGetValue(id, out var plan)) return new() { Failure = "the host restarted; try again" };
+        if (!plan.IsCompleted) return null;
+        _plans.Remove(id);
+        // The message of an exception could quote a sampled line.
+        return plan.IsCompletedSuccessfully ? plan.Result
+            : new() { Failure = $"the evaluation was aborted ({plan.Exception?.InnerException?.GetType().Name})" };
+    }
+}

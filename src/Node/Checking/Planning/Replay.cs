@@ -1,0 +1,28 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Foundation.Sampling;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <summary>A source that reads an input, and the labels that it gives to the lines.</summary>
+internal sealed record InputReader(ComponentState Source, LabelSet Labels);
+
+/// <summary>A sampled line with its readers in the running configuration and in the candidate.</summary>
+internal sealed record PlannedLine(
+    SampledInput Input, SampledLine Line, InputReader Before, IReadOnlyList<InputReader> After);
+
+/// <summary>An entry as a destination would send it.</summary>
+/// <param name="Index">Of the sampled line; for a multiline record, of its first line.</param>
+internal sealed record ReplayedLine(
+    int Index, string Destination, string Tenant, LabelSet Labels, string Metadata, string Text, int Bytes,
+    bool IsError);
+
+/// <summary>The result of one pipeline on a sample.</summary>
+/// <param name="Output">By the index of the sampled line.</param>
+/// <param name="Held">Lines that arrived while a stage was assembling a multiline record.</param>
+/// <param name="Partial">Multiline records that the start or end of the sample may have cut.</param>
+/// <param name="Drops">The number of lines that each rule dropped.</param>
+internal sealed record Replay(
+    ILookup<int, ReplayedLine> Output, IReadOnlySet<int> Held, IReadOnlySet<int> Partial,
+    IReadOnlyDictionary<(SampledInput Input, string Rule), long> Drops);

@@ -1,0 +1,176 @@
+using Weir.Node.Kubernetes.Events;
+using Weir.Node.Kubernetes.Logs;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Journal;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Sampling;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Checking.Planning;
+
+/// <summary>Finds the candidate's sources and labels for the inputs that the node reads now.</summary>
+internal sealed class SourceChanges
+{
+    private readonly LabelSets _sets = new();
+    private readonly Dictionary<string, Func<LabelSet, LabelSet?>> _labelings = [];
+    private readonly Dictionary<string, ComponentState> _before;
+    private readonly Dictionary<string, ComponentState> _after;
+    private readonly ILookup<string, InputReader> _readersBefore;
+    private readonly ILookup<string, InputReader> _readersAfter;
+    private readonly HostPlan _plan;
+
+    /// <param name="plan">Receives the warnings, and the list of what cannot be evaluated.</param>
+    public SourceChanges(ReplayGraph before, ReplayGraph after, HostPlan plan, TimeProvider time)
+    {
+        _plan = plan;
+        _before = before.Components.Where(ReplayGraph.IsLogSource).ToDictionary(source => source.Id);
+        _after = after.Components.Where(ReplayGraph.IsLogSource).ToDictionary(source => source.Id);
+        (_readersBefore, _readersAfter) = (ListReaders(_before.Values), ListReaders(_after.Values));
+
+        ILookup<string, InputReader> ListReaders(IEnumerable<ComponentState> sources) => (
+            from source in sources
+            from input in SourceInputs.List(source, _sets, time).Distinct()
+            where input.Labels is not null
+            select (input.Input, Reader: new InputReader(source, input.Labels!)))
+            .ToLookup(one => one.Input, one => one.Reader);
+    }
+
+    /// <summary>Whether <see cref="Assign"/> left out sampled lines.</summary>
+    public bool HasSkippedLines { get; private set; }
+
+    /// <summary>Reports the changes that need no sample: new, renamed and removed sources.</summary>
+    public void Describe()
+    {
+        foreach (var source in _after.Values)
+        {
+            if (source.Options is null)
+            {
+                Note(source.Id, "it depends on a new or changed discovery or remote component, which must run first");
+                continue;
+            }
+            var former = _before.Values.FirstOrDefault(one => FindSuccessor(one)?.Id == source.Id);
+            if (former?.Options is not null) DescribeArguments(former, source);
+            if (SourceInputs.HasTargets(source)) DescribeInputs(source);
+            else if (former is null) Note(source.Id, "new source");
+            else if (former.Id != source.Id
+                && source.Options is JournalSourceOptions or EventSourceOptions or PodLogsOptions)
+                WarnOfRereading(source, former.Id, "entries");
+        }
+        if (_after.Values.Any(source => source.Options is null)) return;
+        var abandoned = _readersBefore.Where(input => !_readersAfter.Contains(input.Key))
+            .SelectMany(input => input.Select(reader => (reader.Source.Id, input.Key))).DistinctBy(one => one.Id);
+        foreach (var (id, input) in abandoned)
+            _plan.Warn(PlanWarning.NoLongerRead, $"Inputs of {id} would no longer be read, such as {input}.");
+        foreach (var source in _before.Values.Where(one => !SourceInputs.HasTargets(one) && FindSuccessor(one) is null))
+            _plan.Warn(PlanWarning.NoLongerRead, $"The source {source.Id} would be removed.");
+    }
+
+    /// <summary>Pairs each line with its readers, and leaves out the lines for which they are unknown.</summary>
+    public IEnumerable<PlannedLine> Assign(SampledInput input)
+    {
+        var (id, key) = input.Source;
+        if (input.Lines.Count == 0) Skip(id, "some of its inputs did not fit into the sample");
+        if (_before.GetValueOrDefault(id) is not { Options: not null } source) return [];
+        var readers = input.Lines.Select(line => line.Labels).Distinct()
+            .ToDictionary(labels => labels, labels => FindReaders(new InputReader(source, labels), key));
+        return input.Lines.Where(line => readers[line.Labels] is not null)
+            .Select(line => new PlannedLine(input, line, new InputReader(source, line.Labels), readers[line.Labels]!));
+    }
+
+    private List<InputReader>? FindReaders(InputReader current, string key)
+    {
+        var source = current.Source;
+        var readers = SourceInputs.HasTargets(source) ? FindByTarget(current, key) : FindByRules(current);
+        var mayBeReplaced = _after.Values.Any(one => one.Name == source.Name && one.Options is null);
+        return readers is [] && mayBeReplaced ? Skip(source.Id, "its lines may go to a source that must run") : readers;
+    }
+
+    private List<InputReader>? FindByTarget(InputReader current, string key)
+    {
+        var choices = SourceInputs.FindByPosition(key).Where(input => _readersBefore[input].Contains(current))
+            .Select(input => Match(current, [.. _readersBefore[input]], [.. _readersAfter[input]])).ToList();
+        if (choices.Count == 0) return Skip(current.Source.Id, "some of its targets changed during the sample");
+        if (!choices[0].SequenceEqual(choices[^1]))
+            Note(current.Source.Id, "the sample does not distinguish stderr from stdout; all lines count as stdout");
+        return choices[0];
+    }
+
+    /// <summary>Each running reader of an input has its own sample, so each new reader must get only one of them.
+    /// </summary>
+    private static List<InputReader> Match(InputReader current, List<InputReader> before, List<InputReader> after)
+    {
+        var unused = before.ToList();
+        var matched = new List<InputReader>();
+        foreach (var reader in after.OrderByDescending(one => before.Max(old => GetSimilarity(old, one))))
+        {
+            var former = unused.MaxBy(old => GetSimilarity(old, reader)) ?? before[0];
+            unused.Remove(former);
+            if (former == current) matched.Add(reader);
+        }
+        return matched;
+
+        static int GetSimilarity(InputReader old, InputReader next) =>
+            (old.Source.Id == next.Source.Id ? 2 : 0) + (old.Labels.Equals(next.Labels) ? 1 : 0);
+    }
+
+    private List<InputReader>? FindByRules(InputReader current)
+    {
+        var id = current.Source.Id;
+        if (FindSuccessor(current.Source) is not { Options: not null } next) return [];
+        if (!_labelings.TryGetValue(id, out var predict))
+            _labelings[id] = predict = SourceLabeling.Compare(current.Source, next, _sets);
+        return predict(current.Labels) switch
+        {
+            null => Skip(next.Id, "its changed labels or relabel_rules need fields that the sample does not have"),
+            { Count: 0 } => [],
+            var labels => [new InputReader(next, labels)],
+        };
+    }
+
+    /// <summary>The source with the same id, or else a new one that reads the same journal, topic or port.</summary>
+    private ComponentState? FindSuccessor(ComponentState source) => _after.GetValueOrDefault(source.Id)
+        ?? (SourceInputs.HasTargets(source) || source.Options is null ? null : _after.Values.FirstOrDefault(one =>
+            one.Name == source.Name && !_before.ContainsKey(one.Id) && one.Options is not null
+            && !SourceArguments.ListOtherChanges(source.Options, one.Options).Any()));
+
+    private void DescribeArguments(ComponentState former, ComponentState source)
+    {
+        if (SourceArguments.ListOtherChanges(former.Options!, source.Options!).ToList() is [_, ..] changed)
+            Note(source.Id, $"the change to {string.Join(", ", changed)}");
+        if (SourceLabeling.RemovesFilter(former, source))
+            Note(source.Id, "the lines and labels that its relabel_rules remove now");
+    }
+
+    private void DescribeInputs(ComponentState source)
+    {
+        var added = _readersAfter.Where(input => input.Any(IsOwn) && !_readersBefore[input.Key].Any(IsOwn))
+            .Select(input => input.Key).ToList();
+        var formerIds = added.SelectMany(input => _readersBefore[input]).Select(one => one.Source.Id).ToHashSet();
+        if (formerIds.Count == 0 && !_before.ContainsKey(source.Id)) Note(source.Id, "new source");
+        else if (added.Find(input => !_readersBefore.Contains(input)) is { } first)
+            Note(source.Id, $"new inputs, such as {first}");
+        // A renamed Promtail job inherits the positions of the removed one: see RenamedJobs.
+        var inherits = source.Options is FileSourceOptions { LegacyPositionsFile.Length: > 0 };
+        foreach (var former in formerIds.Where(id => !inherits || _after.ContainsKey(id)))
+            WarnOfRereading(source, former, source.Options is FileSourceOptions ? "files" : "container logs");
+
+        bool IsOwn(InputReader reader) => reader.Source.Id == source.Id;
+    }
+
+    private void WarnOfRereading(ComponentState source, string former, string inputs) => _plan.Warn(
+        PlanWarning.ReadsAgain,
+        (source.Options is FileSourceOptions { TailFromEnd: true }
+            ? $"{source.Id} would skip the lines that {former} has not read yet"
+            : $"{source.Id} would read the {inputs} of {former} again")
+        + $", because positions belong to the component's name. To keep them, keep these {inputs} in {former}.");
+
+    private void Note(string source, string reason) => _plan.NotEvaluated.Add($"{source}: {reason}");
+
+    private List<InputReader>? Skip(string source, string reason)
+    {
+        Note(source, reason);
+        HasSkippedLines = true;
+        return null;
+    }
+}

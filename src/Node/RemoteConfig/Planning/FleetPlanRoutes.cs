@@ -1,0 +1,123 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Weir.Node.Features;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Formatting;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Planning;
+
+/// <summary>On a writer, plans a folder: every affected host checks its file, and some also sample lines.</summary>
+internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
+{
+    public const string Route = "/api/v1/config/plan";
+
+    /// <summary>Hosts that plan at the same time. It exceeds <see cref="PlanLimits.SampledHostsMax"/>, so that all
+    /// samples cover the same period.</summary>
+    private const int AskedMax = 400;
+
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A command waits for 100 s.</summary>
+    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(90);
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, async context =>
+    {
+        if (fleet.Directories is not { } directories)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                "only a fleet's writers can plan a folder. On a host, pass an operator token with --token-file. "
+                + "To plan for this node alone, give a file.");
+            return;
+        }
+        if (await PlanRequest.ReadAsync(context) is not { } request) return;
+        var candidate = new Revision(request.Files);
+        var hosts = fleet.Cluster.Members.All.Where(member => !member.IsWriter).ToList();
+        string[] errors =
+        [
+            .. RevisionCheck.FindErrors(candidate, directories.Defines),
+            .. RevisionCheck.FindUnsigned(candidate, hosts),
+        ];
+        await AdminServer.JsonAsync(context, errors.Length > 0
+            ? new PlanSummary().CreateReport("", 0) with { Errors = errors }
+            : await PlanAsync(request, candidate, hosts, context.RequestAborted));
+    });
+
+    private async Task<PlanReport> PlanAsync(
+        PlanRequest request, Revision candidate, List<Member> members, CancellationToken cancel)
+    {
+        var (current, summary) = (fleet.FindCurrentRevision() ?? Revision.Empty, new PlanSummary());
+        var names = fleet.Cluster.Members.Names;
+        var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
+        foreach (var (member, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes))
+        {
+            var plan = new HostPlan();
+            if (row.Outcome == PlanOutcome.NoFile && member.State.Managed.File is { Length: > 0 } file)
+                plan.Warn(PlanWarning.NoFile, $"Hosts that run {file} would return to their local configuration.");
+            summary.Add(row, plan, isSampled: false);
+        }
+
+        // The files take turns, so that the sample covers each of them.
+        var affected = hosts.Where(host => host.Row.Outcome == PlanOutcome.Changes).Shuffle()
+            .GroupBy(host => host.Row.File).SelectMany(same => same.Index()).OrderBy(one => one.Index)
+            .Select(one => one.Item).ToList();
+        var started = fleet.Time.GetTimestamp();
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AskedMax, CancellationToken = cancel };
+        await Parallel.ForAsync(0, affected.Count, parallel, async (index, token) =>
+        {
+            var (member, row) = affected[index];
+            var wanted = new PlanConfiguration
+            {
+                Plan = Random.Shared.NextInt64(1, long.MaxValue), File = row.File, Text = candidate.Files[row.File!],
+                SampleMs = index < request.Hosts ? (int)(request.SampleSeconds * 1000) : 0,
+            };
+            var plan = await AskAsync(member.Id, wanted, started, token);
+            lock (summary) summary.Add(row, plan, wanted.SampleMs > 0);
+        });
+
+        var report = summary.CreateReport(
+            ConfigurationDiff.Create(ListFiles(current), ListFiles(candidate)), request.SampleSeconds);
+        var unused = candidate.Files.Keys.Except(hosts.Select(host => host.Row.File ?? ""))
+            .Where(file => current.Files.GetValueOrDefault(file) != candidate.Files[file])
+            .Select(file => new PlanWarning(PlanWarning.NoHost, $"No managed host would use {file}.", []));
+        return report with { Warnings = [.. report.Warnings, .. unused] };
+    }
+
+    private static PlannedHost Classify(Member host, string name, Revision current, Revision candidate)
+    {
+        var file = candidate.FindFile(host);
+        var outcome = host.State switch
+        {
+            { SupportsRevisions: false } when host.IsLive => PlanOutcome.Older,
+            { SupportsRevisions: true, Managed: null } => PlanOutcome.Unmanaged,
+            _ when !host.IsLive => PlanOutcome.Offline,
+            _ when file is null => PlanOutcome.NoFile,
+            { Managed: { } running } when running.Revision == current.Id
+                && current.Files.GetValueOrDefault(running.File) == candidate.Files[file] => PlanOutcome.Unchanged,
+            _ => PlanOutcome.Changes,
+        };
+        return new PlannedHost(name, outcome, file);
+    }
+
+    private async Task<HostPlan> AskAsync(string host, PlanConfiguration wanted, long started, CancellationToken cancel)
+    {
+        while (fleet.Time.GetElapsedTime(started) < DurationMax)
+        {
+            var answer = await fleet.Cluster.Requests.AskAsync(host, new() { PlanConfiguration = wanted }, cancel);
+            if (answer.IsError) return new() { Failure = answer.Error };
+            if (!answer.Json.IsEmpty) return NodeAnswers.Read<HostPlan>(answer);
+            await Task.Delay(TimeSpan.FromMilliseconds(wanted.SampleMs) + PollPeriod, fleet.Time, cancel);
+            wanted = new PlanConfiguration { Plan = wanted.Plan };
+        }
+        return new() { Failure = $"no result within {DurationMax.TotalSeconds:0} s; try a shorter --sample" };
+    }
+
+    private static IEnumerable<SourceFile> ListFiles(Revision revision) =>
+        revision.Files.Select(file => new SourceFile(file.Key, file.Value));
+}

@@ -1,0 +1,64 @@
+using Weir.Node.Terminal;
+
+namespace Weir.Node.RemoteConfig.Planning;
+
+/// <summary>One host's part of a plan, as it is sent to the writer. It contains no raw lines.</summary>
+internal sealed class HostPlan
+{
+    public static HostPlan Busy => new() { Failure = "too many plans are running; try again in a minute" };
+
+    /// <summary>Why the host could not evaluate the candidate; null if it could.</summary>
+    public string? Failure { get; set; }
+
+    /// <summary>Why the host would reject the candidate.</summary>
+    public List<string> Errors { get; set; } = [];
+
+    public List<PlanWarning> Warnings { get; set; } = [];
+
+    public HashSet<string> NotEvaluated { get; set; } = [];
+
+    public long LinesSampled { get; set; }
+
+    public long LinesSeen { get; set; }
+
+    /// <summary>By the name that the running configuration gives to the service.</summary>
+    public Dictionary<string, ServiceTally> Services { get; set; } = [];
+
+    public void Warn(string code, string message) => Warnings.Add(new PlanWarning(code, message, []));
+
+    /// <summary>Adds the service if it is new.</summary>
+    public ServiceTally GetService(string name)
+    {
+        name = TextTable.Shorten(name, PlanLimits.ValueLengthMax);
+        if (Services.Count >= PlanLimits.ServicesMax && !Services.ContainsKey(name)) name = "(other services)";
+        return Services.TryGetValue(name, out var known) ? known : Services[name] = new ServiceTally();
+    }
+}
+
+/// <summary>A service under both configurations. Counts are scaled from the sampled lines to all lines seen.</summary>
+internal sealed class ServiceTally
+{
+    public OutputTally Before { get; set; } = new();
+
+    public OutputTally After { get; set; } = new();
+
+    /// <summary>Lines that only the candidate drops.</summary>
+    public double Dropped { get; set; }
+
+    public double DroppedErrors { get; set; }
+
+    public HashSet<string> DroppedBy { get; set; } = [];
+
+    /// <summary>At most one of each kind.</summary>
+    public List<PlanExample> Examples { get; set; } = [];
+
+    public void Add(ServiceTally other)
+    {
+        Before.Add(other.Before);
+        After.Add(other.After);
+        Dropped += other.Dropped;
+        DroppedErrors += other.DroppedErrors;
+        DroppedBy.UnionWith(other.DroppedBy);
+        Examples = [.. Examples.UnionBy(other.Examples, example => example.Kind)];
+    }
+}

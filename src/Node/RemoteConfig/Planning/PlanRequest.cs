@@ -1,0 +1,39 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Planning;
+
+/// <summary>The body of both plan routes.</summary>
+/// <param name="Files">Texts by file name.</param>
+/// <param name="Hosts">How many hosts to sample.</param>
+/// <param name="Proof">For one node; it shows that the caller may configure it.</param>
+internal sealed record PlanRequest(
+    Dictionary<string, string> Files, double SampleSeconds = PlanLimits.SampleSecondsDefault,
+    int Hosts = PlanLimits.SampledHostsDefault, string? Proof = null)
+{
+    /// <returns>Null after responding with 400.</returns>
+    public static async Task<PlanRequest?> ReadAsync(HttpContext context)
+    {
+        var error = "the body must be JSON, such as {\"files\": {\"default.alloy\": \"TEXT\"}}";
+        try
+        {
+            var request = await context.Request.ReadFromJsonAsync(JsonText.TypeOf<PlanRequest>());
+            if (request?.Files?.Values.All(text => text is not null) == true)
+            {
+                error = PlanLimits.Check(request.SampleSeconds, request.Hosts)
+                    ?? RevisionCheck.FindSizeError(new Revision(request.Files));
+                if (error is null) return request;
+            }
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            // Reported below.
+        }
+        await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, error!);
+        return null;
+    }
+}
