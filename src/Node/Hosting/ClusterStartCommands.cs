@@ -154,6 +154,9 @@ internal static class ClusterStartCommands
                 + "`weir cluster leave` comes first");
         }
 
+        // Its own key may have leaked, so it comes back with a new one.
+        if (member.IsWriter && TokenMismatch.CompareKeys(member, token) > 0)
+            throw new EnrolmentException("this writer missed a key rotation; run `weir cluster leave --force` first");
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
         if (member.IsWriter) await member.SaveAsync();
         else await EnrolAsync(member, token, settings.Fleet, cancel);
