@@ -123,6 +123,11 @@ namespace Weir.Node;
 [JsonSerializable(typeof(FileRestartRequest))]
 [JsonSerializable(typeof(FleetState))]
 [JsonSerializable(typeof(ManagedSettings))]
+[JsonSerializable(typeof(ConfigChange))]
+[JsonSerializable(typeof(ConfigChanged))]
+[JsonSerializable(typeof(ConfigStatus))]
+[JsonSerializable(typeof(List<RolloutEntry>))]
+[JsonSerializable(typeof(StoredRevision))]
 [JsonSerializable(typeof(XRayRequest))]
 // How components are.
 [JsonSerializable(typeof(object))]

@@ -4,6 +4,11 @@
 # Grafana: http://127.0.0.1:3000. The whole fleet, asked of one writer, and the token for its page at http://127.0.0.1:12345:
 #   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /tokens/operator-token
 #   docker compose exec writer-1 cat /tokens/operator-token
+# To configure the hosts from the cluster (docs/fleet-configuration.md):
+#   echo MANAGED=true >> .env && docker compose up -d
+#   cp agent-containers.alloy configs/role=containers.alloy && cp agent-files.alloy configs/role=files.alloy
+#   docker compose exec writer-1 /usr/lib/weir/weir config plan /configs --token-file /tokens/operator-token
+#   docker compose exec writer-1 /usr/lib/weir/weir config apply /configs --token-file /tokens/operator-token
 x-node: &node
   read_only: true
   tmpfs: [/tmp]
@@ -51,6 +56,7 @@ services:
     ports: ["127.0.0.1:12345:12345"]
     volumes:
       - ./writer.alloy:/etc/weir/config.alloy:ro
+      - ./configs:/configs:ro
       - writer-tokens:/tokens:ro
       - writer-1:/var/lib/weir
 
@@ -67,6 +73,7 @@ services:
   agent-1:
     <<: *host
     hostname: agent-1
+    environment: {WEIR_CLUSTER_MANAGED: "${MANAGED:-false}", WEIR_CLUSTER_ATTRIBUTE: role=containers}
     # Who may read the socket: its group has another id on each host.
     group_add: ["${DOCKER_GROUP:?see the first lines of compose.yaml}"]
     volumes:
@@ -81,6 +88,7 @@ services:
   agent-2:
     <<: *host
     hostname: agent-2
+    environment: {WEIR_CLUSTER_MANAGED: "${MANAGED:-false}", WEIR_CLUSTER_ATTRIBUTE: role=files}
     group_add: ["4"] # "adm" of Debian and Ubuntu: it may read their logs
     volumes:
       - ./agent-files.alloy:/etc/weir/config.alloy:ro

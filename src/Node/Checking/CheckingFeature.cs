@@ -26,7 +26,12 @@ internal static class CheckingFeature
         Func<IReadOnlyList<ComponentState>> running)
     {
         var roles = new FleetRoles(settings, state);
-        yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader);
+        // A revision replaces the local file, so a reload would not read that file.
+        if (settings.Managed.Managed == true) settings = settings with { Path = null, HostFolder = null };
+        yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader)
+        {
+            Name = settings.ConfigurationName,
+        };
         yield return new XRayRoutes(running, state, reader, () =>
             settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);
 

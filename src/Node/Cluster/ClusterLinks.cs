@@ -6,6 +6,7 @@ using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -43,6 +44,9 @@ internal sealed record ClusterLinks(
 
     /// <summary>The endpoints of the whole fleet; null unless this node is one of its writers.</summary>
     public Directories? Directories { get; init; }
+
+    /// <inheritdoc cref="FleetContext.FindCurrentRevision"/>
+    public Func<Revision?> FindCurrentRevision { get; init; } = () => null;
 
     /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;

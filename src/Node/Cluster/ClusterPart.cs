@@ -65,6 +65,7 @@ internal sealed class ClusterPart
         var fleet = new FleetContext(Participation, delivery, letters, time)
         {
             Directories = ties.Directories,
+            FindCurrentRevision = ties.FindCurrentRevision,
             ReadMembership = ties.ReadMembership,
             FindDecidedLimits = ties.FindDecidedLimits,
             IsWriter = ties.Roles.Contains(NodeSelf.Writer),

@@ -43,6 +43,7 @@ internal sealed class WriterFleet : IFleet
     private readonly HistoryRoutes _history;
     private readonly KeyRotation _rotation;
     private readonly TokenAccess _access;
+    private readonly WriterRevisions _revisions;
     private readonly TenantGates _gates;
     private readonly OpenLinks _open = new();
     private readonly CancellationTokenSource _leave = new();
@@ -71,7 +72,11 @@ internal sealed class WriterFleet : IFleet
             new ClusterSettings(member.Id, _address, database, _keys, Refusals),
             _slots, _decisions, _journal, _side.Calls, () => member.Addresses, events, time);
         _known = new KnownWriters(
-            new KnownWriter { Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true },
+            new KnownWriter
+            {
+                Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true,
+                SupportsRevisions = true,
+            },
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
         _tokens = new TokenRegistry(_decisions, _known, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
@@ -80,6 +85,8 @@ internal sealed class WriterFleet : IFleet
         _history = new HistoryRoutes(actions);
         _rotation = new KeyRotation(_keys, _cluster, _known, _hosts, actions, _sync, time);
         _access = new TokenAccess(_keys, _tokens, _door, _history, _sync.Ready, Refusals, time);
+        _revisions = new WriterRevisions(
+            member.Folder, _decisions, _sync, _known, _cluster, _side.Calls, events.Log, time);
         _gates = new TenantGates(
             time, (destination, endpoint, tenant) => _members?.CountServing(destination, endpoint, tenant) ?? 1);
     }
@@ -87,7 +94,8 @@ internal sealed class WriterFleet : IFleet
     public FragmentRoute Route => _side.Route;
 
     public string Unready => _keys.IsLeftOut ? _keys.Trouble!.Value.Text
-        : _sync.Ready.IsCompleted ? "" : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
+        : _sync.Ready.IsCompleted ? _revisions.Unready
+        : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
 
     private RefusalEvents Refusals => _side.Route.Refusals;
 
@@ -109,10 +117,11 @@ internal sealed class WriterFleet : IFleet
             Routes =
             [
                 new DecisionRoutes(_decisions, _known, _hosts, _sync, _cluster.FlushAsync),
-                new TokenRoutes(_tokens, _sync), _history,
+                new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories),
             ],
             Troubles = FindTroubles, ReadMembership = _cluster.ReadMembership,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
+            FindCurrentRevision = _revisions.FindCurrent,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
             Front = (context, next) => proxy.HandleAsync(context, local => _access.CheckLocalAsync(local, next)),
@@ -132,7 +141,8 @@ internal sealed class WriterFleet : IFleet
             _address.Listen, _keys, _door, new OfferService(_door, intake, _sync.Ready),
             new LinkService(_door, router, _open, _cluster, _hosts, Refusals, _time),
             new EnrolmentService(_keys, _decisions, _tokens, _hosts, directories, Refusals, _events.Log, _time),
-            new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation), _access, node.Routes);
+            new PeerService(_member.Id, _door, _decisions, _tokens, _sync, _keys, _rotation), _access, node.Routes,
+            _revisions.CreateService(_door));
         await _server.StartAsync(stop);
         _events.Log.Write(LogSeverity.Info, "cluster", "this node is a writer",
             new("address", _address.Advertised), new("actor_port", _address.ActorPort));
@@ -140,6 +150,7 @@ internal sealed class WriterFleet : IFleet
         _ = _journal.Tried.ContinueWith(_ => directories.Start(), TaskScheduler.Default);
         _ = _sync.Ready.ContinueWith(_ => _hosts.NoteReady(), TaskScheduler.Default);
         loops.Start("decisions", _sync.LoadAsync);
+        _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
         _clustering = loops.Supervisor.CreateChild("membership", "loop").RunAsync(
             _cluster.RunAsync, RestartPolicy.Forever, _leave.Token);
@@ -243,6 +254,8 @@ internal sealed class WriterFleet : IFleet
             yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
         if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)
             yield return ClusterHealth.StateOf("cluster.tokens", _time.GetUtcNow(), $"revoked tokens work: {outdated}");
+        if (_revisions.FindProblem() is { } rollout)
+            yield return ClusterHealth.StateOf("cluster.rollout", rollout.Since, rollout.Message, rollout.State);
         if (_journal.Trouble is var (failure, failedAt))
             yield return ClusterHealth.StateOf("cluster.database", failedAt, failure);
         if (_attached!.Directories.Disagreement is var (difference, noticedAt))

@@ -79,6 +79,7 @@ internal static class ClusterStartCommands
             var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
             if (WriterBuild.HasTakenOver) return await NodeProcess.RunAsync(settings, log, cancel);
             var ((enrol, isWriter), starts) = (prepare(parsed), !parsed.GetValue(staysOff));
+            if (isWriter && settings.Managed.Managed == true) throw new IOException(ManagedWiring.HostsOnly);
             // A node that starts in this process logs its warnings itself.
             var path = isService ? ServiceConfiguration : starts ? null : settings.Configuration;
             if (path is not null) PrintRoleWarnings(path, settings, isWriter, streams.Error);
@@ -160,6 +161,7 @@ internal static class ClusterStartCommands
         if (token.IsForWriters && member.Change(settings.Fleet.ApplyTo)) _ = WriterAddress.Of(member.Stored);
         if (member.IsWriter) await member.SaveAsync();
         else await EnrolAsync(member, token, settings.Fleet, cancel);
+        await settings.Managed.StoreAsync(member.Folder);
         return $"This node is a {(member.IsWriter ? "writer" : "host")} of the cluster at {token.Addresses[0]}.";
     }
 

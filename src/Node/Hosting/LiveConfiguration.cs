@@ -22,14 +22,18 @@ internal sealed class LiveConfiguration(
     private readonly SemaphoreSlim _loading = new(1, 1);
     private volatile IReadOnlyList<ComponentState> _disabled = [];
 
+    /// <summary>An operator has asked for a reload.</summary>
+    public event Action? Reloading;
+
     /// <summary>What runs, and the blocks that are left out.</summary>
     public IReadOnlyList<ComponentState> ListAll() => [.. node.Running(), .. _disabled];
 
     /// <returns>Errors; empty when the configuration is in force.</returns>
     public async Task<IReadOnlyList<string>> ReloadAsync(CancellationToken cancel)
     {
+        Reloading?.Invoke();
         if (remote is not null) await remote.FetchAsync(cancel);
-        var loading = await LoadAsync(read(), cancel);
+        var loading = await LoadAsync(null, cancel);
         remote?.Settle(loading.Count == 0);
         IReadOnlyList<string> errors =
         [
@@ -48,12 +52,14 @@ internal sealed class LiveConfiguration(
         return errors;
     }
 
+    /// <param name="next">Null reads it under the lock, so that a slow reload cannot undo a later revision.</param>
     /// <returns>Errors; empty when it is in force.</returns>
-    public async Task<IReadOnlyList<string>> LoadAsync(ReadConfiguration next, CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> LoadAsync(ReadConfiguration? next, CancellationToken cancel)
     {
         await _loading.WaitAsync(cancel);
         try
         {
+            next ??= read();
             foreach (var warning in next.Warnings)
                 node.Log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
             var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(next.Plan, cancel);

@@ -32,9 +32,10 @@ namespace Weir.Node.Hosting;
 /// <summary>The node from start to stop, top to bottom. <see cref="NodeBuilder"/> has what it is made of.</summary>
 /// <param name="early">The configuration as it was at the start; null for the built-in one.</param>
 /// <param name="remote">Null: the configuration is a file of this host.</param>
+/// <param name="managed">Null: the cluster does not configure this node.</param>
 internal sealed class NodeProcess(
     NodeSettings settings, ConfigurationReader reader, ReadConfiguration? early, RemoteConfiguration? remote,
-    ProcessLog log)
+    ManagedWiring? managed, ProcessLog log)
 {
     private const string Part = "node";
 
@@ -66,9 +67,12 @@ internal sealed class NodeProcess(
         Predecessor? before = null;
         try
         {
+            settings = settings with { Managed = settings.Managed.MergeStored(settings.ClusterPath) };
+            var managed = ManagedWiring.Open(settings, reader, log);
+            early = managed?.Read() ?? early;
             settings = early?.ReadsInput == true ? settings.BesideService() : ChooseStorage(settings, early, log);
             before = new Predecessor(settings, early, log);
-            var process = new NodeProcess(settings, reader, early, remote, log);
+            var process = new NodeProcess(settings, reader, early, remote, managed, log);
             var code = await process.BuildAsync(before, stop);
             HandedSockets.OfProcess.Leave();
             await (code == 0 ? before.PrecedeAsync(process._state?.InForce) : before.PrecedeAfterFailureAsync());
@@ -108,6 +112,7 @@ internal sealed class NodeProcess(
         if (early is null) SystemLogChoice.Record(settings.StoragePath, settings.SpoolPath, SystemLogChoice.IsReadable);
         await before.FollowAsync();
         var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop.Token);
+        if (managed is not null && member is not { IsWriter: false }) throw new IOException(ManagedWiring.HostsOnly);
         if (member is { IsWriter: true }) WriterBuild.HandOver(); // a native build does not come back from here
         settings = settings with { IsHost = member is { IsWriter: false } };
 
@@ -119,7 +124,7 @@ internal sealed class NodeProcess(
         var listen = settings.Address ?? PromtailEndpoint() ?? ListenEndpoint.Default;
         var access = CreateAccess(listen.Address);
         await using var server = new AdminServer(listen, access);
-        var state = new ConfigurationState(settings.Configuration ?? BuiltInConfiguration.Name, _metrics, _time)
+        var state = new ConfigurationState(settings.ConfigurationName, _metrics, _time)
         {
             StartWarning = settings.StorageWarning,
         };
@@ -137,7 +142,7 @@ internal sealed class NodeProcess(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
                 identity, spool, actors.System, events, _time),
             Address = () => server.Address,
-            Shown = () => state.Shown,
+            Shown = () => state.Shown.Concat(managed?.Shown ?? []),
             Committed = new GarbagePace(_time).Look,
             ServedPath = Path.Combine(settings.StoragePath, StorageFolder.Served),
         };
@@ -165,7 +170,8 @@ internal sealed class NodeProcess(
         var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);
         await server.StartAsync([.. CreateRoutes(node, configuration, state, store), plans], node.Links.Front, stop);
         await node.Delivery.StartAsync(stop);
-        var errors = await configuration.LoadAsync(early ?? Read(server, access), stop);
+        var errors = await configuration.LoadAsync(early, stop);
+        if (managed is not null) errors = await managed.FallBackAsync(configuration, errors, stop);
         if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
         await node.Fleet.StartAsync(node.Cluster, stop);
         _unready = "";
@@ -178,6 +184,9 @@ internal sealed class NodeProcess(
             await Task.WhenAll(
                 node.WatchAsync("announcements", announcements.FollowAsync(events, stop)),
                 node.RunAsync(stop),
+                node.WatchAsync("revisions",
+                    managed?.RunAsync(node, configuration, _metrics, planner.PredictsStopAsync, stop)
+                        ?? Task.CompletedTask),
                 node.WatchAsync("cluster", node.Cluster.Participation.RunAsync(stop)),
                 node.WatchAsync("watchdog", _manager.KeepAliveAsync(stop)),
                 node.WatchAsync("server", remote?.FollowAsync(configuration.ReloadAsync, stop) ?? Task.CompletedTask),
@@ -209,8 +218,8 @@ internal sealed class NodeProcess(
         store is null || !settings.ServesStore ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),
     ];
 
-    private ReadConfiguration Read(AdminServer server, AdminAccess access) => settings.Configuration is { } path
-        ? reader.ReadPath(path)
+    private ReadConfiguration Read(AdminServer server, AdminAccess access) => managed is not null ? managed.Read()
+        : settings.Configuration is { } path ? reader.ReadPath(path)
         : reader.Read([new SourceFile(BuiltInConfiguration.Name, BuiltInConfiguration.Compose(
             Environment.GetEnvironmentVariable, Path.Exists,
             settings.IsHost ? null : new Uri(server.Address, "/loki/api/v1/push").ToString(), access.OwnToken,

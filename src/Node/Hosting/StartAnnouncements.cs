@@ -30,7 +30,7 @@ internal sealed class StartAnnouncements(
         log.Write(LogSeverity.Info, Part, "listening", new LogField("address", address),
             new LogField("version", NodeVersion.Text));
         if (access.IsShut) log.Write(LogSeverity.Warn, Part, AdminAccess.ShutText);
-        if (settings.Configuration is not null) return;
+        if (settings.Configuration is not null || settings.Managed.Managed == true) return;
         var token = access.NeedsToken ? $" -H \"Authorization: Bearer ${AdminToken.Variable}\"" : "";
         Console.WriteLine($"""
             Weir collects this host's containers, the log files below /var/log that it may read, and its own log.

@@ -85,6 +85,10 @@ internal sealed record NodeSettings(
     /// <remarks>Looked up at each load, because a host's own file may come later.</remarks>
     public string? Configuration => HostFolder is null ? Path : HostFile.In(HostFolder, Environment.MachineName);
 
+    /// <summary>Names the configuration for people.</summary>
+    public string ConfigurationName =>
+        Managed.Managed == true ? "the managed configuration" : Configuration ?? BuiltInConfiguration.Name;
+
     public string SpoolPath => System.IO.Path.Combine(StoragePath, "spool");
 
     public string ClusterPath => System.IO.Path.Combine(StoragePath, Membership.FolderName);

@@ -117,6 +117,8 @@ internal sealed class RunFlags
 
     private readonly ClusterFlags _cluster = new();
 
+    private readonly ManagedFlags _managed = new();
+
     public RunFlags() => _logLevel.AcceptOnlyFromAmong("debug", "info", "warn", "error");
 
     public void AddTo(Command command)
@@ -132,6 +134,7 @@ internal sealed class RunFlags
         _stability.AddTo(command);
         _format.AddTo(command);
         _cluster.AddTo(command);
+        _managed.AddTo(command);
     }
 
     /// <summary>Whether <c>--storage.path</c> is given.</summary>
@@ -190,13 +193,14 @@ internal sealed class RunFlags
         // Beside Promtail's positions is known only when the file is.
         if (server is not null) path = Path.Combine(storage.Length > 0 ? storage : "weir", StorageFolder.CopyOfRemote);
         var cluster = _cluster.Value(parsed).Over(ClusterOverrides.Of(Environment.GetEnvironmentVariable));
-        if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)) return false;
+        if (!_cluster.TryReadFleet(parsed, cluster.NodeName, out var fleet, out problem)
+            || !_managed.TryRead(parsed, parsed.GetValue(_publicKey), out var managed, out problem)) return false;
         settings = new NodeSettings(
             path, hostFolder, _format.Value(parsed),
             parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
             storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
         {
-            Fleet = fleet, CopyAge = copyAge,
+            Fleet = fleet, Managed = managed, CopyAge = copyAge,
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,

@@ -132,6 +132,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Where lines were sent, for audits. Replace it before the first destination is applied.</summary>
     internal DeliveryHistory History { get; set; } = new();
 
+    /// <param name="note">Called on any thread. It must not keep the letter's body.</param>
+    internal void WatchDeadLetters(Action<DeadLetter> note) => _context.Committer.DeadLettered += note;
+
     /// <summary>Destinations of the configuration.</summary>
     public IReadOnlyList<(string Id, DestinationSettings Settings)> Destinations
     {

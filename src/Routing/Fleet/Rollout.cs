@@ -23,6 +23,10 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     private readonly Dictionary<string, FleetFile> _files = state.Files.ToDictionary(file => file.Name);
     private readonly Dictionary<string, FleetNode> _nodes = state.Nodes.ToDictionary(node => node.Id);
 
+    /// <summary>Above 1, a version spreads in waves: when all its nodes have settled, so many times as many may have
+    /// it.</summary>
+    internal int Growth { get; init; } = 1;
+
     public FleetState State => new(
         [.. _files.Values.OrderBy(file => file.Name, StringComparer.Ordinal)],
         [.. _nodes.Values.OrderBy(node => node.Name, StringComparer.Ordinal)]);
@@ -75,9 +79,19 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
         if (node.Given == newest || newest == proven) return Give(node, newest);
         // Where nothing runs, nothing can break.
         if (node.Given.Length == 0) return Give(node, proven.Length > 0 ? proven : newest);
+        return CountFreePlaces(file) > 0 ? Give(node, newest) : node.Given;
+    }
+
+    /// <summary>Counts how many more nodes may get the newest version of a file now.</summary>
+    internal int CountFreePlaces(string file)
+    {
+        if (ComplaintOf(file) is not null) return 0;
         // One that went with a new version and never came back may have died of it: it stays on trial.
-        var onTrial = HavingNewest(file).Count(other => !IsSettled(other));
-        return ComplaintOf(file) is null && onTrial < together ? Give(node, newest) : node.Given;
+        var (given, settled) = (HavingNewest(file).Count(), HavingNewest(file).Count(IsSettled));
+        if (Growth == 1) return together - (given - settled);
+        var reach = together;
+        while (reach <= settled) reach *= Growth;
+        return reach - given;
     }
 
     /// <summary>Why the newest version of a file goes to no other node; null: it does, or all have it.</summary>

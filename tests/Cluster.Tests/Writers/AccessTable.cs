@@ -30,6 +30,10 @@ internal static class AccessTable
         .. Rows(View, "GET", "/api/v1/", "overview cluster nodes nodes/{id} shards tenants tenants/endpoints hosts"),
         .. Rows(View, "GET", "/api/v1/", "destinations ledger audit services deadletters deadletters/{id:long}"),
         .. Rows(Control, "GET", "/api/v1/", "tokens history"),
+        .. Rows(Control, "GET", "/api/v1/", "config config/history config/history/{number}"),
+        .. Rows(Control, "POST", "/api/v1/config/", "plan apply rollback"),
+        .. Rows(Roles.NodeToken, "GET POST", "/api/v1/", "plan"),
+        .. Rows(Control, "", "/api/v1/", "config/{**rest}"),
         .. Rows(Control, "POST", "/api/v1/lanes/{id}/", "pause resume retry discard move"),
         .. Rows(Control, "POST", "/api/v1/", "nodes/{id}/drain nodes/{id}/files/restart shards/rebalance"),
         .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
@@ -62,6 +66,9 @@ internal static class AccessTable
         ("Peers/AddToken", Roles.Writer),
         ("Peers/ReadKey", Roles.Writer),
         ("Peers/RotateKey", Roles.Writer),
+        ("Revisions/Change", Roles.Writer),
+        ("Revisions/Store", Roles.Writer),
+        ("Revisions/Fetch", Roles.Writer),
         ("Links/Leave", Roles.Host | Roles.Writer),
     ];
 

@@ -34,6 +34,9 @@ internal sealed class FleetNode : IAsyncDisposable
 
     public string Configuration { get; set; } = "";
 
+    /// <summary>False starts it without a configuration file.</summary>
+    public bool HasFile { get; set; } = true;
+
     /// <summary>As <c>NAME=value</c>, for the next start and for commands.</summary>
     public List<string> Variables { get; } = [];
 
@@ -64,7 +67,8 @@ internal sealed class FleetNode : IAsyncDisposable
     {
         var path = await SaveConfigurationAsync();
         var line = CommandLine([
-            .. command.DefaultIfEmpty("run"), path, "--storage.path", Storage, "--cluster.node-name", Name,
+            .. command.DefaultIfEmpty("run"), .. HasFile ? new[] { path } : [],
+            "--storage.path", Storage, "--cluster.node-name", Name,
             "--server.http.listen-addr", $"127.0.0.1:{Port}", .. Flags]);
         _lives.Add(WeirProcess.RunAs(line[0], _folder, line[1..]));
         await Process.AddressAsync();

@@ -26,6 +26,9 @@ internal sealed record ConfigurationAnswer(
 internal sealed class ConfigurationRoutes(ConfigurationState state, string? path, Func<ConfigurationReader> reader)
     : IAdminRoutes
 {
+    /// <summary>Names a configuration that has no path.</summary>
+    public string Name { get; init; } = BuiltInConfiguration.Name;
+
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync);
 
     private async Task AnswerAsync(HttpContext context)
@@ -40,7 +43,7 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
         var onDisk = path is null ? inForce
             : await ComponentTrial.RunAsync(reader().ReadPath(path), context.RequestAborted);
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
-            path ?? BuiltInConfiguration.Name, state.InForceSince, onDisk.Plans is not null,
+            path ?? Name, state.InForceSince, onDisk.Plans is not null,
             Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));
     }
 

@@ -107,7 +107,9 @@ internal sealed record ClusterSettings(
           tcp-reuse-addr = on
           enable-ssl = on
         }
-        akka.cluster.roles = [{{Quote(IdRole + Id)}}, {{Quote(AddressRole + Address.Advertised)}}]
+        akka.cluster.roles = [
+          {{Quote(IdRole + Id)}}, {{Quote(AddressRole + Address.Advertised)}}, {{Quote(RolloutSingleton.Role)}}
+        ]
         akka.cluster.distributed-data.durable.store-actor-class = "{{ActorSystems.NameOf<DecisionGossip>()}}"
         akka.persistence {
           journal.plugin = "akka.persistence.journal.sql"

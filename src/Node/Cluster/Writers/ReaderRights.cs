@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Primitives;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Node.Cluster.Writers;
@@ -31,6 +32,8 @@ internal static class ReaderRights
             return "a reader cannot list tokens; use an operator token";
         if (path.StartsWithSegments(HistoryRoutes.Path, StringComparison.OrdinalIgnoreCase))
             return "a reader cannot see the history; use an operator token";
+        if (path.StartsWithSegments(ConfigStatus.Path, StringComparison.OrdinalIgnoreCase))
+            return "a reader cannot see the configuration of hosts; use an operator token";
         if (reader.Tenants.Count == 0) return null;
 
         var limit = $"the token {reader.Name} is limited to the logs of {string.Join(", ", reader.Tenants)}";

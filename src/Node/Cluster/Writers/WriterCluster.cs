@@ -34,6 +34,9 @@ internal sealed class WriterCluster(
     private volatile ActorSystem? _system;
     private volatile Outside? _outside = new(time.GetUtcNow(), "");
 
+    /// <summary>A new actor system is about to join the cluster.</summary>
+    public event Action<ActorSystem>? Starting;
+
     /// <summary>The members are others now.</summary>
     public event Action<IReadOnlyList<WriterMember>>? MembersChanged;
 
@@ -135,6 +138,7 @@ internal sealed class WriterCluster(
         _journal = system.ActorOf(
             DecisionJournal.CreateSupervisedProps(settings.Database.Id, decisions, journal), "journal");
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");
+        Starting?.Invoke(system);
         var region = slots.Start(system);
         Action<IReadOnlyList<WriterMember>> changed = members => NoteMembers(members, region);
         Action<string> lost = id => Lost?.Invoke(id);

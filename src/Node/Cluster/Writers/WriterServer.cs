@@ -32,7 +32,8 @@ internal sealed class WriterServer : IAsyncDisposable
     /// <param name="operators">Reached with an operator or reader token.</param>
     public WriterServer(
         IPEndPoint address, WriterKeys keys, WriterDoor door, OfferService offers, LinkService links,
-        EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators)
+        EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators,
+        RevisionService revisions)
     {
         _address = address;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -44,9 +45,10 @@ internal sealed class WriterServer : IAsyncDisposable
         // Otherwise it would end by itself at a signal, while hosts wait for their outcomes.
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
-        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton(revisions).AddRoutingCore();
         builder.Services.AddSingleton<IServiceMethodProvider<OfferService>>(offers);
         builder.Services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
+            .AddServiceOptions<RevisionService>(files => files.MaxReceiveMessageSize = RevisionService.MessageBytesMax)
             .AddServiceOptions<LinkService>(link =>
                 link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);
         _application = builder.Build();
@@ -55,6 +57,7 @@ internal sealed class WriterServer : IAsyncDisposable
             context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
                 ? access.CheckForwardedAsync(context, next) : next(context));
         _application.MapGrpcService<PeerService>();
+        _application.MapGrpcService<RevisionService>();
         _application.MapGrpcService<OfferService>();
         _application.MapGrpcService<LinkService>();
         _application.MapGrpcService<EnrolmentService>();

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig.Managed;
 
 namespace Weir.Node.RemoteConfig.Server;
 
@@ -8,6 +10,9 @@ internal sealed class RemoteConfigFeature(NodeFacts facts) : Feature
 {
     public override IEnumerable<Command> CreateCommands() =>
         [ServeConfigCommand.Create(), RolloutCommand.Create(), SignConfigCommand.Create()];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        fleet.Directories is null ? [new WriterRequiredRoutes()] : [];
 
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
     {

@@ -16,7 +16,9 @@ internal sealed class StateNews(TimeProvider time)
     {
         var plain = WithoutNoise(state);
         if (plain.Equals(_reported)) return false;
-        if (_reported is not null && !state.IsDraining && time.GetElapsedTime(_reportedAt) < Gap) return false;
+        // A rollout waits for the reports of each wave.
+        var isUrgent = state.IsDraining || !Equals(state.Managed, _reported?.Managed);
+        if (_reported is not null && !isUrgent && time.GetElapsedTime(_reportedAt) < Gap) return false;
         (_reported, _reportedAt) = (plain, time.GetTimestamp());
         return true;
     }

@@ -21,6 +21,9 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
     private long _deafAt; // when this node last had nobody to hear from; 0: never
     private long _expiredAt = time.GetTimestamp();
 
+    /// <summary>A managed host has appeared, or reports another revision. Under the lock.</summary>
+    internal event Action? ManagedHostChanged;
+
     /// <summary>A node is there for as long as its link is, and speaks only when something has changed. Otherwise it
     /// is there for as long as it speaks.</summary>
     internal bool AreLinked { get; init; }
@@ -151,6 +154,8 @@ public sealed class Members(NodeSelf self, NodeEvents events, TimeProvider time)
                 IsLinked = AreLinked,
             };
             RecountFor(_known[message.From]);
+            if (state.Managed is { } managed && (isNew || !managed.Equals(known?.State.Managed)))
+                ManagedHostChanged?.Invoke();
         }
 
         if (isNew && message.From != self.Id) _events.MemberJoined(message.From, state.Name, state.Version);

@@ -10,6 +10,9 @@ internal sealed class Decisions(TimeProvider time)
     /// <summary>The life of a certificate, and a month for wrong clocks.</summary>
     public static readonly TimeSpan HostRecordLife = TimeSpan.FromDays(395);
 
+    /// <summary>A further rollout replaces the records of the oldest.</summary>
+    public const int RolloutsMax = 50;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ClusterDecision> _all = new(StringComparer.Ordinal);
 
@@ -37,6 +40,9 @@ internal sealed class Decisions(TimeProvider time)
         ClusterDecision.WhatOneofCase.Writer => $"writer/{decision.Writer.Id}",
         ClusterDecision.WhatOneofCase.Token => $"token/{decision.Token.Id}",
         ClusterDecision.WhatOneofCase.Action => $"action/{decision.Action.WriterId}/{decision.Action.Place}",
+        // One for each state, so that the progress of a rollout never overwrites its rollback.
+        ClusterDecision.WhatOneofCase.Rollout =>
+            $"rollout/{decision.Rollout.Number % RolloutsMax}/{(int)decision.Rollout.State}",
         ClusterDecision.WhatOneofCase.Moved =>
             $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
         _ => $"newer/{decision.AtMs}", // of a later version: it is kept and passed on

@@ -68,8 +68,11 @@ internal sealed class Committer : ISourcePositions
     public void Acknowledge(IReadOnlyList<Acknowledgement> acknowledged, IReadOnlyList<DeadLetter> letters)
     {
         lock (_gate) _acknowledged.Add(acknowledged, letters);
+        for (var i = 0; i < letters.Count; i++) DeadLettered?.Invoke(letters[i]);
         WakeNow();
     }
+
+    internal event Action<DeadLetter>? DeadLettered;
 
     /// <summary>Returns when everything that was posted before is durable.</summary>
     public async ValueTask FlushAsync(CancellationToken cancel)

@@ -10,6 +10,7 @@ import { Flow } from './screens/flow.js';
 import { LabelCounts } from './screens/labels.js';
 import { Lanes } from './screens/lanes.js';
 import { LogsOrPatterns } from './screens/patterns.js';
+import { Rollouts } from './screens/rollouts.js';
 import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
@@ -26,10 +27,11 @@ const screens = [
   ['deadletters', 'Dead letters', DeadLetters],
   ['labels', 'Labels', LabelCounts],
   ['configuration', 'Configuration', Configuration],
+  ['rollouts', 'Rollouts', Rollouts],
 ];
 
 // A reader token does not open the routes of a single node, and one with tenants opens only their logs.
-const nodeScreens = ['xray', 'components', 'labels', 'configuration'];
+const nodeScreens = ['xray', 'components', 'labels', 'configuration', 'rollouts'];
 const tenantScreens = ['logs', 'tail'];
 
 const icon = new URL('icon.svg', import.meta.url).href;

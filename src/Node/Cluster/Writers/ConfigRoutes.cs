@@ -1,0 +1,165 @@
+using System.Globalization;
+using System.Text.Json;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Weir.Node.Platform.Http.Server;
+using Weir.Node.Platform.Logging;
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Formatting;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>The routes of <c>weir config</c>. Any writer validates a change, and passes it to the coordinator.
+/// </summary>
+internal sealed class ConfigRoutes(
+    RolloutLog log, RevisionStore store, RevisionSync sync, WriterCluster cluster, Directories directories,
+    Func<IReadOnlyList<Member>> listMembers, TimeProvider time) : IAdminRoutes
+{
+    private const int UserLengthMax = 64;
+
+    /// <summary>Long enough for the cluster to replace a coordinator that has died.</summary>
+    private static readonly TimeSpan CoordinatorWithin = TimeSpan.FromSeconds(40);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        const string Path = ConfigStatus.Path;
+        routes.MapGet(Path, ShowStatusAsync);
+        routes.MapGet($"{Path}/history",
+            context => AdminServer.JsonAsync(context, log.All.ConvertAll(RolloutEntry.Create)));
+        routes.MapGet($"{Path}/history/{{number}}", ShowDiffAsync);
+        routes.MapPost($"{Path}/apply", context => ChangeAsync(context, ValidateApply));
+        routes.MapPost($"{Path}/rollback",
+            context => ChangeAsync(context, (change, _) => new ChangeRequest { Rollback = change.Revision ?? "" }));
+    }
+
+    private Task ShowStatusAsync(HttpContext context)
+    {
+        var (query, limit) = (context.Request.Query, int.MaxValue);
+        return query["limit"] is [{ } text]
+            && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit)
+            ? AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "limit must be a whole number")
+            : AdminServer.JsonAsync(context, ConfigStatus.Create(log.Latest, listMembers(), $"{query["host"]}", limit));
+    }
+
+    private Task ShowDiffAsync(HttpContext context)
+    {
+        var number = (string)context.Request.RouteValues["number"]!;
+        return log.All.Find(one => $"{one.Number}" == number) is { } record
+            && store.Find(record.PreviousRevision) is { } before && store.Find(record.Revision) is { } after
+            ? AdminServer.TextAsync(
+                context, StatusCodes.Status200OK, ConfigurationDiff.Create(List(before), List(after)))
+            : AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
+                $"this writer does not have rollout {number} or its files; see `weir config history`");
+
+        static IEnumerable<SourceFile> List(Revision revision) =>
+            revision.Files.Select(file => new SourceFile(file.Key, file.Value));
+    }
+
+    private async Task ChangeAsync(HttpContext context, Func<ConfigChange, List<string>, ChangeRequest> validate)
+    {
+        try
+        {
+            var (change, warnings) = (await ReadChangeAsync(context), new List<string>());
+            var request = validate(change, warnings);
+            var via = context.Features.Get<TokenRecord>() is { } token
+                ? $"token {token.Name}" : $"on {directories.Known.Self.Name}";
+            var user = TerminalText.Line(change.User is [_, ..] given ? given : "unknown");
+            request.Author = $"{user[..Math.Min(user.Length, UserLengthMax)]} ({via})";
+            var answer = await SendAsync(request, context.RequestAborted);
+            await (answer.Rollout is null
+                ? AdminServer.TextAsync(context, StatusCodes.Status409Conflict, answer.Problem)
+                : AdminServer.JsonAsync(context,
+                    new ConfigChanged(RolloutEntry.Create(answer.Rollout), [.. warnings, .. answer.Warnings])));
+        }
+        catch (Exception invalid) when (invalid is InvalidDataException or JsonException)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, invalid.Message);
+        }
+    }
+
+    private static async Task<ConfigChange> ReadChangeAsync(HttpContext context)
+    {
+        context.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = RevisionService.MessageBytesMax;
+        var change = context.Request.HasJsonContentType()
+            ? await context.Request.ReadFromJsonAsync(JsonText.TypeOf<ConfigChange>(), context.RequestAborted) : null;
+        return change is { TrialSeconds: >= 0 and <= ConfigChange.TrialSecondsMax }
+            && change.Files?.ContainsValue(null!) != true ? change : throw new InvalidDataException(
+                "expected application/json: an object with files (texts by name) and trial_seconds from 0 to "
+                + $"{ConfigChange.TrialSecondsMax} for an apply, or with an optional revision for a rollback");
+    }
+
+    private ChangeRequest ValidateApply(ConfigChange change, List<string> warnings)
+    {
+        var revision = new Revision(change.Files ?? []);
+        var hosts = listMembers().Where(one => one is { IsLive: true, State.Managed: not null }).ToList();
+        var byFile = hosts.ToLookup(revision.FindFile);
+        List<string> errors =
+        [
+            .. RevisionCheck.FindErrors(revision, directories.Defines),
+            .. RevisionCheck.FindUnsigned(revision, hosts),
+            .. byFile[null].Where(host => host.State.Managed.File.Length > 0).Select(host =>
+                $"no file matches the host {host.State.Name}, which runs {host.State.Managed.File}; add a file for "
+                + "it, or default.alloy"),
+        ];
+        if (errors.Count > 0)
+        {
+            throw new InvalidDataException(
+                errors[0].Split('\n')[0] + (errors.Count > 1 ? $" (and {errors.Count - 1} more)" : ""));
+        }
+
+        warnings.AddRange(revision.Files.Keys.Where(file => !byFile.Contains(file))
+            .Select(file => $"{file} matches no managed host that is online, so no canary tests it"));
+        return new ChangeRequest
+        {
+            Apply = new RevisionFiles { Files = { revision.Files } }, TrialMs = (long)(change.TrialSeconds * 1000),
+        };
+    }
+
+    private async Task<ChangeAnswer> SendAsync(ChangeRequest request, CancellationToken cancel)
+    {
+        if (directories.Known.All.Find(one => one is { IsForgotten: false, SupportsRevisions: false }) is { } older
+            && request.Apply is not null)
+        {
+            return new ChangeAnswer
+            {
+                Problem = $"the writer {older.Name} runs a release that cannot store revisions; upgrade it, or if it "
+                    + $"is gone for good, run `weir cluster forget {older.Id}`",
+            };
+        }
+
+        // A call that broke may have taken effect, and a repeated rollback would go back twice.
+        var (before, deadline) = (ReadLatest(), time.GetUtcNow() + CoordinatorWithin);
+        for (var attempt = 0; time.GetUtcNow() < deadline && ReadLatest() == before; attempt++)
+        {
+            try
+            {
+                if (cluster.Members is [_, ..] members)
+                {
+                    return await sync.CreateClient(members[attempt % members.Count].Address)
+                        .ChangeAsync(request, deadline: deadline.UtcDateTime, cancellationToken: cancel);
+                }
+            }
+            catch (RpcException)
+            {
+                // That writer is not the coordinator, or is unreachable.
+            }
+
+            await Task.Delay(RetryAfter, time, cancel);
+        }
+
+        return new ChangeAnswer
+        {
+            Problem = "no coordinating writer has confirmed the change; check `weir config history` and "
+                + "`weir status`, then try again",
+        };
+
+        (long, RolloutState) ReadLatest() => log.Latest is { } latest ? (latest.Id, latest.State) : default;
+    }
+}

@@ -1,0 +1,94 @@
+using Grpc.Core;
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Actors;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Copies revisions between writers, so that each has all those of the history.</summary>
+internal sealed class RevisionSync(
+    RevisionStore store, RolloutLog log, KnownWriters writers, WriterCalls calls, TimeProvider time)
+{
+    /// <summary>After so many attempts, a writer becomes ready without the files: they may be lost.</summary>
+    private const int StartAttemptsMax = 4;
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Pause = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
+
+    private readonly Signal _changed = new();
+    private volatile bool _isReady;
+    private volatile IReadOnlyList<string> _missing = [];
+
+    public bool IsReady => _isReady;
+
+    /// <summary>The revisions that no other writer could provide.</summary>
+    public IReadOnlyList<string> Missing => _missing;
+
+    private IEnumerable<KnownWriter> Others =>
+        writers.All.Where(one => one is { IsForgotten: false, SupportsRevisions: true } && one.Id != writers.Self.Id);
+
+    private DateTime Deadline => (time.GetUtcNow() + AnswerWithin).UtcDateTime;
+
+    public void Wake() => _changed.Set();
+
+    /// <summary>Stores a new revision on every reachable writer.</summary>
+    /// <returns>The names of the writers that will have to fetch it later.</returns>
+    /// <exception cref="InvalidDataException">This writer cannot store it.</exception>
+    public async Task<IEnumerable<string>> DistributeAsync(Revision revision)
+    {
+        if (await store.AddAsync(revision) is { } error)
+            throw new InvalidDataException($"the writer {writers.Self.Name} cannot store the revision: {error}");
+        Wake();
+        var files = new RevisionFiles { Files = { revision.Files } };
+        return (await Task.WhenAll(Others.Select(async Task<string?> (writer) =>
+        {
+            try
+            {
+                await CreateClient(writer.Address).StoreAsync(files, deadline: Deadline);
+                return null;
+            }
+            catch (RpcException)
+            {
+                return writer.Name;
+            }
+        }))).OfType<string>();
+    }
+
+    /// <summary>Fetches missing revisions whenever the history changes.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        for (var failures = 0; ;)
+        {
+            var used = log.RevisionIds;
+            var missing = used.FindAll(id => store.Find(id) is null);
+            foreach (var writer in Others.OrderByDescending(one => writers.IsRunning(one.Id)))
+                await FetchAsync(writer.Address, missing, cancel);
+            (_missing, failures) = (missing, missing.Count == 0 ? 0 : failures + 1);
+            _isReady |= failures is 0 or >= StartAttemptsMax;
+            store.Prune(used);
+            await _changed.WaitAsync(failures == 0 ? Timeout.InfiniteTimeSpan : Pause.Delay(failures), time, cancel);
+        }
+    }
+
+    public Revisions.RevisionsClient CreateClient(string address) => new(calls.ChannelTo(address).Grpc);
+
+    /// <summary>Removes the revisions that it has stored from <paramref name="missing"/>.</summary>
+    private async Task FetchAsync(string address, List<string> missing, CancellationToken cancel)
+    {
+        foreach (var id in missing.ToList())
+        {
+            try
+            {
+                var revision = new Revision((await CreateClient(address).FetchAsync(
+                    new RevisionName { Id = id }, deadline: Deadline, cancellationToken: cancel)).Files);
+                if (revision.Id == id && await store.AddAsync(revision) is null) missing.Remove(id);
+            }
+            catch (RpcException failure)
+            {
+                if (failure.StatusCode != StatusCode.NotFound) return;
+            }
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using System.Diagnostics.CodeAnalysis;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Starts rollouts, advances their waves and sends hosts their files, while this writer has the
+/// <see cref="RolloutSingleton"/>. At rest, it sleeps until a managed host or a decision changes.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A call may come until the listener closes; nothing is held.")]
+internal sealed class RolloutCoordinator(
+    RolloutLog history, DecisionSync sync, RevisionStore store, RevisionSync revisions, IProcessLog log,
+    TimeProvider time)
+{
+    private const int OrdersAtOnce = 128;
+
+    private static readonly TimeSpan StepGapMin = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+
+    private readonly SemaphoreSlim _deciding = new(1, 1);
+    private readonly Signal _changed = new();
+    private volatile Members? _members;
+    private object? _singleton;
+    private long _activatedAt;
+    private long _startedHere;
+    private (long Id, ManagedRollout Rollout)? _current;
+
+    public bool IsActive => Volatile.Read(ref _singleton) is not null;
+
+    /// <summary>The name of a host that runs a later rollout than this writer knows; null if there is none.</summary>
+    public string? HostAhead { get; private set; }
+
+    public void Activate(object singleton)
+    {
+        (_activatedAt, _startedHere) = (time.GetTimestamp(), 0);
+        Volatile.Write(ref _singleton, singleton);
+        Wake();
+    }
+
+    /// <summary>The singleton of an earlier actor system may stop after its successor has started.</summary>
+    public void Deactivate(object singleton) => Interlocked.CompareExchange(ref _singleton, null, singleton);
+
+    public void Wake() => _changed.Set();
+
+    /// <returns>Null if this writer is not the coordinator.</returns>
+    public async Task<ChangeAnswer?> ChangeAsync(ChangeRequest request, CancellationToken cancel)
+    {
+        if (!IsActive || _members is not { } members) return null;
+        await _deciding.WaitAsync(cancel);
+        try
+        {
+            var answer = request.Apply is null ? DraftRollback(request) : await DraftApplyAsync(request, members);
+            _startedHere = answer.Rollout.Id;
+            if (!answer.Rollout.Equals(history.Latest) && !await DecideAsync(answer.Rollout))
+                answer.Warnings.Add("the change is not in the writer's database yet; see `weir status`");
+            return answer;
+        }
+        catch (InvalidDataException rejected)
+        {
+            return new ChangeAnswer { Problem = rejected.Message };
+        }
+        finally
+        {
+            _deciding.Release();
+        }
+    }
+
+    public async Task RunAsync(Participation cluster, CancellationToken cancel)
+    {
+        _members = cluster.Members;
+        while (true)
+        {
+            var isBusy = IsActive && await StepAsync(cluster, cancel);
+            await Task.Delay(StepGapMin, time, cancel);
+            await _changed.WaitAsync(isBusy ? RetryAfter : Timeout.InfiniteTimeSpan, time, cancel);
+        }
+    }
+
+    private ChangeAnswer DraftRollback(ChangeRequest request)
+    {
+        var record = history.DraftRollback(request.Rollback, request.Author);
+        return record.IsCancelled || store.Find(record.Revision) is not null ? new ChangeAnswer { Rollout = record }
+            : throw new InvalidDataException("the coordinating writer lacks the files of revision "
+                + $"{Revision.Shorten(record.Revision)}; apply its folder instead");
+    }
+
+    private async Task<ChangeAnswer> DraftApplyAsync(ChangeRequest request, Members members)
+    {
+        var revision = new Revision(request.Apply.Files);
+        var answer = new ChangeAnswer { Rollout = history.DraftApply(revision.Id, request.Author, request.TrialMs) };
+        answer.Warnings.Add((await revisions.DistributeAsync(revision))
+            .Select(name => $"the writer {name} has not stored the revision yet; it will fetch it from the others"));
+        // A CI job may apply the same folder after every commit.
+        if (history.Latest is { State: RolloutState.Complete } latest && latest.Revision == revision.Id
+            && HostAhead is null && !members.All.Any(host => host.State.Managed?.Failure.Length > 0))
+        {
+            answer.Rollout = latest;
+            answer.Warnings.Add("this revision is already applied");
+        }
+
+        return answer;
+    }
+
+    /// <returns>Whether another step is needed even if nothing changes.</returns>
+    private async Task<bool> StepAsync(Participation cluster, CancellationToken cancel)
+    {
+        var hosts = cluster.Members.All;
+        RolloutRecord? record;
+        ManagedRollout rollout;
+        await _deciding.WaitAsync(cancel);
+        try
+        {
+            if ((record = history.Latest) is null) return false;
+            if (_current is null || _current.Value.Id != record.Id)
+                _current = (record.Id, new ManagedRollout(record.Revision, record.PreviousRevision, store.Find));
+            rollout = _current.Value.Rollout;
+            HostAhead = hosts.FirstOrDefault(one => one.IsLive && one.State.Managed?.Rollout > record.Id)?.State.Name;
+            if (!rollout.ReadFiles(record)) return true;
+            // After a takeover, hosts that are still reconnecting would be mistaken for offline ones.
+            var isSettled = record.Id == _startedHere
+                || time.GetElapsedTime(_activatedAt) >= MembershipLimits.HeardAgainWithin;
+            if (record.State == RolloutState.Running && isSettled
+                && rollout.Advance(record, hosts, time.GetUtcNow()) is var advanced && !advanced.Equals(record))
+                await DecideAsync(record = advanced);
+        }
+        finally
+        {
+            _deciding.Release();
+        }
+
+        var orders = hosts.Select(host => (host.Id, Order: rollout.FindOrder(record, host)))
+            .Where(one => one.Order is not null).ToList();
+        await Parallel.ForEachAsync(
+            orders, new ParallelOptions { MaxDegreeOfParallelism = OrdersAtOnce, CancellationToken = cancel },
+            async (one, stop) => await cluster.Requests.AskAsync(one.Id, new() { RunRevision = one.Order }, stop));
+        return orders.Count > 0 || record.State == RolloutState.Running;
+    }
+
+    /// <returns>Whether the record is in the journal.</returns>
+    private async Task<bool> DecideAsync(RolloutRecord record)
+    {
+        if (history.Latest is not { } before || (before.Id, before.State) != (record.Id, record.State))
+        {
+            var (severity, text) = record.State switch
+            {
+                RolloutState.Running => (LogSeverity.Info, "rollout started"),
+                RolloutState.Complete => (LogSeverity.Info, "rollout complete"),
+                _ => (LogSeverity.Warn, $"rollout rolled back: {record.Reason}"),
+            };
+            log.Write(severity, "cluster", text,
+                new("rollout", record.Number), new("revision", Revision.Shorten(record.Revision)));
+        }
+
+        return (await sync.PublishAsync([history.Decide(record)])).IsStored;
+    }
+}

@@ -1,0 +1,23 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>The cluster singleton. The writer on which it lives coordinates the rollouts.</summary>
+internal sealed class RolloutSingleton(RolloutCoordinator coordinator) : UntypedActor
+{
+    /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
+    public const string Role = "rollouts";
+
+    public static void Start(ActorSystem system, RolloutCoordinator coordinator) => system.ActorOf(
+        ClusterSingletonManager.Props(
+            Props.Create(() => new RolloutSingleton(coordinator)), PoisonPill.Instance,
+            ClusterSingletonManagerSettings.Create(system).WithRole(Role)),
+        Role);
+
+    protected override void PreStart() => coordinator.Activate(this);
+
+    protected override void OnReceive(object message) => Unhandled(message);
+
+    protected override void PostStop() => coordinator.Deactivate(this);
+}

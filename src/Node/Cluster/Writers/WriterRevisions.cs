@@ -1,0 +1,96 @@
+using Weir.Node.Cluster.Hosts;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>Assembles the parts with which a writer stores revisions and rolls them out.</summary>
+internal sealed class WriterRevisions
+{
+    /// <summary>How long <c>weir status</c> mentions an automatic rollback.</summary>
+    private static readonly TimeSpan RollbackShownFor = TimeSpan.FromHours(1);
+
+    private readonly RolloutLog _log;
+    private readonly RevisionStore _store;
+    private readonly RevisionSync _sync;
+    private readonly RolloutCoordinator _coordinator;
+    private readonly WriterCluster _cluster;
+    private readonly Task _ready;
+    private readonly TimeProvider _time;
+    private volatile Members? _members;
+
+    /// <param name="folder">The folder of the writer's membership.</param>
+    public WriterRevisions(
+        string folder, Decisions decisions, DecisionSync sync, KnownWriters writers, WriterCluster cluster,
+        WriterCalls calls, IProcessLog log, TimeProvider time)
+    {
+        (_cluster, _ready, _time) = (cluster, sync.Ready, time);
+        _log = new RolloutLog(decisions, time);
+        _store = new RevisionStore(Path.Combine(folder, "revisions"), time);
+        _sync = new RevisionSync(_store, _log, writers, calls, time);
+        _coordinator = new RolloutCoordinator(_log, sync, _store, _sync, log, time);
+        cluster.Starting += system => RolloutSingleton.Start(system, _coordinator);
+        writers.Changed += _sync.Wake;
+        _log.Changed += _sync.Wake;
+        _log.Changed += _coordinator.Wake;
+    }
+
+    /// <summary>An operator may remove the other writers as soon as this one is ready.</summary>
+    public string Unready => _sync.IsReady ? "" : "the writer is fetching the configuration revisions";
+
+    public Revision? FindCurrent() => _store.Find(RolloutLog.GetStable(_log.Latest).Revision);
+
+    public RevisionService CreateService(WriterDoor door) => new(door, _store, _sync, _coordinator);
+
+    public ConfigRoutes CreateRoutes(Directories directories) =>
+        new(_log, _store, _sync, _cluster, directories, () => _members?.All ?? [], _time);
+
+    /// <param name="start">Starts a supervised loop with a name.</param>
+    public void Start(Participation cluster, Action<string, Func<CancellationToken, Task>> start)
+    {
+        _members = cluster.Members;
+        cluster.Members.ManagedHostChanged += _coordinator.Wake;
+        start("revisions", async cancel =>
+        {
+            await _ready.WaitAsync(cancel);
+            await _sync.RunAsync(cancel);
+        });
+        start("rollouts", async cancel =>
+        {
+            await _ready.WaitAsync(cancel);
+            await _coordinator.RunAsync(cluster, cancel);
+        });
+    }
+
+    /// <returns>The problem for <c>weir status</c>; null if there is none.</returns>
+    public Health? FindProblem()
+    {
+        if (_log.Latest is not { } latest) return null;
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(latest.Id);
+        var needed = latest.State == RolloutState.RolledBack ? latest.PreviousRevision : latest.Revision;
+        if (_sync.Missing.Contains(needed))
+        {
+            return new Health(HealthState.Unhealthy, $"this writer lacks the files of revision "
+                + $"{Revision.Shorten(needed)}; check its disk, start a writer that has them, or run "
+                + "`weir config apply` again", since);
+        }
+
+        if (!_coordinator.IsActive) return null;
+        if (_coordinator.HostAhead is { } host)
+        {
+            return new Health(HealthState.Degraded, $"the host {host} runs a rollout that this writer does not know; "
+                + "start the other writers, or after a restore from a backup, run `weir config apply` again", since);
+        }
+
+        return latest is { State: RolloutState.RolledBack, IsCancelled: false }
+            && _time.GetUtcNow() - since < RollbackShownFor
+            ? new Health(HealthState.Degraded, $"rollout {latest.Number} failed and was rolled back; "
+                + "`weir config history` shows the cause: fix it, and run `weir config apply` again", since)
+            : null;
+    }
+}

@@ -1,0 +1,77 @@
+using Weir.Node.Configuration;
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Node.Settings;
+using Weir.Node.Wiring;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
+
+namespace Weir.Node.Hosting;
+
+/// <summary>Connects a <see cref="ManagedHost"/> to the start, the configuration and the loops of its node.</summary>
+internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, ConfigurationReader reader)
+{
+    public const string HostsOnly = "--cluster.managed is only for hosts of a fleet; remove the flag, or join a "
+        + "cluster with a host token";
+
+    /// <summary>Shown beside the components while something is wrong.</summary>
+    public IEnumerable<ComponentState> Shown => host.FindProblem((settings.Path ?? settings.HostFolder) is not null)
+        is { } health ? [new(ManagedHost.Id, ManagedHost.Id, health, [], null, null, null)] : [];
+
+    /// <returns>Null unless the node has opted in.</returns>
+    /// <exception cref="IOException">The flags conflict.</exception>
+    public static ManagedWiring? Open(NodeSettings settings, ConfigurationReader reader, IProcessLog log)
+    {
+        if (settings.Managed.Managed != true) return null;
+        if (settings.Server is not null || settings.StoragePath.Length == 0)
+            throw new IOException("--cluster.managed cannot be combined with a configuration URL or Promtail's flags");
+        var host = new ManagedHost(
+            settings.Managed, new HostRevisionFiles(settings.ClusterPath), log, TimeProvider.System);
+        host.Restore();
+        if (host.File is { } file && reader.Read([file]).Errors is [var error, ..]) host.AbandonStored(error);
+        return new ManagedWiring(host, settings, reader);
+    }
+
+    /// <summary>Without a revision or a local file, the host collects nothing: the built-in configuration would send
+    /// lines that the first revision may redact, drop or read again.</summary>
+    public ReadConfiguration Read() => host.File is { } file ? reader.Read([file])
+        : settings.Configuration is { } path ? reader.ReadPath(path) : reader.Read([new SourceFile("empty", "")]);
+
+    /// <summary>Handles a stored revision that fails at the start, for example because a file is missing.</summary>
+    /// <returns>The errors that prevent the start.</returns>
+    public async Task<IReadOnlyList<string>> FallBackAsync(
+        LiveConfiguration configuration, IReadOnlyList<string> errors, CancellationToken stop)
+    {
+        if (errors.Count == 0 || host.File is null) return errors;
+        host.AbandonStored(errors[0]);
+        return await configuration.LoadAsync(null, stop);
+    }
+
+    /// <summary>Call it before the node reports to its cluster.</summary>
+    public Task RunAsync(
+        BuiltNode node, LiveConfiguration configuration, MetricRegistry metrics,
+        Func<ReadConfiguration, CancellationToken, Task<bool>> predictsStop, CancellationToken stop)
+    {
+        var trial = new RevisionTrial(ReadVitals, TimeProvider.System);
+        node.Delivery.WatchDeadLetters(trial.NoteDeadLetter);
+        node.Cluster.Service.Extensions[Request.WhatOneofCase.RunRevision] = host;
+        configuration.Reloading += host.Retry;
+        node.Cluster.DescribeManaged = host.Describe;
+        var ports = new ManagedNode(
+            cancel => configuration.LoadAsync(null, cancel),
+            async (file, cancel) => reader.Read([file]) is { Plans: not null } read && await predictsStop(read, cancel),
+            trial, node.Cluster.Participation.Presence.Changed);
+        return node.Host.CreateChild("revisions", "loop")
+            .RunAsync(cancel => host.RunAsync(ports, cancel), RestartPolicy.Forever, stop);
+
+        HostVitals ReadVitals() => new(
+            node.Graph.Components, metrics.Sum("weir_spool_committed_bytes_total"),
+            node.Delivery.Lanes.Where(lane => lane.State != LaneState.Orphaned)
+                .Select(lane => lane.OldestAge).DefaultIfEmpty().Max());
+    }
+}

@@ -1,0 +1,81 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Fleet;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>The body of an apply or a rollback.</summary>
+/// <param name="Files">For an apply: texts by file name.</param>
+/// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
+/// <param name="User">As the client states it. The history also records the token.</param>
+internal sealed record ConfigChange(
+    Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
+    string? Revision = null, string? User = null)
+{
+    public const double TrialSecondsDefault = 30, TrialSecondsMax = 3600;
+}
+
+internal sealed record ConfigChanged(RolloutEntry Rollout, IReadOnlyList<string> Warnings);
+
+/// <summary>An entry of <c>weir config history</c>.</summary>
+/// <param name="Action"><c>apply</c> or <c>rollback</c>.</param>
+internal sealed record RolloutEntry(
+    long Number, DateTimeOffset Time, string Action, string Revision, string PreviousRevision, string Author,
+    string State, string Reason)
+{
+    public const string Running = "running", Complete = "complete", RolledBack = "rolled_back";
+
+    public static RolloutEntry Create(RolloutRecord record) => new(
+        record.Number, DateTimeOffset.FromUnixTimeMilliseconds(record.Id), record.IsRollback ? "rollback" : "apply",
+        record.Revision, record.PreviousRevision, record.Author,
+        record.State switch { RolloutState.Running => Running, RolloutState.Complete => Complete, _ => RolledBack },
+        record.Reason);
+}
+
+/// <param name="State">One of <see cref="States"/>.</param>
+/// <param name="Revision">"" for the host's local configuration.</param>
+internal sealed record HostRevision(string Id, string Name, string State, string Revision, string File, string Detail)
+{
+    public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
+
+    /// <summary>In the order in which hosts are listed.</summary>
+    public static readonly string[] States = [Failed, Trial, Pending, "offline", Current, "unmanaged", "older"];
+
+    /// <param name="target">The id of the rollout that all hosts should reach.</param>
+    public static HostRevision Create(Member host, long target)
+    {
+        var managed = host.State.Managed;
+        var (state, detail) = managed switch
+        {
+            null when !host.State.SupportsRevisions => ("older", $"version {host.State.Version} cannot be managed"),
+            null => ("unmanaged", "started without --cluster.managed"),
+            _ when !host.IsLive => ("offline", "catches up when it returns"),
+            _ when ManagedRollout.HasFailed(managed, target) => (Failed, managed.Failure),
+            _ when managed.Rollout != target || managed.Failure.Length > 0 => (Pending, managed.Failure),
+            { IsOnTrial: true } => (Trial, ""),
+            _ => (Current, managed is { File: "", Revision: not "" } ? "no file matches this host" : ""),
+        };
+        return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "", detail);
+    }
+}
+
+/// <summary>The answer of <c>/api/v1/config</c>.</summary>
+/// <param name="Rollout">The latest one; null before the first apply.</param>
+/// <param name="Counts">All hosts by state, including those that are not listed.</param>
+internal sealed record ConfigStatus(
+    RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts)
+{
+    public const string Path = "/api/v1/config";
+
+    /// <param name="name">Lists only the hosts whose name contains it.</param>
+    public static ConfigStatus Create(RolloutRecord? latest, IEnumerable<Member> members, string name, int limit)
+    {
+        var target = latest is { State: RolloutState.Running } ? latest.Id : RolloutLog.GetStable(latest).Id;
+        var hosts = members.Where(one => !one.IsWriter).Select(one => HostRevision.Create(one, target))
+            .OrderBy(host => Array.IndexOf(HostRevision.States, host.State))
+            .ThenBy(host => host.Name, StringComparer.Ordinal).ToList();
+        return new ConfigStatus(
+            latest is null ? null : RolloutEntry.Create(latest), hosts.CountBy(host => host.State).ToDictionary(),
+            [.. hosts.Where(host => host.Name.Contains(name, StringComparison.OrdinalIgnoreCase)).Take(limit)]);
+    }
+}

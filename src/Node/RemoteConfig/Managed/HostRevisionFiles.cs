@@ -1,0 +1,49 @@
+using System.Globalization;
+using System.Text.Json;
+using Weir.Node.Platform.Linux;
+using Weir.Node.Platform.Logging;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>The stored form of a host's last good revision.</summary>
+internal sealed record StoredRevision(long Rollout, string Revision, string File, string Text);
+
+/// <summary>A managed host's last good revision, and the marker by which it recognises a crash during a trial.
+/// </summary>
+/// <param name="folder">The folder of the host's membership.</param>
+/// <remarks>Every method throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</remarks>
+internal sealed class HostRevisionFiles(string folder)
+{
+    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private readonly string _good = Path.Combine(folder, "revision");
+    private readonly string _trial = Path.Combine(folder, "revision-trial");
+
+    /// <returns>An empty order before the first revision.</returns>
+    public RunRevision ReadGood()
+    {
+        if (!File.Exists(_good)) return new RunRevision();
+        try
+        {
+            var (rollout, revision, file, text) = JsonText.Read<StoredRevision>(File.ReadAllBytes(_good));
+            return new RunRevision { Rollout = rollout, Revision = revision, File = file, Text = text };
+        }
+        catch (Exception damaged) when (damaged is JsonException or ArgumentNullException)
+        {
+            throw new IOException($"{_good} is damaged", damaged);
+        }
+    }
+
+    public Task StoreGoodAsync(RunRevision good) => WholeFile.ReplaceAsync(
+        _good, JsonText.Write(new StoredRevision(good.Rollout, good.Revision, good.File, good.Text)), Private);
+
+    /// <returns>The rollout whose trial never ended; null if there is none.</returns>
+    public long? ReadTrial() => File.Exists(_trial)
+        && long.TryParse(File.ReadAllText(_trial), CultureInfo.InvariantCulture, out var rollout) ? rollout : null;
+
+    public Task BeginTrialAsync(long rollout) =>
+        WholeFile.ReplaceAsync(_trial, rollout.ToString(CultureInfo.InvariantCulture), Private);
+
+    public void EndTrial() => File.Delete(_trial);
+}

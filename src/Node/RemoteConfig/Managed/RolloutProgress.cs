@@ -1,0 +1,113 @@
+using Weir.Node.Operations.Requests;
+using Weir.Node.Terminal;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>Prints the progress of a rollout. The rollout does not depend on this command.</summary>
+internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
+{
+    private const int ListedMax = 20;
+    private const string Continues = "the rollout continues; see `weir config status`";
+
+    private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long the command waits for an unreachable node, or for the last hosts after the outcome.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    public static string DescribeOutcome(RolloutEntry rollout) =>
+        rollout.State == RolloutEntry.RolledBack ? $"rolled back: {rollout.Reason}" : rollout.State;
+
+    /// <summary>Waits until the rollout has ended, and the reachable hosts run its result.</summary>
+    /// <returns>The exit code.</returns>
+    public async Task<int> FollowAsync(RolloutEntry started, CancellationToken cancel)
+    {
+        if (started.State == RolloutEntry.Running) PrintRollout(started);
+        var (began, runningAt, printed) = (time.GetTimestamp(), time.GetTimestamp(), "");
+        try
+        {
+            while (true)
+            {
+                var (status, rollout) = await PollAsync(started, cancel);
+                if (rollout.State == RolloutEntry.Running) runningAt = time.GetTimestamp();
+                else if (!status.Counts.Keys.Any(state => state is HostRevision.Pending or HostRevision.Trial)
+                    || rollout != status.Rollout || time.GetElapsedTime(runningAt) > Patience)
+                    return Finish(started, rollout, status);
+
+                var counts = (rollout.State == RolloutEntry.RolledBack ? "rolling back: " : "") + FormatCounts(status);
+                if (counts != printed)
+                    client.Output.WriteLine($"{time.GetElapsedTime(began).TotalSeconds,5:0} s  {printed = counts}");
+                await Task.Delay(PollEvery, time, cancel);
+            }
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            client.Errors.WriteLine($"weir: {Continues}, or cancel it with `weir config rollback`");
+            return ExitCodes.Undecided;
+        }
+        catch (TimeoutException unreachable)
+        {
+            client.Errors.WriteLine($"weir: the outcome is unknown: {unreachable.Message}; {Continues}");
+            return ExitCodes.Undecided;
+        }
+    }
+
+    public void Print(ConfigStatus status)
+    {
+        var table = new TextTable("host", "state", new Column("revision") { IsWhole = true }, "file", "detail");
+        foreach (var host in status.Hosts)
+        {
+            table.Add(host.Name, host.State == HostRevision.Failed ? new Cell(host.State, Tone.Bad) : host.State,
+                Revision.Shorten(host.Revision), host.File, host.Detail);
+        }
+
+        if (status.Hosts.Count > 0) table.Print(client.Screen);
+        client.Output.WriteLine(FormatCounts(status));
+        if (status.Rollout is { } rollout) PrintRollout(rollout);
+        else client.Output.WriteLine("No revision has been applied yet. Start with `weir config plan FOLDER`.");
+    }
+
+    private static string FormatCounts(ConfigStatus status) => Amount.Of(status.Counts.Values.Sum(), "host")
+        + (status.Counts.Count > 0 ? ": " : "") + string.Join(", ", status.Counts.Select(
+            count => $"{count.Value} {(count.Key == HostRevision.Trial ? "on trial" : count.Key)}"));
+
+    private int Finish(RolloutEntry started, RolloutEntry ended, ConfigStatus status)
+    {
+        Print(status with { Rollout = ended });
+        if (ended.State == RolloutEntry.RolledBack && started.State != ended.State) return ExitCodes.Failed;
+        return ended != status.Rollout ? ExitCodes.Done
+            : status.Counts.ContainsKey(HostRevision.Failed) ? ExitCodes.Failed
+            : status.Counts.ContainsKey(HostRevision.Pending) ? ExitCodes.Undecided : ExitCodes.Done;
+    }
+
+    private void PrintRollout(RolloutEntry rollout) => client.Output.WriteLine(Readable.Line(
+        $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
+        + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"));
+
+    /// <summary>Retries, because writers may restart during a rollout.</summary>
+    private async Task<(ConfigStatus, RolloutEntry)> PollAsync(RolloutEntry started, CancellationToken cancel)
+    {
+        var problem = "the writer does not know this rollout";
+        for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < Patience;)
+        {
+            try
+            {
+                var status = await client.GetAsync<ConfigStatus>($"{ConfigStatus.Path}?limit={ListedMax}", cancel);
+                var rollout = status.Rollout?.Time == started.Time ? status.Rollout
+                    : (await client.GetAsync<List<RolloutEntry>>($"{ConfigStatus.Path}/history", cancel))
+                        .Find(one => one.Time == started.Time);
+                if (rollout is not null) return (status, rollout);
+            }
+            catch (Exception failure) when (!cancel.IsCancellationRequested
+                && failure is HttpRequestException or AdminRefusalException or TaskCanceledException)
+            {
+                problem = failure.Message;
+            }
+
+            await Task.Delay(PollEvery, time, cancel);
+        }
+
+        throw new TimeoutException(problem);
+    }
+}

@@ -1,0 +1,12 @@
+using Weir.Node.Platform.Http.Server;
+
+namespace Weir.Node.RemoteConfig.Managed;
+
+/// <summary>Answers <c>weir config</c> on a node that is not a writer of a fleet.</summary>
+internal sealed class WriterRequiredRoutes : IAdminRoutes
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.Map(
+        $"{ConfigStatus.Path}/{{**rest}}", context => AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
+            "this node is not a writer of a fleet; ask a writer, or a host with an operator token; on a standalone "
+            + "node, edit the file and run `weir reload`"));
+}

@@ -1,0 +1,111 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Writers;
+
+namespace Weir.Routing.Fleet;
+
+/// <summary>Reads the recent rollouts from the cluster's decisions, and drafts the next one. Any thread.</summary>
+internal sealed class RolloutLog
+{
+    private readonly Lock _gate = new();
+    private readonly Decisions _decisions;
+    private readonly TimeProvider _time;
+    private readonly HashSet<string> _subjects = []; // a few among those of all hosts
+    private volatile List<RolloutRecord> _all = [];
+
+    /// <param name="decisions">Still empty.</param>
+    public RolloutLog(Decisions decisions, TimeProvider time)
+    {
+        (_decisions, _time) = (decisions, time);
+        decisions.Changed += Refresh;
+    }
+
+    /// <summary>Not under a lock.</summary>
+    public event Action? Changed;
+
+    /// <summary>The newest first. The list is never modified.</summary>
+    public List<RolloutRecord> All => _all;
+
+    /// <summary>Null before the first apply.</summary>
+    public RolloutRecord? Latest => All.FirstOrDefault();
+
+    /// <summary>The revisions whose files every writer keeps, the newest first.</summary>
+    public List<string> RevisionIds =>
+        [.. All.SelectMany(one => (string[])[one.Revision, one.PreviousRevision]).Except([""])];
+
+    /// <summary>Gets the last completed rollout, which hosts run unless a wave has reached them.</summary>
+    public static (long Id, string Revision) GetStable(RolloutRecord? latest) => latest switch
+    {
+        null => (0, ""),
+        { State: RolloutState.Complete } => (latest.Id, latest.Revision),
+        _ => (latest.PreviousId, latest.PreviousRevision),
+    };
+
+    /// <exception cref="InvalidDataException">Another rollout is running.</exception>
+    public RolloutRecord DraftApply(string revision, string author, long trialMs)
+    {
+        var latest = Latest;
+        if (latest is { State: RolloutState.Running })
+        {
+            throw new InvalidDataException($"rollout {latest.Number} by {latest.Author} is still running; wait for it "
+                + "(`weir config status`), or cancel it with `weir config rollback`");
+        }
+
+        var stable = GetStable(latest);
+        return new RolloutRecord
+        {
+            Number = (latest?.Number ?? 0) + 1,
+            Id = Math.Max(_time.GetUtcNow().ToUnixTimeMilliseconds(), (latest?.Id ?? 0) + 1),
+            Revision = revision, PreviousId = stable.Id, PreviousRevision = stable.Revision,
+            Author = author, TrialMs = trialMs,
+        };
+    }
+
+    /// <summary>Cancels the running rollout, or returns all hosts at once to a revision that they have run.</summary>
+    /// <param name="wanted">The start of a revision's id, "local", or "" for the previous revision.</param>
+    /// <exception cref="InvalidDataException">There is no such revision.</exception>
+    public RolloutRecord DraftRollback(string wanted, string author)
+    {
+        var latest = Latest ?? throw new InvalidDataException("no revision has been applied yet");
+        if (latest.State == RolloutState.Running && wanted.Length == 0)
+        {
+            return new RolloutRecord(latest)
+            {
+                State = RolloutState.RolledBack, IsCancelled = true, Reason = $"cancelled by {author}",
+            };
+        }
+
+        var revision = wanted.Length > 0 ? FindCompleted(wanted) : FindPrevious(GetStable(latest).Revision);
+        return new RolloutRecord(DraftApply(revision, author, 0)) { State = RolloutState.Complete, IsRollback = true };
+    }
+
+    public ClusterDecision Decide(RolloutRecord record) => _decisions.Decide(new ClusterDecision { Rollout = record });
+
+    private void Refresh(ClusterDecision decision)
+    {
+        if (decision.Rollout is null) return;
+        lock (_gate)
+        {
+            _subjects.Add(Decisions.SubjectOf(decision));
+            _all = [.. _subjects.Select(subject => _decisions.Find(subject)!.Rollout)
+                .OrderByDescending(one => (one.Number, one.State)).DistinctBy(one => one.Number)
+                .Take(Decisions.RolloutsMax)];
+        }
+
+        Changed?.Invoke();
+    }
+
+    /// <summary>Skips rollbacks, so that a second one goes further back instead of restoring the bad revision.
+    /// </summary>
+    private string FindPrevious(string current) =>
+        All.Find(one => one is { State: RolloutState.Complete, IsRollback: false }
+            && one.Revision == current && one.PreviousRevision != current) is { PreviousRevision: [_, ..] previous }
+            ? previous
+            : throw new InvalidDataException("the history has no earlier revision; `weir config rollback local` "
+                + "returns the hosts to their local configurations, and hosts without one stop collecting");
+
+    private string FindCompleted(string wanted) => wanted == Revision.Shorten("") ? ""
+        : All.SelectMany(one => (string[])[GetStable(one).Revision, one.PreviousRevision]).Distinct()
+            .Where(id => id.StartsWith(wanted, StringComparison.Ordinal)).ToList() is [var only] ? only
+        : throw new InvalidDataException(
+            $"{wanted} does not identify one revision whose rollout completed; see `weir config history`");
+}
