@@ -56,6 +56,11 @@ internal sealed class NodePlanRoutes(
         var diff = ConfigurationDiff.Create(state.InForce?.Files ?? [], files);
         var plan = await planner.PlanAsync(
             createReader().ReadFiles(files), TimeSpan.FromSeconds(request.SampleSeconds), context.RequestAborted);
+        foreach (var (placed, own) in files.Zip(given.Files.Keys))
+        {
+            plan.Errors = plan.Errors.ConvertAll(
+                error => error.Replace($"{placed.Name}:", $"{own}:", StringComparison.Ordinal));
+        }
         var outcome = diff.Length > 0 ? PlanOutcome.Changes : PlanOutcome.Unchanged;
         var summary = new PlanSummary();
         summary.Add(

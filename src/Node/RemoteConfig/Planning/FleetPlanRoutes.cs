@@ -62,6 +62,9 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
                 plan.Warn(PlanWarning.NoFile, $"Hosts that run {file} would return to their local configuration.");
             summary.Add(row, plan, isSampled: false);
         }
+        var missing = fleet.Cluster.Members.Inventory?.FindProblems() ?? [];
+        foreach (var host in missing.ExceptBy(members.Select(member => member.Id), host => host.Id))
+            summary.Add(new PlannedHost(host.Name, PlanOutcome.Offline));
 
         // The files take turns, so that the sample covers each of them.
         var affected = hosts.Where(host => host.Row.Outcome == PlanOutcome.Changes).Shuffle()

@@ -37,17 +37,17 @@ internal sealed class PlanPrinter(Screen screen)
     {
         var sample = report.Sample;
         screen.WriteLine();
-        screen.WriteLine($"Sampled {sample.Lines} of {Amount.Of(sample.LinesSeen, "line")} on "
+        screen.WriteLine($"Sampled {sample.Lines:N0} of {Amount.Of(sample.LinesSeen, "line")} on "
             + $"{Amount.Of(sample.Hosts, "host")} in {sample.Seconds:0.###} s", Tone.Heading);
         var table = new TextTable("SERVICE", "LINES", "BYTES", "STREAMS", "NEWLY DROPPED");
         foreach (var service in report.Services)
         {
             var errors = service.NewlyDroppedErrors;
             table.Add(
-                service.Name, Compare(one => $"{one.Lines}"), Compare(one => Readable.Bytes(one.Bytes)),
-                Compare(one => $"{one.Streams}"),
-                errors == 0 ? new Cell($"{service.NewlyDropped}")
-                    : new Cell($"{service.NewlyDropped} ({Amount.Of(errors, "error")})", Tone.Bad));
+                service.Name, Compare(one => $"{one.Lines:N0}"), Compare(one => Readable.Bytes(one.Bytes)),
+                Compare(one => $"{one.Streams:N0}"),
+                errors == 0 ? new Cell($"{service.NewlyDropped:N0}")
+                    : new Cell($"{service.NewlyDropped:N0} ({Amount.Of(errors, "error")})", Tone.Bad));
 
             string Compare(Func<ServiceVolumes, string> format) =>
                 string.Join(" → ", new[] { service.Before, service.After }.Select(format).Distinct());

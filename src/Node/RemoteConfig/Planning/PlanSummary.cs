@@ -85,7 +85,7 @@ internal sealed class PlanSummary
 
     private IEnumerable<PlanWarning> Warn(ServiceChange service)
     {
-        var dropped = $"{service.NewlyDropped} of {Amount.Of(service.Before.Lines, "line")} would be dropped by "
+        var dropped = $"{service.NewlyDropped:N0} of {Amount.Of(service.Before.Lines, "line")} would be dropped by "
             + string.Join(", ", service.DroppedBy);
         if (service.NewlyDroppedErrors > 0)
         {
@@ -103,8 +103,8 @@ internal sealed class PlanSummary
                 || (values >= UniqueValuesMin * _sampledHosts && 2 * values >= sampled);
             if (isHigh && values > 2 * label.ValuesBefore)
             {
-                yield return Create(PlanWarning.HighCardinality, $"the label {label.Name} would have at least {values} "
-                    + "values, and each creates a stream. Use stage.structured_metadata for it instead.");
+                yield return Create(PlanWarning.HighCardinality, $"the label {label.Name} would have at least "
+                    + $"{values:N0} values, and each creates a stream. Use stage.structured_metadata for it instead.");
             }
             // A value that only disappears with its dropped lines is not a change of the label.
             if (label.Removed.Count > 0 && (label.Added.Count > 0 || values == 0 || service.NewlyDropped == 0))
