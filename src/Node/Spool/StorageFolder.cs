@@ -17,7 +17,6 @@ internal static partial class StorageFolder
     private const uint OthersBits = 0x3f; // octal 077
     private const uint Root = 0;
     private const int ReadWriteSearch = 7; // R_OK, W_OK and X_OK of access(2)
-    private const int NoFollow = 0x100; // AT_SYMLINK_NOFOLLOW
 
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnersFolder = OwnersFile | UnixFileMode.UserExecute;
@@ -83,7 +82,7 @@ internal static partial class StorageFolder
         .Any(entry => Path.GetFileName(entry) is var name && name != VolumesOwn && !Kept.Contains(name));
 
     private static bool IsLentByRoot(string path) =>
-        EffectiveUser() != Root && OwnerOf(path) == Root && Access(path, ReadWriteSearch) == 0;
+        LibC.EffectiveUser() != Root && OwnerOf(path) == Root && Access(path, ReadWriteSearch) == 0;
 
     /// <summary>Only root can close it, and root has chosen who may write there.</summary>
     private static void UseAsItIs(string path, ProcessLog log)
@@ -92,8 +91,8 @@ internal static partial class StorageFolder
         if (mode.HasFlag(UnixFileMode.OtherWrite) && IsShared(path)) throw WritableByOthers(path, mode);
         foreach (var kept in Kept.Select(name => Path.Combine(path, name)).Where(Path.Exists))
         {
-            if (OwnerOf(kept, NoFollow) is not Root and var owner && owner != EffectiveUser())
-                throw OfAnotherUser(kept, owner, $"chown -R {EffectiveUser()} {kept}");
+            if (OwnerOf(kept, LibC.AtNoFollow) is not Root and var owner && owner != LibC.EffectiveUser())
+                throw OfAnotherUser(kept, owner, $"chown -R {LibC.EffectiveUser()} {kept}");
         }
 
         log.Write(LogSeverity.Info, Part,
@@ -103,7 +102,7 @@ internal static partial class StorageFolder
 
     private static void TakeOver(string path, ProcessLog log)
     {
-        var (owner, user) = (OwnerOf(path), EffectiveUser());
+        var (owner, user) = (OwnerOf(path), LibC.EffectiveUser());
         if (owner == user) return;
         if (user == Root) SpoolLock.Check(Path.Combine(path, Spool)); // a node that runs there must keep its folder
         if (user == Root && !IsShared(path) && ChangeOwner(path, user, uint.MaxValue) == 0)
@@ -120,8 +119,8 @@ internal static partial class StorageFolder
     }
 
     private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(
-        $"{what} belongs to user {owner}, so weir (user {EffectiveUser()}) cannot keep others from what it stores "
-        + $"there: give it to weir's user ({command}){alternative}");
+        $"{what} belongs to user {owner}, so weir (user {LibC.EffectiveUser()}) cannot keep others from what it "
+        + $"stores there: give it to weir's user ({command}){alternative}");
 
     private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
         $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's files: "
@@ -177,7 +176,7 @@ internal static partial class StorageFolder
                 && !before.HasFlag(UnixFileMode.OtherWrite)) return;
             throw new IOException(
                 $"{path} is open to other users (mode {Octal(before)}) and weir may not close it: "
-                + $"chmod {Octal(mode)} it, or give it to weir's user (chown {EffectiveUser()})");
+                + $"chmod {Octal(mode)} it, or give it to weir's user (chown {LibC.EffectiveUser()})");
         }
     }
 
@@ -195,9 +194,6 @@ internal static partial class StorageFolder
 
     [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Access(string path, int mode);
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint EffectiveUser();
 
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int ChangeOwner(string path, uint user, uint group);

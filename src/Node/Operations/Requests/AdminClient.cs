@@ -218,9 +218,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             var asked = parsed.GetValue(address)!;
             try
             {
-                using var http = new HttpClient(Dialer.CreateHandler()) { BaseAddress = AdminAddress.Url(asked, "/") };
-                if (ReadToken(parsed.GetValue(_token)) is { } token)
-                    http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+                using var http = CreateClient(AdminAddress.Url(asked, "/"), ReadToken(parsed.GetValue(_token)));
                 var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)
                 {
                     Remedies = new RemedyOptions(
@@ -282,6 +280,17 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                     return ExitCodes.Done;
                 }
             }
+        }
+
+        private static HttpClient CreateClient(Uri node, string? givenToken)
+        {
+            var localToken = givenToken is null ? LocalTokenFile.Read(node) : null;
+            var handler = Dialer.CreateHandler();
+            handler.UseProxy = localToken is null; // that token must not leave this host
+            var http = new HttpClient(handler) { BaseAddress = node };
+            if ((givenToken ?? localToken) is { } token)
+                http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+            return http;
         }
 
         private static string? ReadToken(string? file)

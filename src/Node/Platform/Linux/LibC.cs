@@ -13,6 +13,7 @@ internal static unsafe partial class LibC
     public const int OpenNoAccessTime = 0x40000;
 
     public const int AtCurrentDirectory = -100;
+    public const int AtNoFollow = 0x100;
     public const int AtEmptyPath = 0x1000;
     public const uint StatxBasicAndBirth = 0xfff;
 
@@ -102,6 +103,9 @@ internal static unsafe partial class LibC
 
     [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
     public static partial int Close(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    public static partial uint EffectiveUser();
 }
 
 [StructLayout(LayoutKind.Sequential)]

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Platform.Http.Server;
 
@@ -29,10 +30,15 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     private const string ApiPrefix = "/api/";
 
+    private const int LoggedCharactersMax = 200;
+
+    private readonly RequestRate _logged = new(perSecond: 1.0 / 60, burst: 5, time);
+    private readonly RequestRate _sidecarReloads = new(perSecond: 1, burst: 10, time);
     private readonly RequestRate _api = new(perSecond: 50, burst: 200, time);
     private readonly RequestRate _refusals = new(perSecond: 5, burst: 50, time);
     private readonly HttpTlsOptions? _tls = options.Tls;
     private volatile HttpBlockOptions _options = options;
+    private long _unlogged;
 
     /// <summary>Who listens on loopback, and has no token.</summary>
     public AdminAccess(HttpBlockOptions options)
@@ -55,6 +61,13 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     /// <summary>Counts what is refused.</summary>
     public MetricRegistry Metrics { get; init; } = new();
+
+    /// <summary>Receives rejected requests, rate-limited.</summary>
+    internal IProcessLog? Log { get; init; }
+
+    /// <summary>While no credentials are configured, <c>POST /-/reload</c> from loopback needs none. The sidecar in
+    /// Alloy's Helm chart sends it.</summary>
+    internal bool AllowsSidecarReload { get; init; }
 
     public bool UsesTls => _tls is not null;
 
@@ -99,12 +112,14 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     {
         var request = context.Request;
         var caller = CallerOf(request);
-        if (caller == Caller.Unknown && NeedsCredentials(request.Path)) return ChallengeAsync(context);
+        var isSidecar = caller == Caller.Unknown && IsSidecarReload(context);
+        if (caller == Caller.Unknown && !isSidecar && NeedsCredentials(request.Path)) return ChallengeAsync(context);
         if (caller == Caller.Unknown && !(isPublic && IsOpen(request.Path))
             && !Hosts.Contains(request.Host, context.Connection.LocalIpAddress))
         {
             // A probe comes by whatever name its supervisor or proxy has for the node.
-            if (IsProbe(request.Path)) return AnswerWithStatusAloneAsync(context, next);
+            if (IsProbe(request.Path))
+                return AnswerWithStatusAloneAsync(context, next, "ask by the node's address for more than the status");
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
                 $"forbidden: this node is not asked as \"{request.Host.Value}\", so a web page may have sent this: "
                 + "ask it by its address, or start it with --server.http.allowed-hosts and that name");
@@ -117,6 +132,13 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
                 + "a proxy in front has to pass on the Host that it was asked for");
         }
 
+        if (isSidecar)
+        {
+            return _sidecarReloads.TryTake()
+                ? AnswerWithStatusAloneAsync(context, next, "the reload failed; see the node's log")
+                : TooManyAsync(context);
+        }
+
         if (!request.Path.StartsWithSegments(ApiPrefix.TrimEnd('/'), StringComparison.OrdinalIgnoreCase))
             return next(context);
         if (!_api.TryTake()) return TooManyAsync(context);
@@ -126,22 +148,23 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     }
 
     /// <summary>The text may name files and endpoints, and a web page may be who asks.</summary>
-    private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next)
+    private static async Task AnswerWithStatusAloneAsync(HttpContext context, RequestDelegate next, string substitute)
     {
         var body = context.Response.Body;
         using var held = new MemoryStream();
         context.Response.Body = held;
         await next(context);
         context.Response.Body = body;
-        var isReady = context.Response.StatusCode == StatusCodes.Status200OK
+        var isFixedText = context.Response.StatusCode == StatusCodes.Status200OK
             && !context.Request.Path.Equals(ProbePaths.Healthy, StringComparison.OrdinalIgnoreCase);
-        if (isReady) await body.WriteAsync(held.ToArray()); // a fixed text, which some probes compare
-        else
-        {
-            await AdminServer.TextAsync(
-                context, context.Response.StatusCode, "ask by the node's address for more than the status");
-        }
+        if (isFixedText) await body.WriteAsync(held.ToArray()); // some probes compare it
+        else await AdminServer.TextAsync(context, context.Response.StatusCode, substitute);
     }
+
+    private bool IsSidecarReload(HttpContext context) =>
+        AllowsSidecarReload && IsShut && HttpMethods.IsPost(context.Request.Method)
+        && context.Request.Path == ProbePaths.Reload
+        && context.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client);
 
     private Caller CallerOf(HttpRequest request) =>
         token.IsCarriedBy(request) ? Caller.HasToken
@@ -178,7 +201,19 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     {
         Metrics.Counter("weir_admin_refused_requests_total",
             "Requests to the admin endpoint that were refused, by reason.", "reason").With(reason).Increment();
+        if (_logged.TryTake()) LogRejection(context, status, reason);
+        else Interlocked.Increment(ref _unlogged);
         return _refusals.TryTake() ? AdminServer.TextAsync(context, status, text) : TooManyAsync(context);
+    }
+
+    /// <summary>Omits the query and the headers, which can contain secrets.</summary>
+    private void LogRejection(HttpContext context, int status, string reason)
+    {
+        var request = $"{context.Request.Method} {context.Request.Path.ToUriComponent()}";
+        Log?.Write(LogSeverity.Warn, "admin", "rejected a request",
+            new("request", request[..Math.Min(request.Length, LoggedCharactersMax)]),
+            new("client", $"{context.Connection.RemoteIpAddress}"), new("status", status), new("reason", reason),
+            new("suppressed", Interlocked.Exchange(ref _unlogged, 0)));
     }
 
     private static Task TooManyAsync(HttpContext context)

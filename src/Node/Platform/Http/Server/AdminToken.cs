@@ -19,14 +19,14 @@ public sealed class AdminToken
     {
         _file = file;
         _hash = text is null ? null : RequestCredentials.HashOf(text);
-        // What the process itself needs to push to its own store; nobody else ever learns it.
+        // What the process itself needs to push to its own store.
         Own = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
     }
 
     /// <summary>Whether an operator has set one.</summary>
     public bool IsSet => _hash is not null;
 
-    /// <summary>A second one that this process alone knows.</summary>
+    /// <summary>A second one for this process and its <see cref="LocalTokenFile"/>.</summary>
     public string Own { get; }
 
     /// <param name="file">Null: none was named.</param>
