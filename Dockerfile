@@ -17,6 +17,8 @@ COPY --from=build /weir /usr/lib/weir
 COPY --from=build /source/deploy/package/copyright /usr/share/doc/weir/copyright
 # Of the user that runs and closed to others, so that a fresh named volume is too.
 COPY --from=build --chown=1654:1654 /state /var/lib
+# For `docker exec` and `kubectl exec`.
+ENV PATH=$PATH:/usr/lib/weir
 USER 1654:1654
 EXPOSE 12345
 VOLUME /var/lib/weir

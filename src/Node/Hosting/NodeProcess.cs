@@ -137,6 +137,7 @@ internal sealed class NodeProcess(
             Copy = settings.CopyAge is { } age
                 ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
+            ExpectsPeers = settings.ExpectsPeers,
             Ties = new NodeTies { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new() },
             OpenFleet = (identity, spool) => Fleets.Open(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
@@ -174,6 +175,7 @@ internal sealed class NodeProcess(
         if (managed is not null) errors = await managed.FallBackAsync(configuration, errors, stop);
         if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
         await node.Fleet.StartAsync(node.Cluster, stop);
+        using var localToken = LocalTokenFile.Create(server.Address, access, log);
         _unready = "";
         _manager.Ready();
 
@@ -190,6 +192,7 @@ internal sealed class NodeProcess(
                 node.WatchAsync("cluster", node.Cluster.Participation.RunAsync(stop)),
                 node.WatchAsync("watchdog", _manager.KeepAliveAsync(stop)),
                 node.WatchAsync("server", remote?.FollowAsync(configuration.ReloadAsync, stop) ?? Task.CompletedTask),
+                node.WatchAsync("config.watch", WatchConfigurationAsync(configuration, stop)),
                 node.WatchAsync("memory", new MemoryRelease(_time).RunAsync(stop)));
             _manager.Stopping();
         }
@@ -205,6 +208,11 @@ internal sealed class NodeProcess(
             _ = node.WatchAsync("reload", configuration.ReloadAsync(stop));
         }
     }
+
+    private Task WatchConfigurationAsync(LiveConfiguration configuration, CancellationToken stop) =>
+        settings is { WatchesConfiguration: true, Configuration: { } path, Server: null }
+            ? new ConfigurationWatch(path, log, _time).RunAsync(early!.Files, configuration.ReloadAsync, stop)
+            : Task.CompletedTask;
 
     private List<IAdminRoutes> CreateRoutes(
         BuiltNode node, LiveConfiguration configuration, ConfigurationState state, LogStore? store) =>
@@ -240,7 +248,9 @@ internal sealed class NodeProcess(
         MetricsArePublic = settings.MetricsArePublic,
         // Whoever has let Promtail listen there has its targets read from elsewhere.
         TargetsArePublic = settings.Dialect == Dialect.Promtail && early?.ListenAddress is { Length: > 0 },
+        AllowsSidecarReload = settings.Dialect == Dialect.Alloy,
         Metrics = _metrics,
+        Log = log,
     };
 
     /// <summary>Where a Promtail file has its server listen. Where the file has a port alone, Promtail listens on every

@@ -25,6 +25,7 @@ internal static class RunCommand
                 return Task.FromResult(ExitCodes.Misused);
             }
 
+            settings = settings with { ExpectsPeers = parsed.GetValue<bool>("--cluster.enabled") };
             var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
             foreach (var flag in idle.Given(parsed))
                 log.Write(LogSeverity.Warn, "node", "this flag has no effect", new LogField("flag", flag));

@@ -34,6 +34,11 @@ internal sealed class ClusterFlags
         "--cluster.token-file", "File with a join token. An enrolled host uses it only if its certificate has expired "
             + "or its writers now belong to the token's cluster. You can also put the token in WEIR_CLUSTER_TOKEN.");
 
+    private readonly Option<bool> _standalone = new("--cluster.standalone-without-token")
+    {
+        Description = "If no cluster token is configured, ignore a stored host membership and run standalone.",
+    };
+
     private readonly Option<string?> _proxy = Text(WriterProxy.Flag, WriterProxy.Description);
 
     private readonly Option<string?> _listen = Text(
@@ -57,7 +62,7 @@ internal sealed class ClusterFlags
         foreach (var option in (Option[])
         [
             _tokenFile, _proxy, _nodeName, _listen, _advertise, _actorPort, _database, _shards, _broker, _roles,
-            _name, _username, _passwordFile,
+            _name, _username, _passwordFile, _standalone,
         ])
             command.Add(option);
     }
@@ -76,6 +81,7 @@ internal sealed class ClusterFlags
             NodeName = nodeName ?? Environment.MachineName, ListenAddress = Of(_listen),
             AdvertiseAddress = Of(_advertise), ActorPort = isPort ? number : null,
             Database = Of(_database) is { } database ? new Secret(database) : null, Proxy = proxy,
+            IsStandaloneWithoutToken = parsed.GetValue(_standalone),
         };
         problem = port is null || isPort ? "" : $"--cluster.actor-port {port} is no port from 1 to 65535";
         if (!isProxyValid) problem = WriterProxy.Invalid;

@@ -36,6 +36,11 @@ internal sealed class RunFlags
         Description = "Folder of per-host configurations. Uses HOSTNAME.alloy if it exists, otherwise default.alloy.",
     };
 
+    private readonly Option<bool> _watch = new("--config.watch")
+    {
+        Description = "Reload when the local configuration file or folder changes.",
+    };
+
     private readonly Option<string> _address = new("--server.http.listen-addr")
     {
         Description = "Listen address of the web UI and API. Overrides the server block of a Promtail configuration.",
@@ -127,7 +132,7 @@ internal sealed class RunFlags
         foreach (var option in new Option[]
         {
             _dialect, _hostFolder, _address, _token, _hosts, _publicMetrics, _spool, _store, _storeBytes, _copy,
-            _dryRun, _logLevel, _fallbackUrls, _pollFrequency, _publicKey,
+            _dryRun, _logLevel, _fallbackUrls, _pollFrequency, _publicKey, _watch,
         })
             command.Add(option);
         _storage.AddTo(command);
@@ -200,7 +205,7 @@ internal sealed class RunFlags
             parsed.GetResult(_address) is { Implicit: false } ? endpoint : null, parsed.GetValue(_token),
             storage, spoolBytesMax, parsed.GetValue(_store), _stability.Value(parsed), cluster)
         {
-            Fleet = fleet, Managed = managed, CopyAge = copyAge,
+            Fleet = fleet, Managed = managed, CopyAge = copyAge, WatchesConfiguration = parsed.GetValue(_watch),
             Server = server, AllowedHosts = hosts, StoreBytesMax = storeBytesMax, Dialect = dialect, AlloyPath = alloy,
             // Who scraped Alloy or Promtail had no token, and finds nothing else without one.
             MetricsArePublic = parsed.GetValue(_publicMetrics) || dialect != Dialect.Weir,

@@ -61,6 +61,7 @@ internal static class CommandGuide
             "weir cluster tokens",
             "weir cluster tokens revoke shop-hosts",
             "weir cluster prepare ./tokens --address logs.example.com",
+            "weir cluster prepare-secrets writer-tokens host-token --address writer-0.writer",
             "weir cluster hosts",
             "weir cluster revoke web-1",
             "weir cluster forget web-1",

@@ -47,6 +47,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>Null: the store gets only what is pushed to it.</summary>
     public CopySettings? Copy { get; init; }
 
+    /// <summary>The operator expects other nodes to share the work of clustered components.</summary>
+    public bool ExpectsPeers { get; init; }
+
     /// <summary>Called after each commit of the spool.</summary>
     public Action? Committed { get; init; }
 
@@ -88,7 +91,9 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         var own = new OwnLogSource(Log, Labels, time, Events.Metrics);
         using var factory = new ComponentFactory(Log, own, Access, delivery, time, OpenEndpoint, ties);
         await using var graph = new Graph(factory.Make, Labels, Events, time);
-        shown.AddRange(() => cluster.Shown, () => graph.Components);
+        var lacksPeers = ExpectsPeers && fleet is NoFleet;
+        if (lacksPeers) Log.Write(LogSeverity.Warn, "cluster", UnsharedWork.Text);
+        shown.AddRange(() => cluster.Shown, () => lacksPeers ? UnsharedWork.Mark(graph.Components) : graph.Components);
 
         var host = new Supervisor(Environment.MachineName, "host", Events, time);
         host.Adopt(graph.Supervisor);

@@ -17,6 +17,7 @@ internal static class ClusterCommand
         new TokenCommand().Create(),
         ClusterDecisionCommands.CreateTokens(),
         ClusterTokenCommands.CreatePrepare(),
+        PrepareSecretsCommand.Create(),
         ClusterDecisionCommands.CreateHosts(),
         ClusterDecisionCommands.CreateRevoke(),
         ClusterDecisionCommands.CreateForget(),

@@ -160,6 +160,11 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         }
     }
 
+    /// <summary>Creates an object with POST, or replaces one with PUT.</summary>
+    /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
+    public Task WriteAsync(HttpMethod method, string path, JsonObject body, CancellationToken cancel) =>
+        ReadAsync<JsonObject>(path, cancel, method, body);
+
     /// <summary>Asked once for all callers, and again where there was no answer.</summary>
     /// <returns>Null: the server does not tell.</returns>
     private Task<Version?> GetVersionAsync()
@@ -184,43 +189,50 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         }
     }
 
-    private async Task<T> ReadAsync<T>(string path, CancellationToken cancel)
+    private async Task<T> ReadAsync<T>(
+        string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
     {
         using var late = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
         try
         {
-            using var answer = await OpenAsync(path, either.Token);
+            using var answer = await OpenAsync(path, either.Token, method, sent);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
             return await JsonSerializer.DeserializeAsync(body, JsonText.TypeOf<T>(JsonText.Foreign), either.Token)
                 ?? throw new JsonException("it is null");
         }
         catch (Exception malformed) when (malformed is JsonException or IOException and not KubernetesException)
         {
-            throw new KubernetesException($"{Asked(path)}: {FailureText.Of(malformed)}", cause: malformed);
+            throw new KubernetesException($"{Asked(path, method)}: {FailureText.Of(malformed)}", cause: malformed);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new KubernetesException($"{Asked(path)}: no answer within {AnswerTimeout.TotalSeconds} s");
+            throw new KubernetesException($"{Asked(path, method)}: no answer within {AnswerTimeout.TotalSeconds} s");
         }
     }
 
-    private async Task<HttpResponseMessage> OpenAsync(string path, CancellationToken cancel)
+    private async Task<HttpResponseMessage> OpenAsync(
+        string path, CancellationToken cancel, HttpMethod? method = null, JsonObject? sent = null)
     {
+        using var request = new HttpRequestMessage(method ?? HttpMethod.Get, new Uri(_root, path))
+        {
+            Version = _http.DefaultRequestVersion, VersionPolicy = _http.DefaultVersionPolicy,
+            Content = sent is null ? null : new StringContent(sent.ToJsonString(), null, "application/json"),
+        };
         try
         {
-            var answer = await _http.GetAsync(
-                new Uri(_root, path), HttpCompletionOption.ResponseHeadersRead, cancel);
+            var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             if (answer.IsSuccessStatusCode) return answer;
             using (answer)
             {
                 var reason = ReasonOf(await answer.Content.ReadAsStringAsync(cancel));
-                throw new KubernetesException($"{Asked(path)}: {(int)answer.StatusCode} {reason}", answer.StatusCode);
+                throw new KubernetesException(
+                    $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}", answer.StatusCode);
             }
         }
         catch (HttpRequestException fault)
         {
-            throw new KubernetesException($"{Asked(path)}: {FailureText.Of(fault)}", cause: fault);
+            throw new KubernetesException($"{Asked(path, method)}: {FailureText.Of(fault)}", cause: fault);
         }
     }
 
@@ -282,5 +294,6 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     }
 
     // The query is long, and says little.
-    private static string Asked(string path) => $"GET /{path.Split('?')[0]}";
+    private static string Asked(string path, HttpMethod? method = null) =>
+        $"{method ?? HttpMethod.Get} /{path.Split('?')[0]}";
 }
