@@ -35,6 +35,8 @@ spec:
             - --storage.path=/var/lib/weir
             - --server.http.listen-addr=0.0.0.0:12345
             - --server.http.metrics-public
+            # The hostPath can contain the membership of an earlier fleet.
+            - --cluster.standalone-without-token
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}

@@ -20,7 +20,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: weir, app.kubernetes.io/component: cluster}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "12345"}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "12345", kubectl.kubernetes.io/default-container: weir}
     spec:
       serviceAccountName: weir-cluster
       # It finishes its pushes, and hands its work over.
@@ -36,7 +36,21 @@ spec:
         runAsUser: 1654
         runAsGroup: 1654
         fsGroup: 1654
+        # Otherwise the kubelet opens Weir's files to the group at every start.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # A writer must not take over work while its name still resolves to the previous pod. CoreDNS caches for up to 30 s.
+      initContainers:
+        - name: wait-for-dns
+          image: weir-writer
+          command: [sleep, "30"]
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 32Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
       containers:
         - name: weir
           image: weir-writer

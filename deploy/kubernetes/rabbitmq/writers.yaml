@@ -35,6 +35,8 @@ spec:
         runAsUser: 1654
         runAsGroup: 1654
         fsGroup: 1654
+        # Otherwise the kubelet opens Weir's files to the group at every start.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: weir
