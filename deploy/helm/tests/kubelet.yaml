@@ -1,0 +1,23 @@
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
+authorization: {mode: AlwaysAllow}
+clusterDNS: [10.96.0.10]
+clusterDomain: cluster.local
+resolvConf: ""
+
+# Leave the machine alone.
+protectKernelDefaults: true
+cgroupDriver: cgroupfs
+oomScoreAdj: 0
+failSwapOn: false
+makeIPTablesUtilChains: false
+evictionHard: {memory.available: 0%, nodefs.available: 0%, nodefs.inodesFree: 0%, imagefs.available: 0%}
+imageGCHighThresholdPercent: 100
+volumePluginDir: /var/lib/kubelet/volume-plugins
+
+# Rotate logs, restart containers and update ConfigMaps often.
+containerLogMaxSize: 400Ki
+featureGates: {KubeletCrashLoopBackOffMax: true}
+crashLoopBackOff: {maxContainerRestartPeriod: 40s}
+syncFrequency: 5s

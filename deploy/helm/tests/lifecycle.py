@@ -1,0 +1,237 @@
+#!/usr/bin/python3 -u
+"""lifecycle.py [STEP...]: the life of a release, while pods write numbered lines. Runs inside node.sh."""
+import itertools
+import json
+import os
+import re
+import shutil
+import sys
+import time
+from pathlib import Path
+
+from cluster import (apply, eventually, expect_delivery, expect_each_once, expect_output, expect_stream, list_pods,
+                     read_counts, read_pushes, run, wait_for_no_pods, wait_for_rollout)
+
+DEPLOY = Path(__file__).resolve().parents[2]
+CHART = DEPLOY / 'helm/weir'
+WORKLOAD = DEPLOY / 'helm/tests/workload.yaml'
+LOKI = 'http://loki-gateway.loki.svc/loki/api/v1/push'
+AGENT = 'kubectl exec daemonset/weir-agent --'
+WRITER = 'kubectl exec weir-writer-0 --'
+READ_KEY = 'kubectl get secret weir-writer-tokens -o jsonpath={.data}'
+VALUES = {
+    'loki': {'url': LOKI, 'tenantLabel': 'namespace', 'otherTenants': 'send', 'tenantId': 'cluster',
+             'tenants': {'shop': {'username': 'shop', 'secretName': 'shop', 'secretKey': 'password'}}},
+    'events': {'persistence': {'enabled': True}},
+    'networkPolicy': {'enabled': True},
+}
+
+
+def install(values=''):
+    run(f"helm install weir {CHART} -f - --set '{values}'", json.dumps(VALUES))
+    wait_for_rollout()
+
+
+def upgrade(values):
+    run(f'helm upgrade weir {CHART} --reuse-values --set {values}')
+    wait_for_rollout()
+
+
+def uninstall():
+    run('helm uninstall weir')
+    wait_for_no_pods()
+
+
+def expect_healthy(node):
+    expect_delivery()
+    eventually(run, f'{node} weir status --check')
+
+
+def set_password(password):
+    Path('password').write_text(password)
+    apply('Secret', 'shop', stringData={'password': password})
+
+
+def prepare_tokens(folder, writers):
+    weir = 'kubectl -n shop exec loki --'
+    run(f'{weir} weir cluster prepare /tmp/{writers} ' + ' '.join(f'--address {writers}-{n}.{writers}.weir.svc' for n in (0, 1)))
+    for name in 'writers/token', 'writers/operator-token', 'hosts/token':
+        Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+        Path(folder, name).write_text(run(f'{weir} cat /tmp/{writers}/{name}'))
+
+
+def prepare_cluster():
+    for archive in Path(os.environ['WEIR_IMAGES']).glob('*.tar'):
+        run(f'ctr images import {archive}')
+    version = re.search(r'appVersion: (\S+)', (CHART / 'Chart.yaml').read_text())[1]
+    for target, name in ('weir', 'weir'), ('writer', 'weir-writer'):
+        run('ctr images tag ' + ' '.join(f'docker.io/library/{image}' for image in (f'built-{target}:test', f'{name}:{version}', f'{name}:next')))
+    # Unlike hostPath volumes, local volumes are subject to fsGroup.
+    node = {'matchExpressions': [{'key': 'kubernetes.io/hostname', 'operator': 'Exists'}]}
+    for number in range(8):
+        os.makedirs(f'/var/lib/volumes/{number}')
+        apply('PersistentVolume', f'local-{number}', spec={
+            'capacity': {'storage': '10Gi'}, 'accessModes': ['ReadWriteOnce'], 'local': {'path': f'/var/lib/volumes/{number}'},
+            'nodeAffinity': {'required': {'nodeSelectorTerms': [node]}}})
+    apply('Namespace', 'weir')
+    apply('Namespace', 'shop')
+    Path('dns-cache').write_text('30')
+    set_password('first')
+    eventually(run, f'kubectl apply -f {WORKLOAD} -l app!=shop')
+    eventually(run, 'kubectl -n shop wait --for condition=Ready pod/loki')
+
+
+def install_standalone():
+    install()
+    run(f'kubectl apply -f {WORKLOAD}')
+    eventually(run, 'grep steady /var/lib/written/counts')
+    expect_healthy(AGENT)
+    expect_stream('shop', '{namespace="shop", pod="app", container="steady", node="node1", stream="stdout"}')
+
+
+def change_values_and_password_without_a_restart():
+    before = [pod['metadata']['uid'] for pod in list_pods()]
+    set_password('second')
+    upgrade('loki.externalLabels.cluster=changed')
+    eventually(expect_stream, 'shop', '{cluster="changed"}')
+    expect_healthy(AGENT)
+    assert before == [pod['metadata']['uid'] for pod in list_pods()]
+
+
+def add_writers():
+    upgrade('writers.replicas=2')
+    Path('/var/lib/written/burst').touch()
+    eventually(run, 'grep burst /var/lib/written/counts')
+    expect_healthy(WRITER)
+    expect_output(f'{WRITER} weir cluster hosts', 'node1')
+    assert 'No such file' in run(f'{AGENT} ls /etc/weir-credentials', fails=True)
+
+
+def roll_writers_with_cached_dns():
+    key, began = run(READ_KEY), time.monotonic()
+    upgrade('writers.podAnnotations.rolled=once')
+    expect_healthy(WRITER)
+    assert run(READ_KEY) == key
+    assert 'open to other users' not in run('kubectl logs --tail -1 -l app.kubernetes.io/component=writer')
+    times = [began] + [at for at, lines in read_pushes('shop') if lines and at > began]
+    print(f'  longest pause in delivery: {max(b - a for a, b in itertools.pairwise(times)):.1f} s')
+
+
+def reinstall():
+    key = run(READ_KEY)
+    uninstall()
+    Path('dns-cache').write_text('0')  # shortens the remaining steps
+    install('writers.replicas=2,writers.dnsCacheSeconds=0')
+    expect_healthy(WRITER)
+    assert run(READ_KEY) == key
+
+
+def upgrade_images():
+    upgrade('image.tag=next')
+    expect_healthy(WRITER)
+
+
+def scale_writers():
+    upgrade('writers.replicas=3')
+    eventually(expect_output, f'{WRITER} weir nodes', 'weir-writer-2')
+    expect_healthy(WRITER)
+    upgrade('writers.replicas=2')
+    eventually(run, f'{WRITER} weir cluster forget weir-writer-2')
+    expect_healthy(WRITER)
+
+
+def refuse_to_replace_a_lost_key():
+    run('kubectl delete secret weir-writer-tokens')
+    assert 'restore it' in run(f'helm upgrade weir {CHART} --reuse-values', fails=True)
+
+
+def reinstall_with_another_key_in_existing_secrets():
+    prepare_tokens('tokens', 'weir-writer')
+    for role in 'writers', 'hosts':
+        run(f'kubectl create secret generic {role} --from-file tokens/{role}')
+    uninstall()
+    run('kubectl delete pvc -l app.kubernetes.io/component=writer')
+    install('writers.replicas=2,writers.dnsCacheSeconds=0,fleet.existingSecrets.writers=writers,fleet.existingSecrets.hosts=hosts')
+    for host in 'node1', 'weir-events':
+        eventually(expect_output, f'{WRITER} weir nodes', host)
+    eventually(expect_output, f'{WRITER} weir status', 'weir lanes move')
+    eventually(move_backlog, WRITER)
+    expect_healthy(WRITER)
+
+
+def move_backlog(node):
+    """Applies the remedy of `weir status` for data that was queued for a former fleet."""
+    for remedy in set(re.findall(r'weir lanes move [0-9a-f]{16}', run(f'{node} weir status'))):
+        run(f'{node} {remedy}')
+    run(f'{node} weir status --check')
+
+
+def remove_writers():
+    upgrade('fleet.bypass=true')
+    upgrade('writers.replicas=0')
+    expect_healthy(AGENT)
+    assert list(Path('/var/log/pods').glob('shop_app_*/steady/*.gz')), 'the log was not rotated'
+    assert sum(series.startswith('crash') for series in read_counts()) > 3, 'there was no crash loop'
+    uninstall()
+
+
+def apply_kustomize_fleet_then_agents():
+    shutil.copytree(DEPLOY / 'kubernetes', 'kustomize', ignore=shutil.ignore_patterns('tokens'))
+    prepare_tokens('kustomize/fleet/tokens', 'weir-cluster')
+    first = None
+    for variant in 'fleet', 'agents':
+        run(f'kubectl apply -k kustomize/{variant}')
+        wait_for_rollout()
+        if variant == 'agents':
+            run('kubectl delete statefulset weir-cluster --cascade=foreground')
+        last = read_counts()['steady'] + 50
+        first = first or last - 50
+        expect_each_once([f'steady:{n}' for n in range(first, last)], 'none')
+    run('kubectl delete daemonset weir-agent')
+
+
+def reload_in_alloys_chart():
+    chart = os.environ.get('WEIR_ALLOY_CHART')
+    if not chart:
+        print('  skipped: WEIR_ALLOY_CHART is not set')
+        return
+
+    def deploy(job):
+        configuration = f'''
+            loki.source.kubernetes_events "all" {{
+              job_name   = "{job}"
+              forward_to = [loki.write.default.receiver]
+              clustering {{ enabled = true }}
+            }}
+            loki.write "default" {{
+              tenant_id = "alloy"
+              endpoint {{ url = "{LOKI}" }}
+            }}'''
+        image = {'registry': 'docker.io', 'tag': 'test', 'digest': ''}
+        run(f'helm upgrade --install alloy {chart} -f -', json.dumps({
+            'image': {**image, 'repository': 'library/built-alloy'},
+            'configReloader': {'image': {**image, 'repository': 'library/reloader'}},
+            'alloy': {'clustering': {'enabled': True}, 'configMap': {'content': configuration}}}))
+        wait_for_rollout()
+        return run('kubectl get pods -l app.kubernetes.io/name=alloy -o name')
+
+    pod = deploy('before')
+    eventually(expect_stream, 'alloy', '{job="before"}')
+    assert deploy('after') == pod
+    eventually(expect_output, 'kubectl logs daemonset/alloy', 'configuration reloaded')
+    run('kubectl run event --image busybox:test')
+    eventually(expect_stream, 'alloy', '{job="after"}')
+    eventually(expect_output, 'kubectl exec daemonset/alloy -- weir status', 'sends duplicates')
+
+
+STEPS = [
+    prepare_cluster, install_standalone, change_values_and_password_without_a_restart, add_writers,
+    roll_writers_with_cached_dns, reinstall, upgrade_images, scale_writers, refuse_to_replace_a_lost_key,
+    reinstall_with_another_key_in_existing_secrets, remove_writers, apply_kustomize_fleet_then_agents,
+    reload_in_alloys_chart,
+]
+
+for step in [globals()[name] for name in sys.argv[1:]] or STEPS:
+    print(time.strftime('%T'), step.__name__)
+    step()
+print(time.strftime('%T'), 'passed')

@@ -1,0 +1,67 @@
+"""Tests of the rendered chart. Run them with ../check.sh."""
+import os
+import tempfile
+import unittest
+from pathlib import Path
+
+import yaml
+
+from cluster import run
+
+TESTS = Path(__file__).resolve().parent
+CHART = TESTS.parent / 'weir'
+WEIR = os.environ['WEIR_BINARY']
+URL = '--set loki.url=http://loki/loki/api/v1/push'
+ALL = f"-f '{TESTS}/all-values.yaml'"
+FLEET = '--set writers.replicas=2'
+
+
+def render(options, release='weir'):
+    documents = yaml.safe_load_all(run(f"helm template {release} '{CHART}' {URL} {options}"))
+    return {(one['kind'], one['metadata']['name']): one for one in documents if one}
+
+
+class ChartTests(unittest.TestCase):
+    def test_the_chart_passes_lint_and_weir_accepts_its_configurations(self):
+        for options in '', ALL, f'{ALL} {FLEET}':
+            run(f"helm lint --strict '{CHART}' {URL} {options}")
+            texts = [one['data']['config.alloy'] for one in render(options).values() if one['kind'] == 'ConfigMap']
+            self.assertEqual(3 if FLEET in options else 2, len(texts))
+            for text in texts:
+                with self.subTest(text), tempfile.TemporaryDirectory() as folder:
+                    Path(folder, 'config.alloy').write_text(text)
+                    run(f"NODE_NAME=node '{WEIR}' validate '{folder}/config.alloy'")
+
+    def test_invalid_values_are_named(self):
+        for value, name in [
+            ('loki.url=', 'loki.url'), ('loki.url=loki:3100', 'url'), ('writers.replica=2', 'replica'),
+            ('writers.replicas=-1', 'replicas'), ('loki.tenants.shop.username=shop', 'secretName'),
+            ('fleet.existingSecrets.writers=key', 'hosts'),
+        ]:
+            self.assertIn(name, run(f"helm template '{CHART}' {URL} --set {value}", fails=True))
+
+    def test_only_writers_get_the_key_and_the_credentials_of_a_fleet(self):
+        objects = render(f'{ALL} {FLEET}')
+        for text in 'weir-writer-tokens', 'weir-credentials', 'http://loki':
+            names = {name for (_, name), one in objects.items() if text in str(one)}
+            self.assertEqual({'weir-writer'}, names - {'weir-tokens'})
+
+    def test_existing_secrets_need_no_hook(self):
+        self.assertIn('helm.sh/hook', str(render(FLEET)))
+        self.assertNotIn('helm.sh/hook', str(render(f'{FLEET},fleet.existingSecrets.writers=a,fleet.existingSecrets.hosts=b')))
+
+    def test_the_alerts_are_those_for_prometheus_without_the_disabled_one(self):
+        groups = yaml.safe_load((CHART / 'files/alerts.yaml').read_text())['groups']
+        self.assertEqual('WeirNodeSilent', groups[0]['rules'].pop(0)['alert'])
+        self.assertEqual(groups, render(ALL)['PrometheusRule', 'weir']['spec']['groups'])
+
+    def test_the_longest_release_name_fits_the_labels_of_a_stateful_set(self):
+        self.assertEqual([52], [len(name) for kind, name in render(FLEET, 'x' * 53) if kind == 'StatefulSet'])
+
+    def test_the_chart_has_the_version_of_the_binary(self):
+        chart = yaml.safe_load((CHART / 'Chart.yaml').read_text())
+        self.assertEqual(chart['version'], chart['appVersion'])
+        self.assertIn(chart['version'], run(f"'{WEIR}' --version"))
+
+
+unittest.main()

@@ -1,0 +1,191 @@
+{{/* The pod template of a workload. Also takes its values and its ClusterRole rules. */}}
+{{- define "weir.pod" -}}
+{{- $name := printf "%s-%s" (include "weir.name" .root) .component -}}
+{{- $role := include "weir.role" . -}}
+{{- $isAgent := eq .component "agent" -}}
+{{- $credentials := dict -}}
+{{- if ne $role "host" -}}
+{{- range append (values .root.Values.loki.tenants) .root.Values.loki.auth | compact -}}
+{{- $_ := set $credentials (printf "%s/%s" .secretName .secretKey) . -}}
+{{- end -}}
+{{- end -}}
+metadata:
+  labels:
+    {{- merge (include "weir.selector" . | fromYaml) (.values.podLabels | default dict) | toYaml | nindent 4 }}
+  annotations:
+    kubectl.kubernetes.io/default-container: weir
+    {{- with .values.podAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  serviceAccountName: {{ $name }}
+  automountServiceAccountToken: {{ not (empty .rules) }}
+  enableServiceLinks: false
+  # Longer than drain_timeout, so that pushes in flight finish.
+  terminationGracePeriodSeconds: 45
+  {{- include "weir.podSettings" . | nindent 2 }}
+  {{- if eq $role "writer" }}
+  topologySpreadConstraints:
+    - maxSkew: 1
+      topologyKey: kubernetes.io/hostname
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels:
+          {{- include "weir.selector" . | nindent 10 }}
+  {{- if .values.dnsCacheSeconds }}
+  # A writer must not take over work while its name still resolves to the previous pod.
+  initContainers:
+    - name: wait-for-dns
+      command: [sleep, {{ quote .values.dnsCacheSeconds }}]
+      {{- include "weir.containerSettings" . | nindent 6 }}
+  {{- end }}
+  {{- end }}
+  containers:
+    - name: weir
+      {{- include "weir.containerSettings" . | nindent 6 }}
+      args:
+        - run
+        - /etc/weir/config.alloy
+        - --config.watch
+        {{- /* With fsGroup, the root of the volume is open to the group. */}}
+        - --storage.path=/var/lib/weir{{ if not $isAgent }}/node{{ end }}
+        - --server.http.listen-addr=0.0.0.0:12345
+        - --server.http.metrics-public
+        {{- if eq $role "standalone" }}
+        - --cluster.standalone-without-token
+        {{- else }}
+        - --cluster.token-file=/etc/weir-tokens/token
+        {{- end }}
+        {{- if eq $role "writer" }}
+        - --cluster.advertise-addr=$(POD_NAME).{{ include "weir.writerDomain" .root }}
+        {{- else }}
+        - --cluster.node-name={{ ternary "$(NODE_NAME)" $name $isAgent }}
+        {{- end }}
+        {{- with .values.extraArgs }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      env:
+        - name: NODE_NAME
+          valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+        - name: POD_NAME
+          valueFrom: {fieldRef: {fieldPath: metadata.name}}
+        {{- if eq $role "writer" }}
+        - name: WEIR_TOKEN
+          valueFrom: {secretKeyRef: {name: {{ include "weir.writerSecret" .root | quote }}, key: operator-token}}
+        {{- end }}
+        {{- with .values.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      ports:
+        - {name: http, containerPort: 12345}
+        {{- if eq $role "writer" }}
+        - {name: hosts, containerPort: 12346}
+        - {name: actors, containerPort: 12348}
+        {{- end }}
+      startupProbe: {httpGet: {path: /-/ready, port: http}, periodSeconds: 2, failureThreshold: 300}
+      readinessProbe: {httpGet: {path: /-/ready, port: http}, timeoutSeconds: 5}
+      livenessProbe: {httpGet: {path: /-/ready, port: http}, timeoutSeconds: 5, failureThreshold: 6}
+      volumeMounts:
+        - {name: config, mountPath: /etc/weir, readOnly: true}
+        - {name: state, mountPath: /var/lib/weir}
+        - {name: tmp, mountPath: /tmp}
+        {{- if $isAgent }}
+        - {name: logs, mountPath: /var/log, readOnly: true}
+        {{- end }}
+        {{- if ne $role "standalone" }}
+        - {name: tokens, mountPath: /etc/weir-tokens, readOnly: true}
+        {{- end }}
+        {{- if $credentials }}
+        - {name: credentials, mountPath: /etc/weir-credentials, readOnly: true}
+        {{- end }}
+        {{- with .values.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumes:
+    - {name: config, configMap: {name: {{ include "weir.configMapName" . }}}}
+    - {name: tmp, emptyDir: {}}
+    {{- if ne $role "standalone" }}
+    - name: tokens
+      secret:
+        secretName: {{ include (printf "weir.%sSecret" $role) .root | quote }}
+        defaultMode: 0440
+    {{- end }}
+    {{- if $credentials }}
+    - name: credentials
+      projected:
+        defaultMode: 0440
+        # Optional, so that a missing Secret stops only its tenant.
+        sources:
+          {{- range $path, $auth := $credentials }}
+          - secret:
+              name: {{ quote $auth.secretName }}
+              optional: true
+              items: [{key: {{ quote $auth.secretKey }}, path: {{ quote $path }}}]
+          {{- end }}
+    {{- end }}
+    {{- with .values.extraVolumes }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- /* Callers append their own volumes. */}}
+{{- end }}
+
+{{- define "weir.podSettings" -}}
+securityContext:
+  seccompProfile: {type: RuntimeDefault}
+  {{- if eq .component "agent" }}
+  # Only root can read the pod logs.
+  runAsUser: 0
+  runAsGroup: 0
+  {{- else }}
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  # Otherwise the kubelet opens Weir's files to the group at every start.
+  fsGroupChangePolicy: OnRootMismatch
+  {{- end }}
+{{- with .root.Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- range $key, $value := pick .values "nodeSelector" "affinity" "tolerations" "priorityClassName" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "weir.containerSettings" -}}
+{{ include "weir.image" . }}
+resources: {{ toJson .values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The ServiceAccount of a workload, with a ClusterRole if it has rules. */}}
+{{- define "weir.account" -}}
+{{- $account := printf "%s-%s" (include "weir.name" .root) .component -}}
+{{- $role := dict "root" .root "component" .component "clusterScoped" true "name" (printf "%s.%s" $account .root.Release.Namespace) -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "weir.metadata" . | nindent 2 }}
+{{- if .rules }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  {{- include "weir.metadata" $role | nindent 2 }}
+rules:
+  {{- toYaml .rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  {{- include "weir.metadata" $role | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role.name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .root.Release.Namespace }}}
+{{- end }}
+{{- end }}
