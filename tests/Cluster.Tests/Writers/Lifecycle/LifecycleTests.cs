@@ -20,7 +20,7 @@ public sealed class LifecycleTests(ITestOutputHelper output)
             ? [.. given.Split(',').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))]
             : TrialFleet.IsLong ? [.. Enumerable.Range(1, 30)] : null;
         var rounds = seeds is null ? 2 : 3;
-        using var room = new SemaphoreSlim(3 * Environment.ProcessorCount); // a fleet mostly waits
+        using var room = new SemaphoreSlim(4 * Environment.ProcessorCount); // a fleet mostly waits
 
         await Task.WhenAll((seeds ?? [ShortSeed]).Select(async seed =>
         {

@@ -28,7 +28,7 @@ internal sealed class OperatorActions(OperatedFleet fleet, Random random)
             ($"clone {name}", hasHost && hasRoom, () => CloneAsync(host!)),
             ($"revoke {name}", hasHost, () => RevokeAsync(host!, writer)),
             ($"re-enrol {name}", hasHost, () => fleet.JoinAsync(host!, limitedTo: coin ? "t0" : "t1")),
-            ($"destroy {name}", hasHost, () => DestroyAsync(host!)),
+            ($"destroy {name}", running.Count > 1, () => DestroyAsync(host!)),
             ($"change the tenant of {name}", hasHost, () => ChangeTenantAsync(host!)),
             ("add a writer", fleet.Writers.Count < WritersMax, fleet.AddWriterAsync),
             ($"replace {writer.Name}", true, () => ReplaceAsync(writer, isKilled: coin)),

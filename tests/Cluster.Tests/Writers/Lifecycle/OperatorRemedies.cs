@@ -80,7 +80,7 @@ internal sealed class OperatorRemedies(OperatedFleet fleet)
         if (problem.Find("weir cluster forget ([0-9a-f]+)") is { } id) return FindAbsenceRemedy(problem, id);
         if (problem.Find("(weir lanes move [0-9a-f]+)`") is { } move)
             return status => RunPrintedAsync(problem.Asked, status, move);
-        if (fleet.IsSinkDown && problem.Says("Connection refused")
+        if (fleet.IsSinkDown && problem.Says("the server")
             && problem.Subject.Contains(fleet.Sink.PushUrl.Authority, StringComparison.Ordinal))
             return _ => RestartEndpointAsync();
         if (fleet.Account != fleet.Sink.Account && problem.Says("password") && problem.Says("weir reload"))
