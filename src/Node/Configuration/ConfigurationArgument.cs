@@ -35,7 +35,7 @@ internal static class ConfigurationArgument
                 if (given && parsed.GetValue(_file) is not null)
                     parsed.AddError("give the configuration once: a PATH or --config.file, not both");
                 if (isRequired && !given && parsed.GetValue(_file) is null)
-                    parsed.AddError("which configuration? Give the PATH of a file or folder");
+                    parsed.AddError("no configuration given: pass the PATH of a file or folder");
             });
         }
 

@@ -34,7 +34,8 @@ public sealed record FileTargetsOptions : IValidated
             var name = Path.GetFileName(file);
             var isKnown = Endings.Any(ending => name.EndsWith(ending, StringComparison.OrdinalIgnoreCase));
             if (!isKnown || name.Count(character => character == '*') > 1 || file[..^name.Length].Contains('*'))
-                problems.Add("files", $"\"{file}\" is no path of a .json, .yml or .yaml file with one * in its name");
+                problems.Add("files",
+                    $"\"{file}\" must be the path of a .json, .yml or .yaml file, with at most one * in its name");
         }
     }
 }

@@ -157,8 +157,8 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
 
     public void BudgetReduced(long asked, long bytesMax) =>
         log.Write(LogSeverity.Warn, Part,
-            "the disk has too little room for the budget asked for: a smaller one holds, and is measured anew when it "
-            + "is used up",
+            "the disk is too small for the requested spool size: using a smaller limit, which is recalculated when "
+            + "it is reached",
             new("asked_bytes", asked), new("bytes_max", bytesMax));
 
     public void BudgetWhole(long bytesMax) =>
@@ -185,8 +185,8 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     /// <summary>Logged once a process.</summary>
     public void HolesUnsupported() =>
         log.Write(LogSeverity.Warn, Part,
-            "the file system cannot give back parts of files: an endpoint that stands still may hold many times its "
-            + "bytes of the budget; ext4, XFS, Btrfs and tmpfs can");
+            "the file system cannot punch holes in files, so a stalled endpoint can use far more spool space than its "
+            + "backlog; use ext4, XFS, Btrfs or tmpfs");
 
     public void DeletionFailed(string fault) =>
         log.Write(LogSeverity.Warn, Part, "space of acknowledged fragments could not be freed; it is tried again",

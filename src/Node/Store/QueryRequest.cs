@@ -61,7 +61,7 @@ internal sealed class QueryRequest
     {
         fault = Query.Length == 0 ? "the parameter query is missing"
             : From < 0 || To < 0 ? MalformedTime
-            : From > To ? "start lies behind end"
+            : From > To ? "start must not be later than end"
             : "";
         return fault.Length == 0;
     }

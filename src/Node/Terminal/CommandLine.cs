@@ -59,11 +59,11 @@ internal static class CommandLine
                 return WithNearest($"{PathOf(of)} has no command {word}", word, commands);
             }
 
-            if (of.Command.Action is null) return $"which command? One of {string.Join(", ", commands)}";
+            if (of.Command.Action is null) return $"expected a command: {string.Join(", ", commands)}";
         }
 
         return parsed.UnmatchedTokens.Count > 0
-            ? $"{PathOf(of)} does not take so many arguments: {parsed.UnmatchedTokens[0]} is one too many"
+            ? $"unexpected argument {parsed.UnmatchedTokens[0]} for {PathOf(of)}"
             : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
     }
 

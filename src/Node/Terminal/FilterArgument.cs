@@ -28,7 +28,7 @@ internal sealed class FilterArgument : Argument<string[]>
     public FilterArgument(string what, string terms = "words, '\"a phrase\"', -word, service=api, or LogQL")
         : base("FILTER")
     {
-        Description = $"{what}: {terms}. Without it, all.";
+        Description = $"{what}: {terms}. Default: all.";
         Arity = ArgumentArity.ZeroOrMore;
     }
 

@@ -10,10 +10,10 @@ internal static class ForeignFlags
     /// <summary>By the beginning of the name, the longest first.</summary>
     private static readonly (string Prefix, string Remedy)[] Remedies =
     [
-        ("server.", "Weir's listener has --server.http.listen-addr, and TLS and credentials in the block `http`"),
+        ("server.", "use --server.http.listen-addr for the address, and the `http` block for TLS and credentials"),
         ("check-syntax", "`weir validate FILE` checks a file without running it"),
         ("inspect", "`weir run --dry-run FILE` prints what would be pushed"),
-        ("client.", "put what it says under `clients` of Promtail's file, or into the `endpoint` of `loki.write`"),
+        ("client.", "set it under `clients` in the Promtail configuration, or in the `endpoint` of `loki.write`"),
     ];
 
     /// <summary>Programs in Go take <c>-name</c> for <c>--name</c>.</summary>
@@ -36,7 +36,7 @@ internal static class ForeignFlags
         if (command != "run") return null;
         var name = option.TrimStart('-');
         foreach (var (prefix, remedy) in Remedies)
-            if (name.StartsWith(prefix, StringComparison.Ordinal)) return $"Weir does not take {option}: {remedy}";
+            if (name.StartsWith(prefix, StringComparison.Ordinal)) return $"Weir does not support {option}: {remedy}";
         return null;
     }
 }

@@ -7,7 +7,7 @@ namespace Weir.Node.Terminal;
 /// <param name="further">Flags with a value that mean nothing to this command alone.</param>
 internal sealed class IdleFlags(params string[] further)
 {
-    private const string Description = "Taken for compatibility; without effect.";
+    private const string Description = "Accepted for compatibility. Has no effect.";
 
     private readonly Option[] _flags =
     [

@@ -25,7 +25,7 @@ internal sealed record BuiltNode(
     {
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (task.Exception?.InnerException is not ({ } fault and not OperationCanceledException)) return;
-        Log.Write(LogSeverity.Error, "node", "a task has failed, and the node goes on without it: restart the node",
+        Log.Write(LogSeverity.Error, "node", "a task has failed, and the node continues without it: restart the node",
             new LogField("task", name), new LogField("error", $"{fault.GetType().Name}: {fault.Message}"));
     }
 }

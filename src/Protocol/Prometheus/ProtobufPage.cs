@@ -7,7 +7,7 @@ namespace Weir.Protocol.Prometheus;
 /// <summary>A page of <c>io.prometheus.client.MetricFamily</c> messages on its way to a sink.</summary>
 internal ref struct ProtobufPage(ReadOnlySpan<byte> page, in PageOptions options, PageScratch scratch)
 {
-    private const string Malformed = "the page is no protobuf of metric families, or was cut";
+    private const string Malformed = "the response is truncated, or is not a protobuf of metric families";
 
     private readonly ReadOnlySpan<byte> _page = page;
     private readonly PageOptions _options = options;

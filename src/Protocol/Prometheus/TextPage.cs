@@ -53,7 +53,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
             if (!sink.Add(sample)) return "";
         }
 
-        return isOpenMetrics ? "the page ends without # EOF: it was cut" : "";
+        return isOpenMetrics ? "the response is truncated: it ends without # EOF" : "";
     }
 
     private bool TryReadSample(ReadOnlySpan<byte> expected, out ExposedSample sample)
@@ -108,7 +108,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     {
         var rest = _page[_at..];
         var end = rest.IndexOfAny(NameEnds);
-        if (end < 0) return Fail("the page ends within it");
+        if (end < 0) return Fail("the response ends within it");
         var open = end;
         while (open < rest.Length && rest[open] is (byte)' ' or (byte)'\t') open++;
         if (open < rest.Length && rest[open] == (byte)'{')
@@ -269,6 +269,6 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         var end = line.IndexOf((byte)'\n');
         if (end >= 0) line = line[..end];
         var shown = Encoding.UTF8.GetString(line.Length > ShownMax ? line[..ShownMax] : line);
-        return $"line {_page[..at].Count((byte)'\n') + 1} is no sample ({problem}): {shown}";
+        return $"line {_page[..at].Count((byte)'\n') + 1} is not a sample ({problem}): {shown}";
     }
 }

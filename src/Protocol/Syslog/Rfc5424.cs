@@ -22,7 +22,7 @@ public static class Rfc5424
         message.Priority = priority;
         var rest = source[at..];
         if (!IsVersion(Field(ref rest)))
-            return Fail("no version behind the priority: set syslog_format to rfc3164 if senders use that", out fault);
+            return Fail("no version after the priority: set syslog_format to rfc3164 if senders use that", out fault);
         if (!TryReadTimestamp(Field(ref rest), ref message))
             return Fail("the timestamp is no RFC 3339 time", out fault);
         var head = rest;
@@ -45,7 +45,7 @@ public static class Rfc5424
         if (length == 0) return Fail("malformed structured data", out fault);
         if (rest[0] != '-') message.StructuredData = rest[..length];
         rest = rest[length..];
-        if (!rest.IsEmpty && rest[0] != ' ') return Fail("no space behind the structured data", out fault);
+        if (!rest.IsEmpty && rest[0] != ' ') return Fail("no space after the structured data", out fault);
         if (!rest.IsEmpty) rest = rest[1..];
         message.Text = rest.StartsWith(ByteOrderMark) ? rest[3..] : rest;
         fault = "";

@@ -68,7 +68,7 @@ public sealed class FailedReloadTests : SinkTrial
 
         Assert.Matches(@"discovery\.relabel\.none.*\n  0 of 2 targets go on", status.Output);
         Assert.Contains("targets is empty: nothing is read (and 1 more)", status.Output, StringComparison.Ordinal);
-        Assert.Contains("0 of 2 targets go on", weir.Log, StringComparison.Ordinal);
+        Assert.Contains("0 of 2 targets kept", weir.Log, StringComparison.Ordinal);
         Assert.Contains("targets is empty", weir.Log, StringComparison.Ordinal);
         Assert.Contains("WEIR_TEST_UNSET is not set", weir.Log, StringComparison.Ordinal);
     }

@@ -22,7 +22,7 @@ public sealed class LargeFleetTests : OperatorTrial
     {
         await using var rig = await StartAsync(Hosts, (number, host) =>
         {
-            if (number == 5) host.Degraded.Add("discovery.relabel.c: 0 of 5 targets go on");
+            if (number == 5) host.Degraded.Add("discovery.relabel.c: 0 of 5 targets kept");
             if (number == 6) host.Spool.IsHealthy = false;
             if (number == 7) host.Lanes[0].State = "retrying";
             if (number == 8) host.UnhealthyCount = 1;
@@ -51,7 +51,8 @@ public sealed class LargeFleetTests : OperatorTrial
         Assert.Contains("web-1999", listed);
         Assert.InRange(listed.Count, BriefCluster.TroubledMax, 2 * BriefCluster.TroubledMax);
         var more = Hosts - listed.Count;
-        Assert.Contains($"\nand {more} more, {more} of them in trouble: `weir nodes`", text, StringComparison.Ordinal);
+        Assert.Contains(
+            $"\nand {more} more, {more} of them with problems: `weir nodes`", text, StringComparison.Ordinal);
         Assert.EndsWith("\nand 1980 more: `weir lanes` lists all\n", text, StringComparison.Ordinal);
     }
 

@@ -42,7 +42,7 @@ public sealed class OperatorCommandTests : OperatorTrial
     {
         await using var rig = await ClusterRig.StartAsync();
         rig.Beside.Add(Shown("configuration", HealthState.Unhealthy, "a.alloy was not taken over"));
-        rig.Beside.Add(Shown("discovery.relabel.c", HealthState.Degraded, "0 of 5 targets go on"));
+        rig.Beside.Add(Shown("discovery.relabel.c", HealthState.Degraded, "0 of 5 targets kept"));
         rig.Part.Participation.Presence.Changed();
         await rig.UntilAsync("/api/v1/nodes", nodes => nodes[0].GetProperty("degraded").GetArrayLength() == 1);
 
@@ -55,7 +55,7 @@ public sealed class OperatorCommandTests : OperatorTrial
             + $"{Host}: configuration\n  a.alloy was not taken over\n  → `weir doctor --addr {Address(rig)}` ",
             Output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
-            $"\n\n{Host}: discovery.relabel.c\n  0 of 5 targets go on\n  → ", Output.ToString(),
+            $"\n\n{Host}: discovery.relabel.c\n  0 of 5 targets kept\n  → ", Output.ToString(),
             StringComparison.Ordinal);
     }
 
@@ -126,7 +126,7 @@ public sealed class OperatorCommandTests : OperatorTrial
 
         Assert.Equal((0, 0, 1), (retried, again, unknown));
         Assert.Equal(
-            $"lane {lane} tries again now, on {Host}\nlane {lane} has nothing to try again\n", Output.ToString());
+            $"lane {lane} is retrying now on {Host}\nlane {lane} has nothing to retry\n", Output.ToString());
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class OperatorCommandTests : OperatorTrial
 
     [Theory]
     [InlineData(null, 1, "would be lost: add --yes to discard it")]
-    [InlineData("n", 1, "for gone? They are lost. [y/N] weir: nothing is discarded")]
+    [InlineData("n", 1, "for gone? They are lost. [y/N] weir: nothing was discarded")]
     [InlineData("y", 0, "Discard 1 fragments")]
     [InlineData(null, 0, "", "--yes")]
     public async Task Orphaned_lanes_are_discarded_after_a_confirmation_and_show_in_the_health_until_then(
@@ -314,9 +314,9 @@ public sealed class OperatorCommandTests : OperatorTrial
 
     [Theory]
     [InlineData("status", "127.0.0.1:1", 1, "weir: no node answers at 127.0.0.1:1: ")]
-    [InlineData("status", "http://", 2, "weir: --addr http:// is no address: write it as 127.0.0.1:12345")]
+    [InlineData("status", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
     [InlineData("health", "127.0.0.1:1", 1, "weir: no node answers at 127.0.0.1:1: ")]
-    [InlineData("health", "http://", 2, "weir: --addr http:// is no address: write it as 127.0.0.1:12345")]
+    [InlineData("health", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
     public async Task A_node_that_is_not_there_is_named(
         string command, string address, int exitCode, string expected)
     {

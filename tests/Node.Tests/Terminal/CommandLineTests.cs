@@ -43,13 +43,13 @@ public sealed class CommandLineTests : CommandTrial
     }
 
     [Theory]
-    [InlineData("which command? One of run, validate,")]
+    [InlineData("expected a command: run, validate,")]
     [InlineData("which configuration?", "validate")]
     [InlineData("give the configuration once", "validate", "a", "--config.file=b")]
     [InlineData("Argument 'toml' not recognized.", "run", "--config.format=toml")]
-    [InlineData("Weir does not take -server.http-listen: Weir's listener has --server.http.listen-addr",
+    [InlineData("Weir does not support -server.http-listen: Weir's listener has --server.http.listen-addr",
         "run", "-server.http-listen=:80")]
-    [InlineData("Weir does not take -inspect: `weir run --dry-run FILE`", "run", "-inspect")]
+    [InlineData("Weir does not support -inspect: `weir run --dry-run FILE`", "run", "-inspect")]
     public async Task The_remedy_is_named_where_it_is_known(string expected, params string[] arguments)
     {
         var code = await RunAsync(arguments);

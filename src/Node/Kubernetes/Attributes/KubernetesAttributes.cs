@@ -69,8 +69,8 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
             if (watch.Problem.Length == 0) Host.Report(HealthState.Healthy, $"knows {_known.Pods.Count} pods");
             else
             {
-                Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; telemetry goes on "
-                    + $"with what is known of {_known.Pods.Count} pods: {watch.Problem}");
+                Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; telemetry uses the "
+                    + $"cached metadata of {_known.Pods.Count} pods: {watch.Problem}");
             }
         }
     }

@@ -74,16 +74,16 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
         {
             throw Failed($"{about} cannot be read: {fault.Message}; " + (fault.Status is HttpStatusCode.Forbidden
                 ? $"give Weir's account the right to get {resource} in that namespace"
-                : $"see whether the API server at {api.Host} runs, and takes Weir's credentials"));
+                : $"check that the API server at {api.Host} is running and accepts Weir's credentials"));
         }
         catch (FormatException)
         {
-            throw Failed($"{about} has a value that is not in Base64: see whether {api.Host} is an API server");
+            throw Failed($"{about} has a value that is not in Base64: check that {api.Host} is an API server");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw Failed($"{about} cannot be read: no answer within {GoDuration.Format(options.PollTimeout)}; "
-                + $"see whether the API server at {api.Host} runs");
+            throw Failed($"{about} cannot be read: no answer within {GoDuration.Format(options.PollTimeout)}; check "
+                + $"that the API server at {api.Host} is running");
         }
     }
 

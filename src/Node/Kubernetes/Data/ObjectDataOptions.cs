@@ -45,7 +45,7 @@ public abstract record ObjectDataOptions : IValidated
     {
         // Each is a part of a path.
         foreach (var (argument, value) in new[] { ("namespace", Namespace), ("name", Name) })
-            if (value is "" or "." or "..") problems.Add(argument, $"\"{value}\" is no name in Kubernetes");
+            if (value is "" or "." or "..") problems.Add(argument, $"\"{value}\" is not a valid Kubernetes name");
     }
 }
 

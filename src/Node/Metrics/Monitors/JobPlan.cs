@@ -52,7 +52,7 @@ internal sealed class JobPlan(
         foreach (var (name, _) in target.Labels.Labels)
         {
             if (!MetricNames.IsLegacyLabel(Encoding.UTF8.GetBytes(name)))
-                return $"{target.Address}: \"{name}\" is no name of a label: use letters, digits and underscores";
+                return $"{target.Address}: \"{name}\" is not a valid label name: use letters, digits and underscores";
         }
 
         return "";

@@ -105,7 +105,7 @@ public abstract record MonitorOptions : IValidated, IClusteredOptions
     public void Validate(OptionProblems problems)
     {
         foreach (var name in Namespaces.Where(name => name.Length > 0 && !MonitorKind.IsNamespace(name)))
-            problems.Add("namespaces", $"\"{name}\" is no name of a namespace");
+            problems.Add("namespaces", $"\"{name}\" is not a valid namespace name");
     }
 }
 

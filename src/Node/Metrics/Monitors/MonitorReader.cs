@@ -120,6 +120,6 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
         "OpenMetricsText0.0.1" => ScrapeProtocol.OpenMetricsText001,
         "PrometheusText1.0.0" => ScrapeProtocol.PrometheusText100,
         "PrometheusText0.0.4" => ScrapeProtocol.PrometheusText004,
-        _ => throw name.Wrong($"\"{name.Text}\" is no protocol, as PrometheusText0.0.4 is"),
+        _ => throw name.Wrong($"\"{name.Text}\" is not a scrape protocol such as PrometheusText0.0.4"),
     };
 }

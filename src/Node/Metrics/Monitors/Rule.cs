@@ -52,6 +52,6 @@ internal static class Rule
     {
         foreach (var known in Enum.GetValues<RelabelAction>())
             if (known.ToString().Equals(action.TextOr("replace"), StringComparison.OrdinalIgnoreCase)) return known;
-        throw action.Wrong($"\"{action.Text}\" is no action of a rule");
+        throw action.Wrong($"\"{action.Text}\" is not a relabel action");
     }
 }

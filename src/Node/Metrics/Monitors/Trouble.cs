@@ -18,6 +18,6 @@ internal sealed record Trouble(string Reason, string Text)
             $"{problem}; give Weir's account that right, as the roles in deploy/kubernetes/monitoring do"),
         HttpStatusCode.NotFound => new("missing_kind",
             $"{problem}; the cluster does not have this kind: install its CustomResourceDefinition"),
-        _ => new("unreachable", $"{problem}; see whether the API server runs, and takes Weir's credentials"),
+        _ => new("unreachable", $"{problem}; check that the API server is running and accepts Weir's credentials"),
     };
 }

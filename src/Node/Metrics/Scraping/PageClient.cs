@@ -97,7 +97,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
     }
 
     private static PageAnswer TooLarge(long limit) => PageAnswer.Failed(
-        ScrapeFailure.BodySizeLimit, $"the page has more than {new ByteSize(limit)}, the body_size_limit");
+        ScrapeFailure.BodySizeLimit, $"the response is larger than {new ByteSize(limit)}, the body_size_limit");
 
     private async ValueTask<PageAnswer> AskServerAsync(
         ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)

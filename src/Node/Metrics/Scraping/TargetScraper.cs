@@ -205,7 +205,7 @@ internal sealed class TargetScraper(
     {
         if (counts.Duplicates + counts.OutOfBounds == 0) return "";
         var reasons = new List<string>();
-        if (counts.Duplicates > 0) reasons.Add("the page has a series twice");
+        if (counts.Duplicates > 0) reasons.Add("the response has a duplicate series");
         if (counts.OutOfBounds > 0) reasons.Add("samples are more than 10 min ahead or 30 days old");
         return "samples are left out: " + string.Join(", ", reasons);
     }

@@ -88,7 +88,7 @@ internal static class ShadowCommand
         if (reports.Any(report => report.Result.Findings.Count > 0)) return ExitCodes.Failed;
         if (reports.Sum(report => report.Lines) == 0)
         {
-            errors.WriteLine("weir: no line came meanwhile: --for 10m waits longer");
+            errors.WriteLine("weir: no lines were read: try a longer run, such as --for 10m");
             return ExitCodes.Undecided;
         }
 

@@ -128,7 +128,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
             && (known.Find(written.Name) is not null || known.FindCursor(written.Name) is not null
                 || known.FindCursor(ForeignPosition.CursorPrefix + component) is not null)).ToList();
         spool.Forget(older.Select(position => position.Source));
-        log.Write(LogSeverity.Info, Part, $"{settings.Dialect} has run since this node stopped: it goes on from there",
+        log.Write(LogSeverity.Info, Part,
+            $"{settings.Dialect} has run since this node stopped: resuming from its positions",
             new("file", file), new("sources", older.Count));
     }
 

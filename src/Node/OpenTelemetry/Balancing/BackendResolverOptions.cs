@@ -49,7 +49,7 @@ public sealed record StaticBackendOptions : IValidated
         for (var i = 0; i < Hostnames.Count; i++)
         {
             if (!BackendAddress.IsValid(Hostnames[i]))
-                problems.Add("hostnames", $"element {i + 1} is no backend", "write HOST or HOST:PORT");
+                problems.Add("hostnames", $"element {i + 1} is not a backend", "write HOST or HOST:PORT");
         }
 
         if (Hostnames.Count > BackendAddress.BackendsMax)

@@ -34,7 +34,7 @@ public sealed record OtlpReceiverOptions : IValidated
         void Check(string block, string? endpoint)
         {
             if (endpoint is not null && !ListenAddress.TryParse(endpoint, out _))
-                problems.Add(block, $"\"{endpoint}\" is no endpoint", "write HOST:PORT, such as 0.0.0.0:4317");
+                problems.Add(block, $"\"{endpoint}\" is not an endpoint", "write HOST:PORT, such as 0.0.0.0:4317");
         }
     }
 }
@@ -225,7 +225,7 @@ public sealed record HttpListenerOptions : IValidated
         {
             if (path.Length == 0 || path.AsSpan().ContainsAny('{', '}', '?')
                 || path.Contains("//", StringComparison.Ordinal))
-                problems.Add(name, $"\"{path}\" is no path", "write /v1/logs, for example");
+                problems.Add(name, $"\"{path}\" is not a path", "write /v1/logs, for example");
         }
     }
 

@@ -129,8 +129,8 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
 
         if (!asksWho && !IPAddress.IsLoopback(endpoint.Address))
         {
-            Log.Write(LogSeverity.Warn, Id, "everybody who reaches this address may push telemetry: give the block "
-                + "auth = otelcol.auth.bearer.NAME.handler, or let it listen on 127.0.0.1",
+            Log.Write(LogSeverity.Warn, Id, "anyone who can reach this address can push telemetry: set auth = "
+                + "otelcol.auth.bearer.NAME.handler, or listen on 127.0.0.1",
                 new LogField("address", server.Address));
         }
 

@@ -83,7 +83,7 @@ internal static class DeadLettersCommand
     private static async Task<int> ShowAsync(AdminClient client, string? node, long id, CancellationToken cancel)
     {
         var kept = (await AllAsync(client, node, cancel)).FindAll(letter => letter.Id == id);
-        if (kept.Count == 0) throw new AdminRefusalException($"no dead letter {id} is kept");
+        if (kept.Count == 0) throw new AdminRefusalException($"dead letter {id} was not found");
         await ThrowIfAmbiguousAsync(client, kept, cancel);
         var path = $"/api/v1/deadletters/{Readable.Count(id)}?node={Uri.EscapeDataString(kept[0].Node)}";
         var content = await client.GetAsync<DeadLetterContent>(path, cancel);
@@ -116,7 +116,7 @@ internal static class DeadLettersCommand
         command.Validators.Add(parsed =>
         {
             if (parsed.GetValue(all) == parsed.GetValue(ids) is { Length: > 0 })
-                parsed.AddError("which dead letters? Give their ids, or --all");
+                parsed.AddError("expected dead letter ids, or --all");
         });
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
@@ -127,7 +127,7 @@ internal static class DeadLettersCommand
             var count = await SteerAsync(letters, wanted => act(client, wanted, token));
             client.Output.WriteLine(JsonText.Write(answerOf(count)));
             return count > 0 || isAll
-                ? ExitCodes.Done : throw new AdminRefusalException("none of these dead letters is kept");
+                ? ExitCodes.Done : throw new AdminRefusalException("none of these dead letters was found");
         }, cancel));
         return command;
     }
@@ -145,7 +145,7 @@ internal static class DeadLettersCommand
         catch (AdminRefusalException refused) when (count > 0)
         {
             throw new AdminRefusalException(
-                $"it is done for {count} of {letters.Count} dead letters, then {refused.Message}");
+                $"processed {count} of {letters.Count} dead letters, then failed: {refused.Message}");
         }
 
         return count;

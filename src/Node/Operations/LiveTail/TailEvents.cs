@@ -34,7 +34,7 @@ internal static class TailEvents
             {
                 await client.Errors.WriteLineAsync(Readable.Line(name == "lost"
                     ? $"weir: {data.GetProperty("lines")} lines of node {node} were not shown: too many at once"
-                    : $"weir: node {node} shows none: {data.GetProperty("reason")}"));
+                    : $"weir: cannot tail node {node}: {data.GetProperty("reason")}"));
             }
         }
 

@@ -51,6 +51,7 @@ internal sealed class HealthRoutes(
         if (errors.Count == 0) await AdminServer.TextAsync(context, StatusCodes.Status200OK, "config reloaded");
         else
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                $"the new configuration was not loaded, the old one stays in force:\n{string.Join("\n\n", errors)}");
+                "the new configuration was not loaded, so the previous one "
+                + $"is still running:\n{string.Join("\n\n", errors)}");
     }
 }

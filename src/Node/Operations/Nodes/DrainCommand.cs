@@ -28,10 +28,10 @@ internal static class DrainCommand
             var wanted = parsed.GetValue(node);
             // A script or a preStop hook has nobody to ask, and means it.
             if (wanted is null && terminal is not null && !parsed.GetValue(yes) && !await Confirmation.AskAsync(
-                $"Drain {names.Of(cluster.Node)}, the node that is asked? It hands over its work and ends.", terminal,
+                $"Drain {names.Of(cluster.Node)}? It will finish or hand over its work, and then stop.", terminal,
                 client, token))
             {
-                client.Errors.WriteLine("weir: nothing is drained");
+                client.Errors.WriteLine("weir: nothing was drained");
                 return ExitCodes.Failed;
             }
 
@@ -40,7 +40,7 @@ internal static class DrainCommand
             var isHost = cluster.IsFleetWithoutBroker()
                 && cluster.Members.Any(member => member.Id == drained.Node && !member.Roles.Contains(NodeSelf.Writer));
             client.Output.WriteLine(
-                $"node {names.Of(drained.Node)} drains, and ends{(isHost ? " when nothing waits in its spool" : "")}");
+                $"node {names.Of(drained.Node)} is draining and will stop{(isHost ? " when its spool is empty" : "")}");
             return ExitCodes.Done;
         }, cancel));
         return command;

@@ -99,7 +99,7 @@ internal static class LanesCommand
             var lane = parsed.GetValue(id)!;
             if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, terminal, client, token))
             {
-                client.Errors.WriteLine("weir: nothing is discarded");
+                client.Errors.WriteLine("weir: nothing was discarded");
                 return ExitCodes.Failed;
             }
 
@@ -126,13 +126,14 @@ internal static class LanesCommand
         string lane, TextReader? terminal, AdminClient client, CancellationToken cancel)
     {
         if (terminal is null)
-            throw new AdminRefusalException($"what lane {lane} holds would be lost: add --yes to discard it");
+            throw new AdminRefusalException(
+                $"this permanently deletes the backlog of lane {lane}: add --yes to confirm");
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
         if (held.Count == 0) throw new AdminRefusalException($"no lane {lane} is known: `weir lanes` lists all");
         return await Confirmation.AskAsync(
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
-            + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? They are lost.",
+            + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? This cannot be undone.",
             terminal, client, cancel);
     }
 
@@ -175,8 +176,8 @@ internal static class LanesCommand
                 $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/retry", null, token);
             if (done.Errors.Count > 0) throw new AdminRefusalException(string.Join("; ", done.Errors));
             client.Output.WriteLine(done.Nodes.Count > 0
-                ? $"lane {lane} tries again now, on {string.Join(", ", done.Nodes)}"
-                : $"lane {lane} has nothing to try again");
+                ? $"lane {lane} is retrying now on {string.Join(", ", done.Nodes)}"
+                : $"lane {lane} has nothing to retry");
             return ExitCodes.Done;
         }, cancel));
         return command;

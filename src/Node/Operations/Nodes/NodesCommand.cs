@@ -63,8 +63,8 @@ internal static class NodesCommand
         if (members.Any(member => member.Condition == MemberCondition.Unknown))
         {
             screen.WriteLine(members.Any(member => member.Broker is not null)
-                ? "unknown: the broker is away or accepts nothing; shards and lanes are as last seen"
-                : "unknown: the node that is asked reaches no writer; lanes are as last seen");
+                ? "unknown: the broker is unreachable or blocked; shards and lanes are as last seen"
+                : "unknown: this node cannot reach a writer; lanes are as last seen");
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class PageRoutes : IAdminRoutes
         var file = isForGood ? path[Build.Length..] : path;
         if (await ReadAsync(file) is not { } content)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "the page has no such file");
+            await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "the web UI has no such file");
             return;
         }
 

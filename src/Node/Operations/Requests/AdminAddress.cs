@@ -16,7 +16,7 @@ internal static class AdminAddress
 
     /// <summary>The text for a missing address.</summary>
     public static string ProblemOf(string address) =>
-        $"weir: --addr {address} is no address: write it as 127.0.0.1:12345";
+        $"weir: --addr {address}: expected an address such as 127.0.0.1:12345";
 
     /// <exception cref="UriFormatException">It is no address.</exception>
     public static Uri Url(string address, string path) =>

@@ -123,8 +123,8 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
         Member node, SearchLines wanted, CancellationToken late)
     {
         var (name, order) = (_names.Of(node.Id), _attribution.CreateRequest(wanted, node));
-        if (!node.IsLive) return (null, $"node {name} is not there: its lines are not searched");
-        var malformed = $"node {name} gives an answer that cannot be read";
+        if (!node.IsLive) return (null, $"node {name} is unreachable: its lines were not searched");
+        var malformed = $"node {name} returned an invalid response";
         order.Search = (ulong)Random.Shared.NextInt64();
         try
         {

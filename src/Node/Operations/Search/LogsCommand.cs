@@ -83,9 +83,9 @@ internal sealed class LogsCommand
 
     private string? FindMistake(ParseResult parsed) => _filter.FindMistake(parsed) ?? (
         parsed.GetValue(_context) is < 0 or > SearchLimits.ContextMax
-            ? $"--context takes a number from 0 to {SearchLimits.ContextMax}"
+            ? $"--context must be a number from 0 to {SearchLimits.ContextMax}"
         : parsed.GetValue(_follow) && (parsed.GetValue(_until) is not null || parsed.GetValue(_context) > 0)
-            ? "--follow goes with neither --until nor --context: leave one out"
+            ? "--follow cannot be combined with --until or --context"
         : parsed.GetValue(_timezone) is { } zone && SearchTime.FindZone(zone) is null
             ? Readable.Line($"--timezone {zone} is unknown: expected local, a name such as Europe/Berlin, or +02:00")
         : null);

@@ -17,7 +17,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
     private const int HostsMax = 5000;
 
     private static readonly string Late =
-        $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: ask for a shorter time, or fewer streams";
+        $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: narrow the time range or the filter";
 
     /// <summary>What a search has when its time was over before its turn came.</summary>
     public SearchPart Unstarted => new(true, store is not null, "is busy with other searches: try again");

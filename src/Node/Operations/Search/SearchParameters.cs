@@ -33,7 +33,7 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
             throw new InvalidDataException($"filter: {malformed.Message}");
         }
 
-        return order.From <= order.To ? order : throw new InvalidDataException("since lies behind until: swap them");
+        return order.From <= order.To ? order : throw new InvalidDataException("since must be earlier than until");
     }
 
     /// <returns>Nanoseconds since the epoch; null when it is not given.</returns>

@@ -42,7 +42,7 @@ internal static class StatusCommand
         command.Validators.Add(parsed =>
         {
             if (parsed.GetResult(check) is not null && (parsed.GetValue(json) || parsed.GetValue(tree)))
-                parsed.AddError("--check prints problems as text: give it without --json and --tree");
+                parsed.AddError("--check cannot be combined with --json or --tree");
         });
         command.SetAction((parsed, cancel) => parsed.GetResult(check) is not null
             ? options.AskAsync(
@@ -82,7 +82,7 @@ internal static class StatusCommand
         if (await judged is { } overview) ProblemText.Print(overview, client.Screen);
         else
         {
-            client.Screen.WriteLine("The node that is asked is of an older version, and names no remedies.");
+            client.Screen.WriteLine("This node runs an older version, which does not suggest fixes.");
             NodesCommand.PrintTroubles(cluster.Members, client.Screen);
         }
 
@@ -92,7 +92,7 @@ internal static class StatusCommand
         NodesCommand.Print(cluster.Members, client.Screen);
         if (cluster.LeftOut is { Nodes: > 0 } more)
         {
-            var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them in trouble" : "";
+            var troubled = more.TroubledNodes > 0 ? $", {more.TroubledNodes} of them with problems" : "";
             client.Screen.WriteLine($"and {more.Nodes} more{troubled}: `weir nodes` lists all");
         }
 
@@ -105,8 +105,8 @@ internal static class StatusCommand
     {
         if (cluster is { Broker: null, Members: [{ Roles: [NodeSelf.Agent] }] })
         {
-            return "This is one host of a cluster. To see all, ask a writer, or put the token that "
-                + "`weir cluster token --operator` prints there into WEIR_TOKEN.";
+            return "This is one host of a cluster. To see the whole fleet, run this command on a writer, or set "
+                + "WEIR_TOKEN to a token from `weir cluster token --operator`.";
         }
 
         var live = cluster.Members.Where(NodesCommand.IsLive).ToList();

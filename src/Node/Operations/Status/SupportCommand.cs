@@ -48,8 +48,8 @@ internal static class SupportCommand
             var parts = await CollectAsync(client, token);
             await WriteAsync(path, parts, token);
             client.Output.WriteLine(
-                $"{path} holds {string.Join(", ", parts.Select(part => part.File))}. Credentials are masked; names of "
-                + "hosts, files and labels are in it.");
+                $"{path} contains {string.Join(", ", parts.Select(part => part.File))}. Credentials are masked, but "
+                + "host names, file names and labels are not.");
             return ExitCodes.Done;
         }, cancel));
         return command;

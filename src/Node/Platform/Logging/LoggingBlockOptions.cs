@@ -27,10 +27,10 @@ public sealed record LoggingBlockOptions : IValidated
     {
         // Empty is the default, as in Alloy: sys.env gives it for a variable that is not set.
         if (Level is not ("" or "error" or "warn" or "info" or "debug"))
-            problems.Add("level", $"\"{Level}\" is no level", "use error, warn, info or debug");
+            problems.Add("level", $"\"{Level}\" is not a level", "use error, warn, info or debug");
         if (Format is not ("" or "logfmt" or "json"))
-            problems.Add("format", $"\"{Format}\" is no log format", "use logfmt or json");
+            problems.Add("format", $"\"{Format}\" is not a log format", "use logfmt or json");
         if (Destination is not "stderr")
-            problems.Add("destination", $"\"{Destination}\" is no destination here", "Weir logs to stderr");
+            problems.Add("destination", $"\"{Destination}\" is not a destination here", "Weir logs to stderr");
     }
 }

@@ -74,8 +74,8 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
             _address = server.Address;
             if (options.ApiKey.IsEmpty && !IPAddress.IsLoopback(endpoint.Address))
             {
-                Log.Write(LogSeverity.Warn, Id, "everybody who reaches this address may send lines and traces: set "
-                    + "api_key in the block server, or let it listen on 127.0.0.1", new LogField("address", _address));
+                Log.Write(LogSeverity.Warn, Id, "anyone who can reach this address can send lines and traces: set "
+                    + "api_key in the server block, or listen on 127.0.0.1", new LogField("address", _address));
             }
 
             Host.Report(HealthState.Healthy, $"listens on {_address}");

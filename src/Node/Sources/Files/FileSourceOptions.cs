@@ -61,7 +61,7 @@ public sealed record FileSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (TextFormat.Find(Encoding) is null)
-            problems.Add("encoding", $"\"{Encoding}\" is no known encoding",
+            problems.Add("encoding", $"\"{Encoding}\" is not a known encoding",
                 "use an IANA name, such as utf-16le or windows-1252");
         if (TailFromEnd && Decompression is { Enabled: true })
             problems.Add("tail_from_end", "a compressed file cannot be read from its end", "remove one of the two");

@@ -15,7 +15,7 @@ internal static class JournalMatches
             if (equals < 0) return $"\"{match}\" is no FIELD=value";
             var name = match.AsSpan(0, equals);
             if (name.IsEmpty || name.Length > NameLengthMax || !name.ContainsOnlyFieldCharacters())
-                return $"\"{name}\" is no name of a journal field: those are capital letters, digits and underscores";
+                return $"\"{name}\" is not a journal field name: use capital letters, digits and underscores";
         }
 
         return null;

@@ -75,7 +75,7 @@ public sealed record KafkaSourceOptions : IValidated
         foreach (var pattern in Topics.Where(IsPattern))
         {
             if (!GoRegex.TryCompile(pattern, out _, out var error))
-                problems.Add("topics", $"\"{pattern}\" is no regular expression: {error}");
+                problems.Add("topics", $"\"{pattern}\" is not a regular expression: {error}");
         }
 
         if (Assignor is not ("" or "range" or "roundrobin" or "sticky"))

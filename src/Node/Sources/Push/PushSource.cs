@@ -78,8 +78,8 @@ internal abstract class PushSource<TOptions>(
         _server = server;
         if (!options.AsksWho && !IPAddress.IsLoopback(endpoint.Address))
         {
-            Log.Write(LogSeverity.Warn, Id, $"everybody who reaches this address may push {what}: give the block "
-                + "http { auth { bearer_token_file = … } }, or let it listen on 127.0.0.1",
+            Log.Write(LogSeverity.Warn, Id, $"anyone who can reach this address can push {what}: add http {{ auth {{ "
+                + "bearer_token_file = … } }, or listen on 127.0.0.1",
                 new LogField("address", server.Address));
         }
 

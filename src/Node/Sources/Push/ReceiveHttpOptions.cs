@@ -49,7 +49,8 @@ public sealed record ReceiveHttpOptions : IValidated, IPushListenerOptions
         foreach (var message in Messages)
         {
             if (message is not (Version1 or Version2))
-                problems.Add("accepted_remote_write_protobuf_messages", $"\"{message}\" is no message of remote write",
+                problems.Add("accepted_remote_write_protobuf_messages",
+                    $"\"{message}\" is not a message of remote write",
                     $"write {Version1} or {Version2}");
         }
     }

@@ -143,7 +143,7 @@ public sealed record ListenerOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (!ListenAddress.TryParse(Address, out _))
-            problems.Add("address", $"\"{Address}\" is no address to listen on", "write host:port or :port");
+            problems.Add("address", $"\"{Address}\" is not an address to listen on", "write host:port or :port");
         if (Cisco.Parts != CiscoParts.None && Format != SyslogFormat.Rfc3164)
             problems.Warn("rfc3164_cisco_components", "it has no effect", "set syslog_format = \"rfc3164\"");
         if (Raw.UseNullTerminator && Format != SyslogFormat.Raw)

@@ -83,8 +83,8 @@ internal sealed class OfferForwarder : LaneRunner
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry($"no writer answers: {attempt.Address}: {attempt.Failure!.Message}; see whether the writers "
-                + "run, and whether this host can reach their port");
+            _delay = Retry($"no writer answers: {attempt.Address}: {attempt.Failure!.Message}; check that the writers "
+                + "are running and that this host can reach their port");
         }
 
         _offer.EndAttempt(attempt.Last);

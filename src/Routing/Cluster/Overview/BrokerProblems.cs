@@ -13,23 +13,23 @@ internal sealed class BrokerProblems : IProblemKind
         let text = Describe(member.State.Broker)
         select new Problem(
             ProblemLevel.Error, facts.Names.Of(member.Id), "broker", $"nodes/{member.Id}", text.Cause,
-            $"{text.Remedy}; until then spools keep what comes", trouble.Since);
+            $"{text.Remedy}; until then, new data stays in the spools", trouble.Since);
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(found.Count, "node")} cannot hand over to the broker: spools keep what comes";
+        $"{Amount.Of(found.Count, "node")} cannot publish to the broker: new data stays in the spools";
 
     private static Advice Describe(BrokerState broker)
     {
         if (broker.BlockedBy.Length > 0)
         {
             return new Advice(
-                $"it accepts nothing: {broker.BlockedBy}",
+                $"the broker blocks publishing: {broker.BlockedBy}",
                 "free memory or disk space on the broker's host (`rabbitmq-diagnostics alarms`)");
         }
 
         var (cause, remedy) = Advice.Of(broker.LastError);
         return new Advice(
             $"no connection: {cause}", remedy.Length > 0 ? remedy
-                : "see whether RabbitMQ runs, and whether this node reaches the address of --cluster.broker");
+                : "check that RabbitMQ is running and that this node can reach --cluster.broker");
     }
 }

@@ -8,13 +8,13 @@ internal sealed class ComponentProblems : IProblemKind
     // Where the text itself has no remedy; the first that fits counts.
     private static readonly (string Text, string Remedy)[] Remedies =
     [
-        ("in use", "another process listens there: stop it, or give the component another port"),
-        ("the engine", "see whether Docker runs, and whether weir's user may use its socket (group docker)"),
-        ("it faulted", "`weir status --tree` has the cause; if it stays, send us a `weir support` bundle"),
+        ("in use", "another process uses this port: stop it, or give the component another port"),
+        ("the engine", "check that Docker is running and that Weir's user can access its socket (group docker)"),
+        ("it faulted", "`weir status --tree` shows the cause; if it persists, report it with a `weir support` bundle"),
         ("drop every one", "compare its rules with the labels of its targets (`weir nodes NODE`)"),
-        ("takes no more samples", "mend what the spool and the lanes say: scrapes go on by themselves"),
-        ("be scraped:", "see whether the target runs and answers there; `weir nodes NODE` lists all targets"),
-        ("ermission denied", "let the user that runs weir read it"),
+        ("takes no more samples", "fix the spool or lane problem first; scraping then resumes automatically"),
+        ("be scraped:", "check that the target is running and reachable; `weir nodes NODE` lists all targets"),
+        ("ermission denied", "give Weir's user read permission"),
     ];
 
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.TroublesOf(TroubleKind.Other).Select(trouble =>
@@ -23,7 +23,7 @@ internal sealed class ComponentProblems : IProblemKind
         if (remedy.Length == 0)
         {
             remedy = Remedies.FirstOrDefault(one => cause.Contains(one.Text, StringComparison.Ordinal)).Remedy
-                ?? "correct its arguments, then `weir reload`; `weir nodes NODE` shows what it works on";
+                ?? "correct its arguments, then `weir reload`; `weir nodes NODE` shows its details";
         }
 
         return new Problem(
@@ -33,6 +33,6 @@ internal sealed class ComponentProblems : IProblemKind
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         found.Count(one => one.Level == ProblemLevel.Error) is > 0 and var failing
-            ? $"{Amount.Of(failing, "component")} cannot work"
-            : $"{Amount.Of(found.Count, "component")} should be looked at";
+            ? $"{Amount.Of(failing, "component is", "components are")} unhealthy"
+            : $"{Amount.Of(found.Count, "component is", "components are")} degraded";
 }

@@ -7,10 +7,10 @@ internal sealed class ConfigurationProblems : IProblemKind
         facts.TroublesOf(TroubleKind.Configuration).Select(trouble => new Problem(
             trouble.IsDegraded ? ProblemLevel.Warning : ProblemLevel.Error, facts.Names.Of(trouble.Node),
             "configuration", "configuration", trouble.Message,
-            "`weir doctor` names every mistake in the file, with place and remedy; then `weir reload`",
+            "fix the problems that `weir doctor` lists, then `weir reload`",
             trouble.Since));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         found.Any(one => one.Level == ProblemLevel.Error)
-            ? "the newest configuration is not in force" : "the configuration likely does not do what is meant";
+            ? "the latest configuration failed to load" : "the configuration has warnings";
 }

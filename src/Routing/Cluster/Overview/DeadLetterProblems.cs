@@ -11,11 +11,11 @@ internal sealed class DeadLetterProblems : IProblemKind
         if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
         yield return new Problem(
             ProblemLevel.Warning, "", "dead letters", "deadletters",
-            $"{Amount.Of(kept, "dead letter")} with entries that endpoints refused for good",
-            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
-            + "`weir deadletters discard --all` removes them for good", null);
+            $"{Amount.Of(kept, "dead letter")} with entries that endpoints permanently rejected",
+            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, `weir "
+            + "deadletters discard --all` deletes them", null);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(facts.DeadLetters.Kept, "dead letter waits", "dead letters wait")} for a decision";
+        $"{Amount.Of(facts.DeadLetters.Kept, "dead letter")} to resend or discard";
 }

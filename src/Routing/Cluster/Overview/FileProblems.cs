@@ -19,7 +19,7 @@ internal sealed class FileProblems : IProblemKind
                 ? ProblemLevel.Warning : ProblemLevel.Error,
             facts.Names.Of(trouble.Node), trouble.Component, $"components/{trouble.Component}",
             more == 0 ? cause : $"{cause}, and {Amount.Of(more, "more file")}",
-            remedy.Length > 0 ? remedy : "see whether the file and its disk can be read", trouble.Since);
+            remedy.Length > 0 ? remedy : "check that the file and its disk are readable", trouble.Since);
     });
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)

@@ -16,11 +16,11 @@ internal sealed class FormerWriterProblems : IProblemKind
             var name = facts.Names.Of(writer.Id);
             yield return new Problem(
                 ProblemLevel.Error, name, "writer of an older version", $"nodes/{writer.Id}",
-                $"it owns {Amount.Of(writer.State.Shards.Count, "shard")} and does not read the queues of newer nodes: "
-                + "what they hand over for these shards waits in the broker",
+                $"it owns {Amount.Of(writer.State.Shards.Count, "shard")} and does not read the queues of newer nodes, "
+                + "so their data for these shards stays in the broker",
                 live[false].Any(member => member.IsWriter)
                     ? $"upgrade it, or let the newer writers take its shards: `weir drain {name}`"
-                    : "upgrade it: then it delivers what waits", null);
+                    : "upgrade it to deliver the backlog", null);
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed class LaneProblems : IProblemKind
     private static (ProblemLevel Level, string Cause, string Remedy) Judge(LaneView lane, TimeSpan oldest, long refused)
     {
         if (lane.IsPaused)
-            return (ProblemLevel.Warning, "an operator has paused it", $"`weir lanes resume {lane.Id}`");
+            return (ProblemLevel.Warning, "an operator paused this lane", $"`weir lanes resume {lane.Id}`");
         if (lane.Endpoint == LaneKey.Unrouted)
         {
             var advice = Advice.Of(lane.LastError);
@@ -90,19 +90,19 @@ internal sealed class LaneProblems : IProblemKind
             "misconfigured" or "throttled" when isOwn && remedy.Length > 0 && refused == 0 => (
                 lane.State == "throttled" ? ProblemLevel.Warning : ProblemLevel.Error, cause, remedy),
             "misconfigured" => (
-                ProblemLevel.Error, $"it answers {Advice.Of(lane.LastError).Cause}", LaneRemedy.Of(lane)),
+                ProblemLevel.Error, $"the endpoint returns {Advice.Of(lane.LastError).Cause}", LaneRemedy.Of(lane)),
             "retrying" => (
                 oldest >= RetriesMax ? ProblemLevel.Error : ProblemLevel.Warning, cause,
                 remedy.Length > 0 ? remedy : LaneRemedy.Of(lane)),
-            "orphaned" => (ProblemLevel.Warning, "no endpoint of this name is configured any more", ""),
+            "orphaned" => (ProblemLevel.Warning, "this endpoint is no longer configured", ""),
             _ when refused > 0 => (
                 ProblemLevel.Error,
                 $"it {DescribeRefusal(refused, [lane])}: {lane.LastError}",
                 RemedyOfRefusal(lane)),
-            "throttled" => (ProblemLevel.Warning, $"it limits the rate: {lane.LastError}", LaneRemedy.Of(lane)),
+            "throttled" => (ProblemLevel.Warning, $"rate limited: {lane.LastError}", LaneRemedy.Of(lane)),
             _ => (
-                ProblemLevel.Warning, $"it takes {Amount.Bytes(lane.BytesPerSecond)} a second, and more waits",
-                "wait if the backlog shrinks; else see whether the endpoint or the way to it is slow"),
+                ProblemLevel.Warning, $"delivery is behind, at {Amount.Bytes(lane.BytesPerSecond)} per second",
+                "if the backlog is not shrinking, check for a slow endpoint or network"),
         };
     }
 
@@ -115,7 +115,7 @@ internal sealed class LaneProblems : IProblemKind
     private static string DescribeRefusal(long entries, List<LaneView> lanes)
     {
         var isPart = lanes.Exists(one => one.LastError.Contains(LaneRefusals.PartlyStored, StringComparison.Ordinal));
-        return $"refused {(isPart ? "some of " : "")}{Amount.Of(entries, "entry", "entries")} in the last 5 minutes";
+        return $"rejected {(isPart ? "some of " : "")}{Amount.Of(entries, "entry", "entries")} in the last 5 minutes";
     }
 
     private static string RemedyOfRefusal(LaneView lane)
@@ -132,8 +132,8 @@ internal sealed class LaneProblems : IProblemKind
         if (text.Contains("timestamp too new", StringComparison.Ordinal))
             return "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)";
         return text.Contains("timestamp too old", StringComparison.Ordinal)
-            ? "see whether the host's clock is behind; Loki's reject_old_samples_max_age says how old lines may be"
-            : "`weir deadletters` shows each answer; mend the cause, then `weir deadletters resend --all`";
+            ? "check whether the host's clock is behind, or raise Loki's reject_old_samples_max_age"
+            : "`weir deadletters` shows each response; fix the cause, then `weir deadletters resend --all`";
     }
 
     private static string NameOf(LaneView lane)

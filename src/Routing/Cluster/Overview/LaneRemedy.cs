@@ -12,13 +12,14 @@ internal static class LaneRemedy
     // What the failure says, and what helps; the first that fits counts.
     private static readonly (string Text, string Remedy)[] Failures =
     [
-        ("cannot be resolved", "check the host in its url, and this node's name servers"),
-        ("Connection refused", "see whether the server runs and listens there; Weir sends what waits when it is back"),
-        ("certificate", "check its tls_config: ca_file and server_name"),
-        ("TLS", "check its tls_config, and whether the server speaks TLS at this port"),
-        ("No route to host", "see whether a firewall or a missing route is in the way"),
-        ("Network is unreachable", "see whether a firewall or a missing route is in the way"),
-        ("no answer within", "see whether the server is overloaded, or a firewall drops what is sent to it"),
+        ("cannot be resolved", "check the host name in the endpoint's url, and this node's DNS servers"),
+        ("Connection refused", "check that the server is running and listening at this address; Weir sends the backlog "
+            + "when it is reachable"),
+        ("certificate", "check ca_file and server_name in the endpoint's tls_config"),
+        ("TLS", "check the endpoint's tls_config, and that the server uses TLS on this port"),
+        ("No route to host", "check the firewall and the network routes"),
+        ("Network is unreachable", "check the firewall and the network routes"),
+        ("no answer within", "check whether the server is overloaded or a firewall is dropping the traffic"),
     ];
 
     public static string Of(LaneView lane)
@@ -33,7 +34,8 @@ internal static class LaneRemedy
         return StatusOf(text) switch
         {
             > 0 when text.EndsWith(Reconciliation.Asked, StringComparison.Ordinal) =>
-                "Weir soon sends it again without asking; the block reconcile of loki.write says whom it asks",
+                "Weir will soon resend the push without checking for duplicates; the reconcile block of loki.write "
+                + "configures that check",
             _ when text.Contains(TenantIds.NotSendable, StringComparison.Ordinal) || AnswerText.IsInvalidTenant(text) =>
                 "correct the endpoint's tenant id, then `weir reload`",
             400 when AnswerText.IsWrongPath(text) => "correct the path in the endpoint's url, then `weir reload`",
@@ -43,14 +45,14 @@ internal static class LaneRemedy
             401 or 403 => "check user, password or token of the endpoint, then `weir reload`",
             404 when text.Contains("--store.enabled", StringComparison.Ordinal) =>
                 "start the node at this address with --store.enabled, or give the endpoint the url of a Loki",
-            260 => "ingestion is blocked for this tenant: ask who runs the endpoint",
-            429 => "ask for a higher limit of this tenant, or send less (stage.drop, stage.sampling)",
+            260 => "ingestion is blocked for this tenant: contact the endpoint's operator",
+            429 => "raise this tenant's rate limit, or send less (stage.drop, stage.sampling)",
             >= 200 and < 400 or 404 or 405 =>
-                "check the endpoint's url, then `weir reload`: Loki takes pushes at /loki/api/v1/push",
-            >= 500 => "look at the server's own log; Weir sends what waits when it is well again",
+                "check the endpoint's url, then `weir reload`: Loki accepts pushes at /loki/api/v1/push",
+            >= 500 => "check the server's log; Weir sends the backlog when the server recovers",
             > 0 => "check the endpoint's url, user and password, then `weir reload`",
             _ => Failures.FirstOrDefault(one => text.Contains(one.Text, StringComparison.Ordinal)).Remedy
-                ?? "see whether the server is well; Weir tries again by itself",
+                ?? "check that the server is healthy; Weir retries automatically",
         };
     }
 

@@ -8,10 +8,10 @@ internal sealed class LedgerProblems : IProblemKind
         .Select(source => new Problem(
             ProblemLevel.Error, facts.Names.Of(source.Node ?? ""), $"lines of {source.Key}", $"components/{source.Key}",
             source.Lost > 0
-                ? $"{Counted.Of(source.Lost, [source.Key])} were read, and nothing tells what became of them"
+                ? $"{Counted.Of(source.Lost, [source.Key])} were read but are unaccounted for"
                 : $"{Counted.Of(source.Doubled, [source.Key])} more were delivered than read",
-            (facts.Shards.Count > 0 ? "a writer that was removed took its notes along; otherwise this is " : "")
-                + "a defect of Weir: please report it with the file that `weir support` writes", facts.Lines!.Since));
+            (facts.Shards.Count > 0 ? "this is expected if a writer was removed with its ledger; otherwise it is " : "")
+                + "a bug in Weir: please report it with a `weir support` bundle", facts.Lines!.Since));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {

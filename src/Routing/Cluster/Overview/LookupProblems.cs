@@ -12,8 +12,9 @@ internal sealed class LookupProblems : IProblemKind
         .DistinctBy(lane => (lane.Destination, lane.Endpoint))
         .Select(lane => new Problem(
             ProblemLevel.Warning, facts.Names.Of(lane.Node), $"{lane.Destination} → {lane.Endpoint.Split('#')[0]}",
-            $"lanes/{lane.Id}", "it refuses queries, so pushes of unknown outcome are sent again without a check",
-            "give the block reconcile credentials that may query", null));
+            $"lanes/{lane.Id}",
+                "the endpoint rejects queries, so pushes with an unknown outcome are resent and may be duplicated",
+            "add credentials with read access to the reconcile block", null));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"{Amount.Of(found.Count, "endpoint refuses", "endpoints refuse")} queries";

@@ -24,23 +24,24 @@ internal sealed class MissedLines : IProblemKind
     {
         var missed = facts.Lines!.Sources.SelectMany(source => source.Missed).ToList();
         return missed.TrueForAll(one => one.Reason == FileRemoved) ? CauseOf(missed)
-            : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} found no place, and cannot be read again";
+            : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} could not be collected, and cannot be read again";
     }
 
     private static string CauseOf(IReadOnlyList<DroppedLines> missed) => missed.All(one => one.Reason == FileRemoved)
         ? $"{Amount.Of(missed.Sum(one => one.Lines), "file")} could not be read to the end after a rotation or removal"
-        : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} came and found no place: "
+        : $"{Amount.Of(missed.Sum(one => one.Lines), "line")} could not be collected: "
             + string.Join(", ", missed.Select(one => one.Reason));
 
     private static string RemedyFor(string? source, DroppedLines missed) => missed.Reason switch
     {
-        "malformed" => "correct what sends them: it is not in the format of this source",
-        "incomplete" => "let the sender write shorter messages: parts of long ones are lost on the way",
+        "malformed" => "fix the sender: its messages are not in the format that this source expects",
+        "incomplete" => "send shorter messages: parts of long ones are lost in transit",
         FileRemoved => "the node's log names the paths; keep more rotated files, readable and in the log's own folder, "
             + "plain or gzipped (logrotate: rotate, noolddir; kubelet: containerLogMaxFiles)",
-        "journal_removed" => "give journald more room (SystemMaxUse=)",
+        "journal_removed" => "raise journald's disk limit (SystemMaxUse=)",
         "udp_queue_full" or "udp_socket_full" => source?.StartsWith(Syslog, StringComparison.Ordinal) == true
-            ? "send syslog over TCP, which waits" : "let its senders send less at once: UDP does not wait",
-        _ => "look into the log: it says what failed behind the source",
+            ? "send syslog over TCP, which supports backpressure"
+                : "reduce the senders' bursts: UDP has no backpressure",
+        _ => "check the node's log for a failure downstream of the source",
     };
 }

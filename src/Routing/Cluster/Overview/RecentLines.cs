@@ -23,8 +23,8 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";
         List<string> fates = ["delivered"];
         if (lines.Exists(one => one.Dropped.Count > 0)) fates.Add("dropped by your rules");
-        if (lines.Exists(one => one.Discarded.Lines > 0)) fates.Add("discarded by hand");
-        if (!isAllDelivered || lines.Exists(one => one.Waiting.Lines > 0)) fates.Add("on their way");
+        if (lines.Exists(one => one.Discarded.Lines > 0)) fates.Add("discarded by an operator");
+        if (!isAllDelivered || lines.Exists(one => one.Waiting.Lines > 0)) fates.Add("in transit");
         var last = fates.Count > 1 ? $" or {fates[^1]}" : "";
         return (read == 1 ? $"The only {Counted.One(sources)} of the last {time} is "
                 : $"All {Counted.Of(read, sources)} of the last {time} are ")

@@ -14,11 +14,11 @@ internal sealed class ShardProblems : IProblemKind
         select new Problem(
             destination.IsDefined ? ProblemLevel.Warning : ProblemLevel.Error, "", $"shards of {destination.Id}",
             "shards", destination.IsDefined
-                ? $"{orphans} of {shards.Count} have no owner, so what is handed over for them waits in the broker"
-                : "no live writer has endpoints for it, so what is handed over for it waits in the broker",
+                ? $"{orphans} of {shards.Count} have no owner, so their data stays in the broker"
+                : "no live writer has endpoints for this destination, so its data stays in the broker",
             destination.IsDefined
-                ? "writers take them within seconds; if not, see `weir nodes` for a writer in trouble"
-                : "start a writer whose configuration gives it endpoints",
+                ? "writers normally claim them within seconds; otherwise, check `weir nodes` for an unhealthy writer"
+                : "start a writer that has endpoints for this destination",
             null);
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)

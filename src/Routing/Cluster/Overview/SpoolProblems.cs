@@ -16,7 +16,7 @@ internal sealed class SpoolProblems : IProblemKind
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
         var full = found.Count(one => one.Level == ProblemLevel.Error);
-        return full > 0 ? $"the spool of {Amount.Of(full, "node")} is in trouble: {found[0].Cause}"
+        return full > 0 ? $"the spool of {Amount.Of(full, "node")} is unhealthy: {found[0].Cause}"
             : $"the spool of {Amount.Of(found.Count, "node")} is nearly full";
     }
 
@@ -30,7 +30,7 @@ internal sealed class SpoolProblems : IProblemKind
 
         return spool.BytesMax <= 0 || spool.Bytes < NearlyFull * spool.BytesMax ? null : new Problem(
             ProblemLevel.Warning, node, "spool", "spool",
-            $"it holds {Amount.Bytes(spool.Bytes)} of {Amount.Bytes(spool.BytesMax)}; when it is full, sources wait",
-            "see which endpoints accept nothing (`weir lanes`), or raise --spool.max-bytes", null);
+            $"{Amount.Bytes(spool.Bytes)} of {Amount.Bytes(spool.BytesMax)} used; a full spool blocks the sources",
+            "find the stalled endpoints with `weir lanes`, or raise --spool.max-bytes", null);
     }
 }

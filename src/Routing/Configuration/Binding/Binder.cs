@@ -66,7 +66,7 @@ public sealed class Binder
         {
             if (!seen.TryAdd(attribute.Name, attribute.NamePlace))
                 _diagnostics.Error(attribute.NamePlace, $"attribute \"{attribute.Name}\" may only be given once",
-                    $"it is given in line {seen[attribute.Name].Line} already");
+                    $"it is already set in line {seen[attribute.Name].Line}");
             else if (schema.Arguments.TryGetValue(attribute.Name, out var slot))
             {
                 var sawUnknown = _values.SawUnknown;
@@ -161,7 +161,7 @@ public sealed class Binder
     {
         var label = RecordSchema.Of(type).Label;
         if (label is null && block.Label is { } extra)
-            _diagnostics.Error(extra.Place, $"block \"{block.Name}\" has no label", "remove it");
+            _diagnostics.Error(extra.Place, $"block \"{block.Name}\" does not accept a label", "remove it");
         if (label is not null && block.Label is null)
             _diagnostics.Error(block.NamePlace, $"block \"{block.Name}\" needs a label",
                 $"{block.Name} \"name\" {{ … }}");
@@ -175,7 +175,7 @@ public sealed class Binder
         if (schema.Arguments.ContainsKey(block.Name))
         {
             _diagnostics.Error(block.NamePlace, $"\"{block.Name}\" is an attribute, not a block",
-                $"write {block.Name} = … with a comma behind each element");
+                $"write {block.Name} = … with a comma after each element");
             return;
         }
         if (schema.Members.Count > 0 && AlloyNames.Stages.Contains(block.Name))

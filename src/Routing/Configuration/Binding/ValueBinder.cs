@@ -62,7 +62,7 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
             (BoolValue, _) when type == typeof(string) => "put it in quotes",
             (StringValue { Text: "true" or "false" }, _) when type == typeof(bool) => "write it without quotes",
             (ObjectValue fields, _) when FieldThatFits(fields, type) is { } name => $"add \".{name}\"",
-            (SecretValue, _) => "convert.nonsensitive(…) gives up the secrecy on purpose",
+            (SecretValue, _) => "use convert.nonsensitive(…) if the secret may be exposed",
             (ObjectValue, _) when ValueTypes.ListElement(type) is not null => "put it in brackets: [ … ]",
             (StringValue or CapsuleValue, _) when ValueTypes.ListElement(type) is not null =>
                 "put it in brackets: [ … ]",
@@ -139,7 +139,7 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
         NumberValue? number = null;
         if (value is NumberValue given) number = given;
         else if (value is StringValue text && NumberValue.TryParse(text.Text, out var parsed)) number = parsed;
-        else if (value is StringValue) return Fail(syntax, out result, "expected number, got a string that holds none");
+        else if (value is StringValue) return Fail(syntax, out result, "expected number, got a non-numeric string");
         if (number is null) return Mismatch(value, type, syntax, out result);
         if (type == typeof(double)) return Done(number.Float, out result);
         if (type == typeof(float)) return Done((float)number.Float, out result);

@@ -17,8 +17,8 @@ internal sealed class CollectorCheck(IHostInspection host) : IConfigurationCheck
                 foreach (var name in missing)
                 {
                     findings.Add("unknown-collector", exporter.Body.PlaceOf(list),
-                        $"Weir does not have the collector \"{name}\": its metrics are missing, all others are there",
-                        "take it out of the list, or see docs/reference/exporters.md for those that exist");
+                        $"the collector \"{name}\" is not supported, so its metrics are missing",
+                        "remove it from the list; docs/reference/exporters.md lists the supported collectors");
                 }
             }
         }

@@ -21,7 +21,7 @@ internal sealed class DuplicateEndpointCheck : IConfigurationCheck
                         first ??= seen[(origin, url, tenant, labels)];
                 if (first is null) continue;
                 findings.Add("duplicate-endpoint", endpoint.PlaceOf("url"),
-                    $"the same lines go to this address twice: also by the endpoint in line {first.Header.Line}",
+                    $"the endpoint in line {first.Header.Line} has the same address, so lines are sent twice",
                     "remove one of them, or send them to different tenants with tenant_id");
             }
         }

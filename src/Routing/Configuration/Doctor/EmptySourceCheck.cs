@@ -7,14 +7,15 @@ namespace Weir.Routing.Configuration.Doctor;
 /// runs.</summary>
 internal sealed class EmptySourceCheck : IConfigurationCheck
 {
-    public const string Receivers = "name a receiver, such as loki.write.NAME.receiver";
+    public const string Receivers = "add a receiver, such as loki.write.NAME.receiver";
 
-    private const string SampleReceivers = "name a receiver, such as prometheus.remote_write.NAME.receiver";
+    private const string SampleReceivers = "add a receiver, such as prometheus.remote_write.NAME.receiver";
 
     private static readonly (string List, string Message, string Remedy)[] Lists =
     [
-        ("targets", "targets is empty: nothing is read", "name targets, or the export of a discovery component"),
-        ("forward_to", "forward_to is empty: what is read goes nowhere", Receivers),
+        ("targets", "targets is empty: nothing is read",
+            "list the targets, or use the export of a discovery component"),
+        ("forward_to", "forward_to is empty, so this source's data is dropped", Receivers),
     ];
 
     public void Examine(ConfigurationView configuration, Findings findings)

@@ -69,8 +69,8 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
             {
                 findings.Add("label-not-extracted", place,
                     $"label \"{label}\" takes its value from \"{source}\", which no stage here extracts",
-                    $"if every line is to have that text, write stage.static_labels {{ values = {{{label} = "
-                    + $"\"{source}\"}} }}; else extract it in a stage before");
+                    $"for a constant value, use stage.static_labels {{ values = {{{label} = \"{source}\"}} }}; "
+                    + "otherwise extract it in an earlier stage");
             }
         }
     }
@@ -105,7 +105,7 @@ internal sealed class LabelCardinalityCheck : IConfigurationCheck
         if ((RiskyLabels.ReasonFor(label) ?? RiskyLabels.ReasonFor(source)) is not { } reason) return;
         if (source.StartsWith("__", StringComparison.Ordinal)) source = label; // no stage sees the other
         findings.Add(Code, place, $"label \"{label}\" holds {reason}: every new value becomes a new stream",
-            $"queries find it as well in stage.structured_metadata {{ values = {{{label} = \"{source}\"}} }}; "
-            + "or bound it with cardinality_guard in loki.write");
+            $"use stage.structured_metadata {{ values = {{{label} = \"{source}\"}} }}, which queries can also filter "
+            + "on, or limit it with cardinality_guard in loki.write");
     }
 }

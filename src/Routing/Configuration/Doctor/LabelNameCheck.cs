@@ -33,7 +33,7 @@ internal sealed class LabelNameCheck : IConfigurationCheck
         var allowed = string.Concat(name.Select(character => char.IsAsciiLetterOrDigit(character) ? character : '_'));
         if (char.IsAsciiDigit(allowed[0])) allowed = $"_{allowed}";
         findings.Add("label-name", place,
-            $"Loki refuses labels named \"{name}\": lines that have it become dead letters",
+            $"Loki rejects labels named \"{name}\": lines that have it become dead letters",
             $"name it {allowed}: letters, digits and underscores, no digit first");
     }
 }

@@ -20,7 +20,7 @@ internal sealed class NamelessSeriesCheck : IConfigurationCheck
                 $"this rule removes {SeriesLabels.Name}, the metric's name, from all samples: endpoints refuse them",
                 rule.Text("action") == "labelkeep"
                     ? $"keep it: regex = \"{SeriesLabels.Name}|{rule.Text("regex")}\""
-                    : "name the labels that are meant, without this one");
+                    : "change the regex so that it does not match this label");
         }
     }
 

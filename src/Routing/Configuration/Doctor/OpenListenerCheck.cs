@@ -19,8 +19,8 @@ internal sealed class OpenListenerCheck : IConfigurationCheck
             var http = source.Body.Blocks.FirstOrDefault(block => block.Name == "http");
             if (http?.Blocks.Any(AsksWho) == true || IsLoopback(http?.Text("listen_address") ?? "")) continue;
             findings.Add(Code, http?.PlaceOf("listen_address") ?? source.Body.Header,
-                $"everybody who reaches this listener may push {what}",
-                "give its http block a block auth with bearer_token_file, or listen_address = \"127.0.0.1\"");
+                $"anyone who can reach this listener can push {what}",
+                "add an auth block with bearer_token_file to its http block, or set listen_address = \"127.0.0.1\"");
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed class OpenListenerCheck : IConfigurationCheck
         var endpoint = listener.Text("endpoint");
         if (listener.Gives("auth") || IsLoopback(endpoint[..Math.Max(endpoint.LastIndexOf(':'), 0)])
             || listener.Blocks.Any(block => block.Name == "tls" && block.Text("client_ca_file").Length > 0)) return;
-        findings.Add(Code, listener.PlaceOf("endpoint"), "everybody who reaches this listener may push telemetry",
+        findings.Add(Code, listener.PlaceOf("endpoint"), "anyone who can reach this listener can push telemetry",
             "give it auth = otelcol.auth.bearer.NAME.handler, or an endpoint on 127.0.0.1");
     }
 

@@ -28,14 +28,14 @@ internal sealed class OtlpEndpointCheck : IConfigurationCheck
         if (endpoint.EndsWith(HttpPort, StringComparison.Ordinal))
         {
             findings.Add(Code, client.PlaceOf(Endpoint),
-                "receivers take OTLP over HTTP on port 4318, and this exporter speaks gRPC",
+                "port 4318 is for OTLP over HTTP, but this exporter uses gRPC",
                 "use port 4317, or otelcol.exporter.otlphttp");
         }
         else if (endpoint.EndsWith(GrpcPort, StringComparison.Ordinal)
             && !endpoint.Contains("://", StringComparison.Ordinal) && client.Blocks.All(block => block.Name != "tls"))
         {
             findings.Add(Code, client.PlaceOf(Endpoint),
-                "this exporter speaks TLS, because nothing is said of it; few receivers on port 4317 do",
+                "this exporter uses TLS by default, but most receivers on port 4317 do not",
                 "add tls { insecure = true } to client, unless the receiver has a certificate");
         }
     }
@@ -48,17 +48,18 @@ internal sealed class OtlpEndpointCheck : IConfigurationCheck
         if (server.EndsWith(GrpcPort, StringComparison.Ordinal))
         {
             findings.Add(Code, client.PlaceOf(Endpoint),
-                "receivers take OTLP over gRPC on port 4317, and this exporter speaks HTTP",
+                "port 4317 is for OTLP over gRPC, but this exporter uses HTTP",
                 "use port 4318, or otelcol.exporter.otlp");
         }
         else if (path.StartsWith("/loki/", StringComparison.Ordinal) || (url.Port == LokiPort && path.Length == 0))
         {
-            findings.Add(Code, client.PlaceOf(Endpoint), "Loki takes no OTLP at this address",
-                $"it takes logs at endpoint = \"{server}/otlp\"");
+            findings.Add(Code, client.PlaceOf(Endpoint), "Loki does not accept OTLP at this address",
+                $"use endpoint = \"{server}/otlp\"");
         }
         else if (Array.Find(SignalPaths, signal => path.EndsWith(signal, StringComparison.Ordinal)) is { } signal)
         {
-            findings.Add(Code, client.PlaceOf(Endpoint), $"{signal} is added to the endpoint, and is there twice then",
+            findings.Add(Code, client.PlaceOf(Endpoint),
+                $"{signal} is appended to the endpoint automatically, so the URL would contain it twice",
                 $"write endpoint = \"{server}{path[..^signal.Length]}\"");
         }
     }

@@ -35,11 +35,10 @@ internal sealed class PathMatchCheck(IHostInspection host) : IConfigurationCheck
         var count = host.CountFiles(path);
         if (count > 0) return;
         findings.Add("path-matches-nothing", PlaceOf(body, argument, index),
-            count is null ? $"{path} is no glob that can be read" : $"{path} matches no file on this host",
-            count is null ? "mend the glob; \\ makes the next character a literal"
+            count is null ? $"{path} is not a valid glob" : $"{path} matches no file on this host",
+            count is null ? "fix the glob; \\ escapes the next character"
             : path.StartsWith('/') ? "check the spelling; in a container, the folder has to be mounted into it"
-            : "it is looked up in the folder that weir is started in; "
-                + "a path from the root, beginning with /, is the same in each");
+            : "a relative path depends on Weir's working directory; use an absolute path");
     }
 
     private static SourcePlace PlaceOf(BodyView body, string argument, int index)

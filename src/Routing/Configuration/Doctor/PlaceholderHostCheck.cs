@@ -13,8 +13,8 @@ internal sealed class PlaceholderHostCheck : IConfigurationCheck
             if (!HttpAddress.TryParse(endpoint.Text("url"), out var url, out _)
                 || HttpAddress.PlaceholderOf(url) is null) continue;
             findings.Add("placeholder-host", endpoint.PlaceOf("url"),
-                "the url's host is no name of a host: nothing can be delivered there",
-                "put the name or address of the server in its place");
+                "the url does not have a valid host name, so nothing can be delivered",
+                "replace it with the server's name or address");
         }
     }
 }

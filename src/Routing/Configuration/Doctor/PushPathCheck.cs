@@ -20,12 +20,12 @@ internal sealed class PushPathCheck : IConfigurationCheck
             var server = url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
             if (url.AbsolutePath.EndsWith(WritePath, StringComparison.Ordinal))
                 findings.Add(Code, endpoint.PlaceOf("url"),
-                    "this address takes samples by remote write, and no lines",
-                    "send samples there with prometheus.remote_write; Loki takes pushes at "
-                    + $"http://HOST:3100{PushPath}");
+                    "this is a remote write address, which does not accept logs",
+                    "send samples there with prometheus.remote_write; Loki accepts "
+                    + $"pushes at http://HOST:3100{PushPath}");
             else findings.Add(Code, endpoint.PlaceOf("url"),
                 $"the url's path is {url.AbsolutePath}, to which Loki answers 404",
-                $"Loki takes pushes at {server}{PushPath}");
+                $"Loki accepts pushes at {server}{PushPath}");
         }
 
         foreach (var endpoint in configuration.Named("prometheus.remote_write").SelectMany(EndpointsOf))
@@ -37,10 +37,10 @@ internal sealed class PushPathCheck : IConfigurationCheck
         if (!HttpAddress.TryParse(endpoint.Text("url"), out var url, out _)
             || HttpAddress.PlaceholderOf(url) is not null) return;
         if (url.AbsolutePath.EndsWith(PushPath, StringComparison.Ordinal))
-            findings.Add(Code, endpoint.PlaceOf("url"), "this address is Loki's: it takes lines, and no samples",
-                $"Prometheus takes samples at http://HOST:9090{WritePath}");
+            findings.Add(Code, endpoint.PlaceOf("url"), "this is a Loki address, which does not accept samples",
+                $"Prometheus accepts samples at http://HOST:9090{WritePath}");
         else if (url.AbsolutePath == "/")
-            findings.Add(Code, endpoint.PlaceOf("url"), "the url has no path: nothing takes samples there",
+            findings.Add(Code, endpoint.PlaceOf("url"), "the url has no path, so it is not a remote write address",
                 $"Prometheus takes them at {url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)}"
                 + $"{WritePath}, Mimir at /api/v1/push");
     }

@@ -26,7 +26,7 @@ internal sealed class ScrapeCheck : IConfigurationCheck
             else if (address.Value is LiteralSyntax { Value: StringValue { Text: var text } } && text.Contains('/'))
             {
                 findings.Add("scrape-target", address.Value.Place, "an address is a host and a port, not a URL",
-                    "the scheme belongs into scheme or __scheme__, the path into metrics_path or __metrics_path__");
+                    "put the scheme in scheme or __scheme__, and the path in metrics_path or __metrics_path__");
             }
         }
     }

@@ -21,7 +21,7 @@ internal sealed class TemplateFaultCheck : IConfigurationCheck
             {
                 findings.Add("template-fails", body.PlaceOf(argument),
                     $"the template fails for every line that gets here: {fault}",
-                    "such a line keeps the value that it has; correct the call");
+                    "correct the call; until then, the value stays unchanged");
             }
         }
     }

@@ -15,7 +15,7 @@ internal sealed class UnanchoredCheck : IConfigurationCheck
             if (pattern.Length == 0 || pattern.Contains("(?m", StringComparison.Ordinal)
                 || !PatternReach.CanMatch($"(?s:.)(?:{pattern})(?s:.*)", isAnchored: true)) continue;
             findings.Add("regex-unanchored", stage.PlaceOf("firstline"),
-                "this pattern is not anchored: a line that only mentions what it looks for begins a new entry",
+                "this pattern is not anchored, so a match anywhere in a line starts a new entry",
                 $"begin it with ^: `^{(pattern.Contains('|', StringComparison.Ordinal) ? $"({pattern})" : pattern)}`");
         }
     }

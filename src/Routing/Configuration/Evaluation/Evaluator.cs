@@ -85,7 +85,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
                 return new UnknownValue(element);
             default:
                 return Fail(access.NamePlace,
-                    $"expected an object in front of \".{access.Name}\", got {target.TypeName}");
+                    $"expected an object before \".{access.Name}\", got {target.TypeName}");
         }
     }
 
@@ -115,7 +115,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
                 return Fail(syntax.Index.Place, $"expected a string as index of an object, got {index.TypeName}");
             default:
                 return Fail(syntax.Target.Place,
-                    $"expected a list or an object in front of \"[\", got {target.TypeName}");
+                    $"expected a list or an object before \"[\", got {target.TypeName}");
         }
     }
 
@@ -128,7 +128,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         if (function is null || arguments is null) return null;
         if (function is UnknownValue) return function;
         if (function is not FunctionValue callable)
-            return Fail(call.Function.Place, $"expected a function in front of \"(\", got {function.TypeName}");
+            return Fail(call.Function.Place, $"expected a function before \"(\", got {function.TypeName}");
         // A variable that is not set counts as empty, unless nothing else has a value and it comes last.
         if (callable.Name == StandardLibrary.Coalescing && arguments.Count > 0
             && (!IsUnset(arguments[^1])

@@ -22,7 +22,7 @@ internal static class Operators
             _ => null,
         };
         if (result is null && problem.Length == 0)
-            problem = $"operator {Symbol(kind)} does not take {left.TypeName} and {right.TypeName}";
+            problem = $"operator {Symbol(kind)} cannot be applied to {left.TypeName} and {right.TypeName}";
         return result;
     }
 
@@ -36,7 +36,7 @@ internal static class Operators
             case (TokenKind.Minus, NumberValue { IsWhole: true } number): return NumberValue.Of(-number.Whole);
             case (TokenKind.Minus, NumberValue number): return NumberValue.Of(-number.Float);
             default:
-                problem = $"operator {Symbol(kind)} does not take {operand.TypeName}";
+                problem = $"operator {Symbol(kind)} cannot be applied to {operand.TypeName}";
                 return null;
         }
     }

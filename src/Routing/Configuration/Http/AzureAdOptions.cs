@@ -94,7 +94,7 @@ public sealed record AzureManagedIdentityOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (!Guid.TryParse(ClientId, out _)) problems.Add("client_id", $"\"{ClientId}\" is no client id of Azure");
+        if (!Guid.TryParse(ClientId, out _)) problems.Add("client_id", $"\"{ClientId}\" is not an Azure client id");
     }
 }
 

@@ -69,7 +69,7 @@ public sealed record HttpClientOptions : IValidated
         {
             if (HeaderNames.IsReserved(name))
                 problems.Add("http_headers", $"weir sets the header {name} itself", "use the argument made for it");
-            else if (!HeaderNames.IsValid(name)) problems.Add("http_headers", $"\"{name}\" is no name of a header");
+            else if (!HeaderNames.IsValid(name)) problems.Add("http_headers", $"\"{name}\" is not a valid header name");
         }
     }
     private IEnumerable<string> WaysToAuthenticate()

@@ -64,10 +64,11 @@ internal sealed class ModuleDefinition
         // With a syntax error, it may have been meant as a block.
         if (_load.Syntax.CountIn(attribute) > 0) _load.Syntax.MissesStatements = true;
         else if (Kind == ModuleKind.Declaration)
-            Found.Error(attribute.NamePlace, $"attribute \"{attribute.Name}\" stands in the body of a declaration",
+            Found.Error(attribute.NamePlace,
+                $"attribute \"{attribute.Name}\" is not allowed in the body of a declaration",
                 $"an argument is declared with argument \"{attribute.Name}\" {{ … }}");
         else
-            Found.Error(attribute.NamePlace, $"attribute \"{attribute.Name}\" stands outside of any block",
+            Found.Error(attribute.NamePlace, $"attribute \"{attribute.Name}\" is outside of any block",
                 "at the top level of a file there are only blocks");
     }
 
@@ -109,7 +110,7 @@ internal sealed class ModuleDefinition
     private void AddPart(BlockSyntax block, Dictionary<string, BlockSyntax> parts)
     {
         if (Kind != ModuleKind.Declaration)
-            Found.Error(block.NamePlace, $"block \"{block.Name}\" stands outside of a declaration",
+            Found.Error(block.NamePlace, $"block \"{block.Name}\" is outside of a declaration",
                 "it belongs into declare \"name\" { … }");
         else if (HasLabel(block) && IsFirst(ConfiguredBlock.IdOf(block), block)) parts.Add(block.Label!.Text, block);
     }
@@ -148,7 +149,7 @@ internal sealed class ModuleDefinition
         {
             Found.Error(block.NamePlace, Kind == ModuleKind.Served
                 ? $"block \"{block.Name}\" configures the node: only the node's own files may have it"
-                : $"block \"{block.Name}\" configures the node: it cannot stand in a module");
+                : $"block \"{block.Name}\" configures the node: it is not allowed in a module");
             return;
         }
 
@@ -159,7 +160,7 @@ internal sealed class ModuleDefinition
     private bool IsAllowedHere(BlockSyntax block)
     {
         if (Kind != ModuleKind.Import) return true;
-        Found.Error(block.NamePlace, $"block \"{block.Name}\" stands in a module outside of any declaration",
+        Found.Error(block.NamePlace, $"block \"{block.Name}\" is in a module outside of any declaration",
             "an imported file has only declare and import blocks");
         return false;
     }

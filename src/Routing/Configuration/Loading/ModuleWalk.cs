@@ -133,7 +133,7 @@ internal sealed class ModuleWalk(LoadContext load)
         if (load.BindShape<ForeachOptions>(module, loop.Arguments) is not { } options) return;
         if (!StringLiteral.IsIdentifier(options.Variable))
             load.Found.Error(loop.Arguments.HeaderPlace,
-                $"var: \"{options.Variable}\" is no name that expressions can use",
+                $"var: \"{options.Variable}\" is not a name that expressions can use",
                 "use letters, digits and underscores");
         var collection = Evaluation.Find(loop.Arguments.Body, "collection");
         var isKnown = !module.IsCheck && collection is not null

@@ -227,7 +227,7 @@ internal sealed class EnvironmentExpansion
     }
 
     private void WarnOfUnset(string name, SourcePlace place) =>
-        _diagnostics.Warning(place, $"the environment variable {name} is not set, so that nothing stands here",
+        _diagnostics.Warning(place, $"the environment variable {name} is not set, so it expands to an empty string",
             name.All(char.IsAsciiDigit)
                 ? $"if a group of a regular expression is meant, write ${name} or $${{{name}}}"
                 : $"set it, or give a default: ${{{name}:-default}}");

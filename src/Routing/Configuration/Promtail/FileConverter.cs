@@ -210,7 +210,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             var place = job.Find("job_name")?.Value.Place ?? job.Place;
             if (!string.IsNullOrEmpty(name) && !names.TryAdd(name, place))
                 diagnostics.Error(place, $"job_name \"{name}\" is used twice",
-                    $"the first stands on line {names[name].Line}; give each scrape config a name of its own");
+                    $"the first is on line {names[name].Line}; give each scrape config a unique name");
             new JobConverter(job, name ?? "", surroundings).Convert();
         }
         if (jobs.Count == 0)

@@ -153,7 +153,7 @@ internal sealed partial class Section
     private void CheckLabel(YamlScalar label, string path)
     {
         if (LabelText.IsName(label.Text)) return;
-        diagnostics.Error(label.Place, $"\"{label.Text}\" in {path} is no name of a label",
+        diagnostics.Error(label.Place, $"\"{label.Text}\" in {path} is not a valid label name",
             "use letters, digits and underscores, and begin with no digit");
     }
 

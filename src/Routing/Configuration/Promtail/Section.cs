@@ -86,7 +86,7 @@ internal sealed partial class Section(
         if (Find(field) is not { } entry) return [];
         if (entry.Value is YamlList list)
             return [.. list.Items.Select(item => Sub(item, field, item.Place)).OfType<Section>()];
-        diagnostics.Error(entry.Value.Place, $"{PathOf(field)} is no list", "put a - before each of its elements");
+        diagnostics.Error(entry.Value.Place, $"{PathOf(field)} is not a list", "put a - before each of its elements");
         return [];
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class Section(
     {
         if (Find(field) is not { } entry) return [];
         if (entry.Value is YamlList list) return list.Items;
-        diagnostics.Error(entry.Value.Place, $"{PathOf(field)} is no list", "put a - before each of its elements");
+        diagnostics.Error(entry.Value.Place, $"{PathOf(field)} is not a list", "put a - before each of its elements");
         return [];
     }
 

@@ -52,10 +52,10 @@ internal static class ServerFields
         new("http_server_read_timeout", Missed) { Hint = AdminHint },
         new("http_server_write_timeout", Missed) { Hint = AdminHint },
         new("http_server_idle_timeout", Missed) { Hint = AdminHint },
-        new("graceful_shutdown_timeout", Missed) { Hint = "what is not delivered at a stop stays in the spool" },
+        new("graceful_shutdown_timeout", Missed) { Hint = "undelivered data stays in the spool at shutdown" },
         new("http_path_prefix", Refused)
         {
-            Hint = "/ready, /metrics and the rest stand without a prefix; change what calls them", Default = "",
+            Hint = "/ready, /metrics and the other routes have no prefix; update their clients", Default = "",
         },
         new("external_url", Missed) { Default = "" },
         new("health_check_target", Missed) { Hint = "/-/ready tells about components", Default = "true" },

@@ -52,12 +52,12 @@ internal static class StageConverter
                 break;
             case YamlMap several:
                 diagnostics.Error(several.Entries[1].Key.Place,
-                    $"\"{several.Entries[1].Key.Text}\" stands in the same list element as stage "
-                    + $"\"{several.Entries[0].Key.Text}\"",
+                    $"\"{several.Entries[1].Key.Text}\" is in the same list element "
+                    + $"as stage \"{several.Entries[0].Key.Text}\"",
                     "one - holds one stage: begin another, or indent its fields");
                 break;
             case YamlScalar name:
-                diagnostics.Error(name.Place, $"\"{name.Text}\" is no stage: a stage ends with a colon",
+                diagnostics.Error(name.Place, $"\"{name.Text}\" is not a stage: a stage ends with a colon",
                     Names.Contains(name.Text) ? $"write \"- {name.Text}: {{}}\"" : null);
                 break;
             default:

@@ -133,7 +133,7 @@ internal sealed class YamlDocument
             else if (keys.TryAdd(key.Text, key.Place)) entries.Add(new YamlEntry(key, value));
             else
                 _diagnostics.Error(key.Place, $"\"{key.Text}\" is set twice",
-                    $"the first stands on line {keys[key.Text].Line}; remove one of them");
+                    $"the first is on line {keys[key.Text].Line}; remove one of them");
         }
         foreach (var value in merged) Merge(value, entries, keys);
         return new YamlMap(place, entries);
@@ -151,7 +151,7 @@ internal sealed class YamlDocument
                 foreach (var item in list.Items) Merge(item, entries, keys);
                 break;
             default:
-                _diagnostics.Error(value.Place, "<< merges maps, this is none", "name an anchor that stands on a map");
+                _diagnostics.Error(value.Place, "<< merges maps, this is none", "use an anchor that refers to a map");
                 break;
         }
     }

@@ -35,7 +35,7 @@ internal sealed record ForeignStatement(
     private const string Positions = "has no effect: positions are stored together with the lines they cover";
     private const string PositionsHint = "remove it; --storage.path says where the node keeps them";
     private const string InEndpoint = "belongs to an endpoint";
-    private const string StagesOfMatch = "is not needed: the stages of stage.match stand in it directly";
+    private const string StagesOfMatch = "is not needed: put the stages directly in stage.match";
 
     /// <summary>All of them.</summary>
     public static IReadOnlyList<ForeignStatement> All { get; } =
@@ -78,7 +78,7 @@ internal sealed record ForeignStatement(
             "targets = [{__path__ = \"…\"}]"),
         new("loki.source.file", "__path__", ForeignVerdict.Refused, "is a label of a target",
             "targets = [{__path__ = \"…\"}]"),
-        new("loki.source.file", "labels", ForeignVerdict.Refused, "stand in each target",
+        new("loki.source.file", "labels", ForeignVerdict.Refused, "belong in each target",
             "targets = [{__path__ = \"…\", job = \"…\"}]"),
         new("loki.source.docker", "relabel_configs", ForeignVerdict.Refused, "is Promtail's",
             "write the rules into a loki.relabel and refer to them: relabel_rules = loki.relabel.NAME.rules"),
@@ -86,16 +86,16 @@ internal sealed record ForeignStatement(
             "write a block for each: filter { name = … then values = […] }"),
         new("loki.process", "pipeline_stages", ForeignVerdict.Refused, "is Promtail's",
             "write each stage as a block: stage.json { … }"),
-        new("loki.process", "labels", ForeignVerdict.Refused, "is no argument of a pipeline",
+        new("loki.process", "labels", ForeignVerdict.Refused, "is not an argument of a pipeline",
             "stage.static_labels { values = { … } }"),
-        new("stage.match", "stages", ForeignVerdict.Refused, StagesOfMatch, "remove what surrounds them"),
-        new("stage.match", "pipeline_stages", ForeignVerdict.Refused, StagesOfMatch, "remove what surrounds them"),
-        new("stage.labels", Any, ForeignVerdict.Refused, "is no argument of stage.labels",
-            "labels stand in values: values = {NAME = \"SOURCE\"}"),
-        new("stage.static_labels", Any, ForeignVerdict.Refused, "is no argument of stage.static_labels",
-            "labels stand in values: values = {NAME = \"VALUE\"}"),
-        new("stage.structured_metadata", Any, ForeignVerdict.Refused, "is no argument of stage.structured_metadata",
-            "names stand in values: values = {NAME = \"SOURCE\"}"),
+        new("stage.match", "stages", ForeignVerdict.Refused, StagesOfMatch, "remove the wrapper around them"),
+        new("stage.match", "pipeline_stages", ForeignVerdict.Refused, StagesOfMatch, "remove the wrapper around them"),
+        new("stage.labels", Any, ForeignVerdict.Refused, "is not an argument of stage.labels",
+            "put labels in values: values = {NAME = \"SOURCE\"}"),
+        new("stage.static_labels", Any, ForeignVerdict.Refused, "is not an argument of stage.static_labels",
+            "put labels in values: values = {NAME = \"VALUE\"}"),
+        new("stage.structured_metadata", Any, ForeignVerdict.Refused, "is not an argument of stage.structured_metadata",
+            "put names in values: values = {NAME = \"SOURCE\"}"),
     ];
 
     /// <returns>Null for a statement that nothing is known against.</returns>

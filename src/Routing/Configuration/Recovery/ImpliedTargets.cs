@@ -74,7 +74,7 @@ internal static class ImpliedTargets
         if (isDiscovered)
         {
             diagnostics.Error(source.HeaderPlace, "missing required attribute \"targets\" in loki.source.docker",
-                "say which containers are meant: targets = discovery.docker.NAME.targets", Code);
+                "select the containers: targets = discovery.docker.NAME.targets", Code);
             return With(source, [new AttributeSyntax("targets", source.NamePlace, new WrongSyntax(source.NamePlace))]);
         }
 

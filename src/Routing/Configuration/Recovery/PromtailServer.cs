@@ -12,7 +12,7 @@ internal static class PromtailServer
     private const string TlsHint = "write http { tls { cert_file = … then key_file = … } }";
     private const string NoGrpc = "remove it: weir serves nothing over gRPC";
     private const string NoTimeouts = "remove it: weir's own server has no such limit to set";
-    private const string Others = "remove it: nothing in weir does its work";
+    private const string Others = "remove it: weir has no equivalent";
 
     /// <summary>By the beginning of a name, the longest first. Of a log's level and format the value is
     /// kept.</summary>
@@ -22,10 +22,10 @@ internal static class PromtailServer
         ("log_format", "write logging { format = VALUE }"),
         ("log_source_ips", "remove it: weir logs no requests"), ("log_request", "remove it: weir logs no requests"),
         ("http_tls_config", TlsHint), ("tls", TlsHint),
-        ("http_path_prefix", "remove it: /metrics, /-/ready and the rest stand without a prefix"),
+        ("http_path_prefix", "remove it: /metrics, /-/ready and the other routes have no prefix"),
         ("http_server_", NoTimeouts), ("http_listen_conn_limit", NoTimeouts), ("http_listen_network", NoTimeouts),
         ("grpc", NoGrpc),
-        ("graceful_shutdown_timeout", "remove it: what is not delivered at a stop stays in the spool"),
+        ("graceful_shutdown_timeout", "remove it: undelivered data stays in the spool at shutdown"),
         ("register_instrumentation", "remove it: /metrics is always served"),
         ("profiling_enabled", "remove it: weir serves no profiles"),
         ("enable_runtime_reload", "remove it: POST /-/reload and SIGHUP always reload"),

@@ -18,7 +18,7 @@ public abstract partial class ExpressionParser
         {
             var before = Index;
             elements.Add(ParseExpression());
-            switch (Separate(open, close, StartsExpression, "a comma parts the elements of a list"))
+            switch (Separate(open, close, StartsExpression, "separate list elements with commas"))
             {
                 case Separator.Comma: break;
                 case Separator.End: return elements;
@@ -66,7 +66,7 @@ public abstract partial class ExpressionParser
             }
             if (ParseField() is { } field) fields.Add(field);
             var separator = Separate(
-                open, TokenKind.CloseBrace, StartsField, "a comma parts the fields of an object");
+                open, TokenKind.CloseBrace, StartsField, "separate object fields with commas");
             if (separator == Separator.End) return true;
             if (separator != Separator.Comma)
                 missing.Add(new MissingAt(
@@ -81,14 +81,14 @@ public abstract partial class ExpressionParser
         var token = Current;
         if (!StartsField(Index))
         {
-            Unexpected("a field's name");
+            Unexpected("a field name");
             return null;
         }
         Advance();
         var name = token.Kind == TokenKind.Identifier ? TextOf(token).ToString() : Unquoted(TextOf(token));
         if (Current.Kind is not (TokenKind.Assign or TokenKind.Illegal))
         {
-            Unexpected("\"=\" behind the field's name",
+            Unexpected("\"=\" after the field name",
                 Current.Kind == TokenKind.Dot ? $"put names with other characters in quotes: \"{name}.…\"" : null);
             return null;
         }
@@ -107,7 +107,7 @@ public abstract partial class ExpressionParser
         var shown = all ? [missing.Find(one => !one.EndsLine) ?? missing[0]] : missing;
         foreach (var (place, hint, endsLine) in shown)
         {
-            var text = all ? "part the fields of an object with commas" : hint;
+            var text = all ? "separate object fields with commas" : hint;
             if (endsLine) MissingComma(place, "object", text);
             else
                 Error(place, "missing ',' in object",

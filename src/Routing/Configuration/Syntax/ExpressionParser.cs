@@ -66,7 +66,7 @@ public abstract partial class ExpressionParser : TokenReader
                     Advance();
                     if (Current.Kind != TokenKind.Identifier)
                     {
-                        Unexpected("a field's name behind \".\"", "other names are reached with [\"name\"] or [0]");
+                        Unexpected("a field name after \".\"", "use [\"name\"] or [0] for other names");
                         return new WrongSyntax(target.Place);
                     }
                     var name = Advance();
@@ -118,7 +118,7 @@ public abstract partial class ExpressionParser : TokenReader
                 return new WrongSyntax(PlaceOf(token));
             default:
                 Unexpected("a value", token.Kind == TokenKind.Terminator
-                    ? "a value begins on the line of its name" : null);
+                    ? "the value must start on the same line as its name" : null);
                 return Wrong();
         }
     }
@@ -169,7 +169,7 @@ public abstract partial class ExpressionParser : TokenReader
         if (Current.Kind is TokenKind.Terminator && Peek(1).Kind == close)
         {
             Error(BehindLast(), $"expected \"{text}\" on the same line",
-                "a line end behind a value ends the statement");
+                "a line break after a value ends the statement");
             Advance();
             Advance();
         }

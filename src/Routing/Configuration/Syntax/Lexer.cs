@@ -92,8 +92,8 @@ public sealed class Lexer
     // Nothing else begins so: what is meant is certain.
     private void HashComment()
     {
-        _diagnostics.Warning(new SourcePlace(_source, _at, 1), "'#' begins no comment in Alloy",
-            "a comment begins with //; weir fmt -w writes it so", "hash-comment");
+        _diagnostics.Warning(new SourcePlace(_source, _at, 1), "'#' does not start a comment in Alloy",
+            "comments start with //; weir fmt -w fixes this", "hash-comment");
         LineComment();
     }
 
@@ -243,7 +243,7 @@ public sealed class Lexer
             '\0' => ("NUL", "the file is not text, or is UTF-16: save it as UTF-8"),
             '\uFEFF' => ("byte order mark", "it may only be the first character of the file"),
             '\uFFFD' => ("U+FFFD", "the file is not valid UTF-8: save it as UTF-8"),
-            ';' => ("';'", "a statement ends with its line"),
+            ';' => ("';'", "end a statement with a line break"),
             ':' => ("':'", "write name = value"),
             '&' => ("'&'", "the operator is &&"),
             '|' => ("'|'", "the operator is ||"),

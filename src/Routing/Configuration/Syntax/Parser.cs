@@ -83,10 +83,10 @@ public sealed class Parser : ExpressionParser
         var last = Last;
         return Current.Kind switch
         {
-            TokenKind.Comma => "attributes of a block are parted by line ends, not by commas",
+            TokenKind.Comma => "separate attributes with line breaks, not commas",
             TokenKind.Identifier when last.Kind is TokenKind.Number or TokenKind.Float && last.End == Current.Offset
                 => $"a duration or size is a string: \"{TextOf(last)}{TextOf(Current)}\"",
-            TokenKind.Identifier => "every attribute and block begins on a line of its own",
+            TokenKind.Identifier => "put each attribute and block on its own line",
             _ => null,
         };
     }
@@ -105,7 +105,7 @@ public sealed class Parser : ExpressionParser
         {
             if (Current.Kind != TokenKind.Identifier)
             {
-                Unexpected("a name behind \".\"");
+                Unexpected("a name after \".\"");
                 return RecoverBlock(place, parts.ToString());
             }
             place = place.To(PlaceOf(Current));
@@ -117,7 +117,7 @@ public sealed class Parser : ExpressionParser
 
     private string? HintForStatement() => Current.Kind switch
     {
-        TokenKind.String => "names in the body of a block stand without quotes",
+        TokenKind.String => "remove the quotes: attribute and block names are not quoted",
         TokenKind.Minus => "this looks like YAML: is it a Promtail configuration? then use --config.format=promtail",
         _ => null,
     };
@@ -125,7 +125,7 @@ public sealed class Parser : ExpressionParser
     private AttributeSyntax ParseAttribute(string name, SourcePlace place)
     {
         if (name.Contains('.', StringComparison.Ordinal))
-            Error(place, "an attribute's name has no \".\" in it", $"a block is written without \"=\": {name} {{ … }}");
+            Error(place, "an attribute name cannot contain \".\"", $"a block is written without \"=\": {name} {{ … }}");
         var assign = Advance();
         Assigned = new AssignedTo(name, PlaceOf(assign), Index);
         return new AttributeSyntax(name, place, ParseExpression());
@@ -168,7 +168,7 @@ public sealed class Parser : ExpressionParser
         var place = PlaceOf(token);
         var text = TextOf(token).Trim("\"'`").ToString();
         if (token.Kind == TokenKind.RawString)
-            Error(place, "a label stands in double quotes", $"write \"{text}\"");
+            Error(place, "put the label in double quotes", $"write \"{text}\"");
         if (text.Length == 0) return null;
         if (!StringLiteral.IsIdentifier(text))
         {

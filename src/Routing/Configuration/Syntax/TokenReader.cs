@@ -144,7 +144,7 @@ public abstract class TokenReader
     }
 
     private protected string MissingCommaHint(TokenKind close) => Current.Kind == close
-        ? $"a comma must follow the last element when \"{Closing(close)}\" stands on a line of its own"
+        ? $"a comma must follow the last element when \"{Closing(close)}\" is on its own line"
         : "add a comma";
 
     private protected bool StartsExpression(int index)

@@ -42,11 +42,11 @@ internal sealed class CommitterEvents(NodeEvents node)
     {
         _commitFailures.Increment();
         SetSpoolTrouble(
-            $"its disk fails ({failure.Message}): sources wait and Weir tries again; check the disk (kernel log)");
+            $"its disk fails ({failure.Message}): sources are blocked while Weir retries; check the disk (kernel log)");
         if (failures == 1)
         {
             node.Log.Write(LogSeverity.Error, "spool",
-                "the disk fails; nothing is lost, sources wait and Weir tries again; check the disk (kernel log)",
+                "the disk fails; nothing is lost, sources are blocked while Weir retries; check the disk (kernel log)",
                 new LogField("error", failure.Message));
         }
     }
@@ -73,7 +73,7 @@ internal sealed class CommitterEvents(NodeEvents node)
         {
             SpoolLimit.Disk => (
                 $"its disk is full, {Mebibytes(full.DiskFree)} are free",
-                "free space on the disk; delivery goes on and frees space too"),
+                "free space on the disk; delivery continues and also frees space"),
             _ when usage.IsReduced => (
                 $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}, "
                 + "which is less than --spool.max-bytes because the disk has little free space",
@@ -82,8 +82,8 @@ internal sealed class CommitterEvents(NodeEvents node)
                 $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}",
                 "see which endpoints accept nothing (weir lanes), or raise --spool.max-bytes"),
         };
-        SetSpoolTrouble($"{state}: sources wait; {remedy}");
-        node.Log.Write(LogSeverity.Error, "spool", $"{state}: sources wait; {remedy}",
+        SetSpoolTrouble($"{state}: sources are blocked; {remedy}");
+        node.Log.Write(LogSeverity.Error, "spool", $"{state}: sources are blocked; {remedy}",
             new("bytes", usage.Bytes), new("bytes_max", usage.BytesMax), new("fragments", usage.Fragments),
             new("disk_free_bytes", full.DiskFree));
     }
@@ -91,7 +91,7 @@ internal sealed class CommitterEvents(NodeEvents node)
     public void SpoolHasRoom(SpoolUsage usage)
     {
         SetSpoolTrouble(null);
-        node.Log.Write(LogSeverity.Info, "spool", "the spool has room again; sources go on",
+        node.Log.Write(LogSeverity.Info, "spool", "the spool has room again; sources resume",
             new("bytes", usage.Bytes), new("bytes_max", usage.BytesMax));
     }
 

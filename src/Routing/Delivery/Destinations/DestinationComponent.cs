@@ -197,8 +197,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     {
         if (Delivery.IsHeld(Id) && Events.HeldSources.IsLeftOut(Id))
         {
-            return (HealthState.Degraded, "it has no endpoint, so what comes here is dropped and counted, and the "
-                + "other destinations of its sources go on; give it one, or take it out of forward_to");
+            return (HealthState.Degraded, "it has no endpoint, so its data is dropped and counted while other "
+                + "destinations continue; add an endpoint, or remove it from forward_to");
         }
 
         // A host may share the writers' configuration without having their files.
@@ -243,8 +243,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     {
         if (Delivery.IsHeld(Id))
         {
-            return "it has no endpoint, so its sources wait unless they have another destination; give it one, or "
-                + "let this node join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost";
+            return "it has no endpoint, so its sources are blocked unless they have another destination; add an "
+                + "endpoint, or join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost";
         }
 
         _undefinedSince = isUndefined?.Invoke(Id) ?? false ? _undefinedSince ?? Time.GetTimestamp() : null;
@@ -266,7 +266,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     {
         LaneState.Misconfigured => $"{lane.LastError}; nothing is lost",
         LaneState.Retrying when Carrier.Of(lane.Lane) is { NamesRemedy: true } => $"{lane.LastError}; nothing is lost",
-        LaneState.Retrying => $"{lane.LastError}; see whether the endpoint runs and what its log says; "
+        LaneState.Retrying => $"{lane.LastError}; check that the endpoint is running, and read its log; "
             + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} wait in the spool until it answers",
         LaneState.Orphaned when lane.BacklogFragments > 0 && Carrier.Of(lane.Lane) is { } carrier =>
             $"{lane.BacklogFragments} fragments wait for {carrier.WhenGone}",

@@ -91,9 +91,9 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
                 "write HOST:4317; where it comes from the environment: is the variable set?");
         }
         else if (!HttpAddress.TryParse(Url, out _, out var problem))
-            problems.Add("endpoint", $"\"{Endpoint}\" is no endpoint: {problem}", "write HOST:4317");
+            problems.Add("endpoint", $"\"{Endpoint}\" is not an endpoint: {problem}", "write HOST:4317");
         if (Authority.Length > 0 && !Uri.TryCreate($"http://{Authority}", UriKind.Absolute, out _))
-            problems.Add("authority", $"\"{Authority}\" is no host", "write HOST or HOST:PORT");
+            problems.Add("authority", $"\"{Authority}\" is not a host", "write HOST or HOST:PORT");
         if (Tls is { IsInsecure: true } && Tls.CaFile.Length + Tls.CaPem.Length > 0
             && Url.StartsWith("http://", StringComparison.Ordinal))
         {

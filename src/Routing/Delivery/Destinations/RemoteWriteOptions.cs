@@ -52,7 +52,7 @@ public sealed record RemoteWriteOptions : IValidated
         {
             if (endpoint.Name.Length == 0 || names.Add(endpoint.Name)) continue;
             problems.Add("endpoint", $"two endpoints are named \"{endpoint.Name}\"",
-                "give each a name of its own: it tells apart what waits for the one and for the other");
+                "give each a unique name, which identifies its backlog");
         }
 
         if (Endpoints.Where((one, i) => one.Name.Length == 0
@@ -171,7 +171,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     {
         EndpointName.Check(this, problems, "http://prometheus:9090/api/v1/write");
         if (ProtobufMessage is not (Version1 or Version2))
-            problems.Add("protobuf_message", $"\"{ProtobufMessage}\" is no message of remote write",
+            problems.Add("protobuf_message", $"\"{ProtobufMessage}\" is not a remote write message type",
                 $"write {Version1}");
         var hasOther = Http.IsAuthenticated || (SigV4 is not null && AzureAd is not null);
         if (hasOther && (SigV4 is not null || AzureAd is not null))

@@ -67,13 +67,13 @@ internal sealed class LogFilterParser(string text)
     private LogFilter ParseQuery()
     {
         if (text.TrimStart().StartsWith("{\"", StringComparison.Ordinal))
-            throw Fault(0, "a label name is expected behind {; to find a piece of JSON, put it between ` and `");
+            throw Fault(0, "expected a label name after {; to search for JSON text, put it in backticks");
         return LogQlParser.Parse(text) is LogQuery query
             ? new LogFilter
             {
                 Query = query, DetectsLevel = text.Contains(LineLevels.Detected, StringComparison.Ordinal),
             }
-            : throw Fault(0, "a query for lines is expected, this one gives numbers");
+            : throw Fault(0, "expected a log query, found a metric query");
     }
 
     private bool SkipGap()
@@ -87,11 +87,11 @@ internal sealed class LogFilterParser(string text)
         var start = _at;
         var isNegated = text[_at] == '-';
         if (isNegated) _at++;
-        if (IsAtGap) throw Fault(start, "a word is expected behind -; to find the sign itself, write \"-\"");
+        if (IsAtGap) throw Fault(start, "expected a word after -; to search for a dash, write \"-\"");
         if (text[_at] is '"' or '`')
         {
             var phrase = TakeQuoted();
-            if (phrase.Length == 0) throw Fault(start, "a text is expected between the quotes");
+            if (phrase.Length == 0) throw Fault(start, "expected text between the quotes");
             _texts.Add(new TextTerm([TextPattern.CreatePhrase(phrase)], isNegated));
         }
         else if (!TryParseField(isNegated))
@@ -99,12 +99,12 @@ internal sealed class LogFilterParser(string text)
             var word = TakeBare();
             if (StageSigns.Contains(word))
             {
-                throw Fault(start, $"a word, a \"phrase\" or name=value without spaces is expected; {word} belongs to "
-                    + "LogQL, which begins with a selector: {} |= \"error\"");
+                throw Fault(start, $"expected a word, a \"phrase\" or name=value without spaces; {word} is LogQL, "
+                    + "which must start with a selector: {} |= \"error\"");
             }
 
             if (word.Contains("({", StringComparison.Ordinal))
-                throw Fault(start, "a filter for lines is expected, not a function; to find this text, quote it");
+                throw Fault(start, "expected a filter, found a function; to search for this text, quote it");
             var alternatives = TextTerm.SplitAlternatives(word);
             if (alternatives.Length > TermsMax) throw Fault(start, $"a term has more than {TermsMax} alternatives");
             _texts.Add(new TextTerm([.. alternatives.Select(TextPattern.CreateWord)], isNegated));
@@ -124,7 +124,8 @@ internal sealed class LogFilterParser(string text)
         // Text such as List<String> or java.home= looks like a field term, and stays searchable as a word.
         var mayBeWord = isComparison || !LabelText.IsName(name);
         var valueStart = _at = end + sign.Length;
-        if (IsAtGap && !mayBeWord) throw Fault(_at, $"a value is expected behind {name}{sign}; write \"\" for none");
+        if (IsAtGap && !mayBeWord) throw Fault(_at,
+            $"expected a value after {name}{sign}; write \"\" for an empty value");
         var isQuoted = !IsAtGap && !isComparison && text[_at] is '"' or '`';
         var value = isQuoted ? TakeQuoted() : TakeBare();
         var isWildcard = !isQuoted && sign[^1] != '~' && HasOperator(value);
@@ -184,9 +185,10 @@ internal sealed class LogFilterParser(string text)
             value.Append(text[_at]);
         }
 
-        if (_at++ == text.Length) throw Fault(start, $"a closing {quote} is expected");
+        if (_at++ == text.Length) throw Fault(start, $"expected a closing {quote}");
         return IsAtGap ? value.ToString()
-            : throw Fault(_at, "a space is expected behind the quotes; put a text that has quotes between ` and `");
+            : throw Fault(_at, "expected a space after the closing quote; to search for text that contains quotes, put "
+                + "it in backticks");
     }
 
     private LogQlException Fault(int at, string message) => new(text, at, message);

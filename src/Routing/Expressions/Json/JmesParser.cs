@@ -139,7 +139,7 @@ internal sealed class JmesParser
             return Expression(power);
         if (TryTake(JmesTokenKind.OpenBracket)) return ListOf();
         if (TryTake(JmesTokenKind.OpenBrace)) return ObjectOf();
-        throw Unexpected("a name, \"[\" or \"{\" behind the dot");
+        throw Unexpected("a name, \"[\" or \"{\" after the dot");
     }
 
     private JmesNode.Projection Project(JmesNode left, JmesNode? condition, int power, bool ofValues) =>

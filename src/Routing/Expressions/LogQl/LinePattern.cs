@@ -54,7 +54,7 @@ public sealed class LinePattern
         var names = captures.Select(capture => capture.Name).Where(name => name != Unwanted).ToList();
         if (names.Count == 0) return Refuse("no capture: name at least one, <name>", out error);
         var twice = names.GroupBy(name => name).FirstOrDefault(group => group.Count() > 1);
-        if (twice is not null) return Refuse($"the capture <{twice.Key}> is there twice", out error);
+        if (twice is not null) return Refuse($"duplicate capture <{twice.Key}>", out error);
         pattern = new LinePattern(start, captures);
         error = "";
         return true;

@@ -97,7 +97,7 @@ internal static class LogQlLexer
         while (true)
         {
             if (at >= query.Length || (quote == '"' && query[at] == '\n'))
-                throw new LogQlException(query, start, "the string has no end");
+                throw new LogQlException(query, start, "the string is not closed");
             var c = query[at++];
             if (c == quote) return new LogQlToken(LogQlTokenKind.Text, text.ToString(), start);
             if (c == '\\' && quote == '"') ScanEscape(query, ref at, text);

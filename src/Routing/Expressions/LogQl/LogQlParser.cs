@@ -42,7 +42,7 @@ public sealed class LogQlParser : LogStageParser
         var parsed = parser.ParseQuery();
         parser.ExpectEnd();
         return parsed is NumberQuery
-            ? throw parser.Fault("a number alone is no query here: use vector()") : parsed;
+            ? throw parser.Fault("a plain number is not a valid query: use vector()") : parsed;
     }
 
     /// <summary>A selector with line filters alone: what <c>stage.match</c> takes.</summary>
@@ -100,7 +100,7 @@ public sealed class LogQlParser : LogStageParser
         if (left is LogQuery || right is LogQuery)
             throw Fault($"{sign.Text} takes numbers, not lines: put count_over_time or rate around them", sign);
         if (left is NumberQuery && right is NumberQuery)
-            throw Fault("both sides are plain numbers: one of them is to be a metric query or vector()", sign);
+            throw Fault("both sides are plain numbers: one must be a metric query or vector()", sign);
         if (level < ComparisonLevel && (left is NumberQuery || right is NumberQuery))
             throw Fault($"{sign.Text} takes series on both sides", sign);
         return new BinaryQuery(sign.Text, left, right, isBool);
@@ -114,7 +114,7 @@ public sealed class LogQlParser : LogStageParser
         LogQlTokenKind.Sign when Current.Is("-") && Next.Kind == LogQlTokenKind.Number => ParseNegative(),
         LogQlTokenKind.Name when Current.IsName("label_replace") => ParseLabelReplace(),
         LogQlTokenKind.Name when LeftOut.Contains(Current.Text) =>
-            throw Fault($"{Current.Text} is not answered here: query Loki for it"),
+            throw Fault($"{Current.Text} is not supported: query Loki for it"),
         LogQlTokenKind.Name when Current.IsName("vector") => ParseVector(),
         LogQlTokenKind.Name when RangeFunctions.Contains(Current.Text) => ParseRangeQuery(),
         LogQlTokenKind.Name when Aggregations.Contains(Current.Text) => ParseAggregate(),
@@ -160,7 +160,7 @@ public sealed class LogQlParser : LogStageParser
 
     private double ParseNumber() => Current.Kind == LogQlTokenKind.Number
         ? double.Parse(Take().Text, NumberStyles.Float, CultureInfo.InvariantCulture)
-        : throw Fault($"unexpected {Current}: a number stands here");
+        : throw Fault($"expected a number, found {Current}");
 
     private LogQlQuery ParseParenthesized()
     {
@@ -267,7 +267,7 @@ public sealed class LogQlParser : LogStageParser
         Expect("[");
         var range = ParseDuration();
         Expect("]");
-        return range > TimeSpan.Zero ? range : throw Fault("a range is longer than nothing");
+        return range > TimeSpan.Zero ? range : throw Fault("a range must be greater than zero");
     }
 
     private TimeSpan ParseDuration()

@@ -46,20 +46,20 @@ public abstract class LogQlReader
     }
 
     private protected string TakeName(string what) =>
-        Current.Kind == LogQlTokenKind.Name ? Take().Text : throw Fault($"unexpected {Current}: {what} stands here");
+        Current.Kind == LogQlTokenKind.Name ? Take().Text : throw Fault($"expected {what}, found {Current}");
 
     private protected string TakeText() => Current.Kind == LogQlTokenKind.Text
-        ? Take().Text : throw Fault($"unexpected {Current}: a quoted string stands here");
+        ? Take().Text : throw Fault($"expected a quoted string, found {Current}");
 
     private protected void Expect(string sign)
     {
-        if (!Current.Is(sign)) throw Fault($"unexpected {Current}: {sign} stands here");
+        if (!Current.Is(sign)) throw Fault($"expected {sign}, found {Current}");
         Take();
     }
 
     private protected void ExpectEnd()
     {
-        if (Current.Kind != LogQlTokenKind.End) throw Fault($"unexpected {Current} behind the query");
+        if (Current.Kind != LogQlTokenKind.End) throw Fault($"unexpected {Current} after the query");
     }
 
     private protected LogQlException Fault(string message) => Fault(message, Current);

@@ -87,7 +87,7 @@ public abstract class LogStageParser : LogQlReader
     {
         Expect("|");
         if (Current.Is("(")) return new LabelFilterStage(ParseEither());
-        if (Current.Kind != LogQlTokenKind.Name) throw Fault($"unexpected {Current}: a stage stands here");
+        if (Current.Kind != LogQlTokenKind.Name) throw Fault($"expected a pipeline stage, found {Current}");
         var name = Current.Text;
         switch (name)
         {
@@ -238,7 +238,7 @@ public abstract class LogStageParser : LogQlReader
         {
             "duration" or "duration_seconds" => NumberUnit.Duration,
             "bytes" => NumberUnit.Bytes,
-            _ => throw Fault("unwrap knows duration(), duration_seconds() and bytes()"),
+            _ => throw Fault("unwrap supports duration(), duration_seconds() and bytes()"),
         };
         Take();
         label = TakeName("a label name");
@@ -289,7 +289,7 @@ public abstract class LogStageParser : LogQlReader
         if (value.Kind == LogQlTokenKind.Text) return new TextFilter(ParseLabelMatcher(name));
         var sign = Take();
         if (sign.Kind != LogQlTokenKind.Sign || sign.Text is not ("=" or "==" or "!=" or ">" or ">=" or "<" or "<="))
-            throw Fault($"unexpected {sign}: {name} is compared here", sign);
+            throw Fault($"expected a comparison after {name}, found {sign}", sign);
         if (Current.IsName("ip") && sign.Text is "=" or "!=")
             return new AddressFilter(name, ParseAddress(), IsNegated: sign.Text == "!=");
         return ParseNumberFilter(name, sign.Text == "=" ? "==" : sign.Text);
@@ -306,7 +306,7 @@ public abstract class LogStageParser : LogQlReader
         else if (LogQlQuantity.TryDuration(token.Text, out var duration))
             (unit, value) = (NumberUnit.Duration, duration.TotalSeconds);
         else if (LogQlQuantity.TryBytes(token.Text, out var bytes)) (unit, value) = (NumberUnit.Bytes, bytes);
-        else throw Fault($"unexpected {token}: a number, a duration, a size or a quoted string stands here", token);
+        else throw Fault($"expected a number, a duration, a size or a quoted string, found {token}", token);
         return new NumberFilter(name, comparison, negative ? -value : value, unit);
     }
 

@@ -152,8 +152,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         if (errors.Count == 0) return true;
         foreach (var node in _nodes.Where(node => changed.Contains(node.Id) && _shapedBy.Contains(node.Id)))
         {
-            node.Refused($"what it gives cannot be taken over, the former stays in force: {string.Join("; ", errors)}");
-            events.Log.Write(LogSeverity.Error, node.Id, "cannot be taken over: the former stays in force",
+            node.Refused(
+                $"its new exports cannot be applied, so the previous ones stay in use: {string.Join("; ", errors)}");
+            events.Log.Write(LogSeverity.Error, node.Id, "cannot be applied: the previous version stays in use",
                 new LogField("error", errors[0]), new LogField("errors", errors.Count));
         }
 

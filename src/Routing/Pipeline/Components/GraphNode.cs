@@ -86,7 +86,7 @@ internal sealed class GraphNode(
         _refused = reason is null ? null : new Health(HealthState.Unhealthy, reason, time.GetUtcNow());
         events.ComponentHealthChanged(
             Id, reason is null ? HealthState.Unhealthy : HealthState.Healthy,
-            reason is null ? HealthState.Healthy : HealthState.Unhealthy, reason ?? "its arguments are in force");
+            reason is null ? HealthState.Healthy : HealthState.Unhealthy, reason ?? "its arguments were applied");
     }
 
     /// <exception cref="ComponentException">The arguments cannot work; the component keeps what it had.</exception>

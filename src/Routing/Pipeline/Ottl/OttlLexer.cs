@@ -127,6 +127,6 @@ internal sealed class OttlLexer(string text)
         if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var whole)) return whole;
         return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             && double.IsFinite(value) ? value
-            : throw new OttlException($"{number} at character {start + 1} is no number");
+            : throw new OttlException($"{number} at character {start + 1} is not a number");
     }
 }

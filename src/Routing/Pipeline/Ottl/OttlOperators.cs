@@ -62,7 +62,7 @@ internal static class OttlOperators
     {
         long number => -number,
         double number => -number,
-        _ => OttlValues.Expected("a number behind the minus", value),
+        _ => OttlValues.Expected("a number after the minus", value),
     };
 
     private static double OfFloats(string sign, double a, double b) =>

@@ -64,7 +64,7 @@ internal sealed class OttlParser(string text, OttlContext context)
     }
 
     private OttlNode TruthOf(OttlNode node, OttlToken start) => node is { IsConstant: true, Constant: not bool }
-        ? throw Fault($"{OttlValues.NameOf(node.Constant)} is no condition", start) : OttlExpressions.Truth(node);
+        ? throw Fault($"{OttlValues.NameOf(node.Constant)} is not a condition", start) : OttlExpressions.Truth(node);
 
     private OttlNode ReadComparison()
     {

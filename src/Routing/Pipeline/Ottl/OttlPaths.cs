@@ -29,7 +29,7 @@ internal static class OttlPaths
         if ((target, name, keys) is (OttlContext.Span, "trace_state", [_]))
             return OttlKeys.OfEntry(keys, OttlTraceState.Get, OttlTraceState.Set);
         return OttlField.Find(target, name) is { } field ? OfField(name, field, target, keys)
-            : throw new OttlException($"{name} is no field of {OttlContexts.NameOf(target)} that Weir knows");
+            : throw new OttlException($"{name} is not a field of {OttlContexts.NameOf(target)} that Weir knows");
     }
 
     private static OttlNode OfField(string name, OttlField field, OttlContext target, OttlNode[] keys)

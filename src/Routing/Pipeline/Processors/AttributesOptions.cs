@@ -138,7 +138,7 @@ public sealed record RecordMatchOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var kind in SpanKinds.Where(kind => RecordMatch.KindOf(kind) is null))
-            problems.Add("span_kinds", $"\"{kind}\" is no kind of span", "write SPAN_KIND_SERVER, for example");
+            problems.Add("span_kinds", $"\"{kind}\" is not a kind of span", "write SPAN_KIND_SERVER, for example");
         if (Type != RecordMatchType.Regexp) return;
         string[] patterns =
         [
@@ -197,6 +197,6 @@ public sealed record MatchedSeverityOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (RecordMatch.SeverityOf(Min) is null)
-            problems.Add("min", $"\"{Min}\" is no severity", "write TRACE, DEBUG, INFO, WARN, ERROR or FATAL");
+            problems.Add("min", $"\"{Min}\" is not a severity", "write TRACE, DEBUG, INFO, WARN, ERROR or FATAL");
     }
 }

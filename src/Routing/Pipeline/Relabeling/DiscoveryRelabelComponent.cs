@@ -41,7 +41,7 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         var dropsAll = output.Count == 0 && options.Targets.Count > 0;
         Host.Report(
             dropsAll ? HealthState.Degraded : HealthState.Healthy,
-            $"{output.Count} of {options.Targets.Count} targets go on"
+            $"{output.Count} of {options.Targets.Count} targets kept"
             + (dropsAll ? ": its rules drop every one, so nothing of them is read" : ""));
         return ValueTask.CompletedTask;
     }

@@ -107,7 +107,7 @@ public record SubPolicyOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Arguments is null)
-            problems.Add("type", "the block of that name is missing, or cannot stand here", "add it to the policy");
+            problems.Add("type", "the block of that name is missing, or is not allowed here", "add it to the policy");
     }
 }
 

@@ -55,7 +55,8 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
         var isMetric = name.SequenceEqual(SeriesReader.MetricName);
         var named = isMetric ? value : name;
         if (!rules.TakesUtf8Names && !(isMetric ? MetricNames.IsLegacyMetric(named) : MetricNames.IsLegacyLabel(named)))
-            return $"\"{Encoding.UTF8.GetString(named)}\" is no name unless metric_name_validation_scheme is \"utf8\"";
+            return $"\"{Encoding.UTF8.GetString(named)}\" is not a name unless "
+                + "metric_name_validation_scheme is \"utf8\"";
         var before = _labels.Count < _last.Count ? _last[_labels.Count] : default;
         var label = new Label(TextOf(name, before.Name), TextOf(value, before.Value));
         if (IndexOf(label.Name) >= 0) return $"the label {label.Name} occurs twice";

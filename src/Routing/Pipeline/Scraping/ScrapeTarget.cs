@@ -57,7 +57,7 @@ public sealed record ScrapeTarget(
             problem = $"{address}: __scheme__ is \"{scheme}\", not \"http\" or \"https\"";
         var text = $"{scheme}://{address}{Escape(path)}{QueryOf(labels, defaults)}";
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) && problem.Length == 0)
-            problem = $"{text} is no address";
+            problem = $"{text} is not an address";
         if (problem.Length > 0) return null;
         return new ScrapeTarget(
             address, path, url!, PublicLabels(labels, address, defaults, sets), interval, timeout);

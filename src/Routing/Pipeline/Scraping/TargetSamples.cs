@@ -112,7 +112,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
 
         var isTracked = !sample.HasTimestamp || rules.TracksTimestampsStaleness;
         if (!isAgain && !series.IsLive && isTracked) _appeared.Add(at);
-        if (++_counts.Kept > SamplesMax) return Refuse($"the page has more than {SamplesMax} samples");
+        if (++_counts.Kept > SamplesMax) return Refuse($"the response has more than {SamplesMax} samples");
         if (sample.Start > _before && sample.Start < sample.Timestamp)
             BatchWithRoom().Add(series.Labels!, sample.Start, 0);
         var batch = BatchWithRoom();
@@ -201,7 +201,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private bool Drop(ref KnownSeries series)
     {
         series.Scrape = _scrape;
-        return ++_counts.Dropped <= SamplesMax || Refuse($"the page has more than {SamplesMax} samples");
+        return ++_counts.Dropped <= SamplesMax || Refuse($"the response has more than {SamplesMax} samples");
     }
 
     private bool Refuse(string problem)

@@ -133,7 +133,7 @@ internal static class SecretRuleFile
         {
             null or IEnumerable<object?> => null,
             TomlTable found => found,
-            _ => throw new SecretRuleException($"\"{name}\" is no table"),
+            _ => throw new SecretRuleException($"\"{name}\" is not a table"),
         };
 
     private static List<TomlTable> Tables(TomlTable table, string name) =>
@@ -141,21 +141,21 @@ internal static class SecretRuleFile
         {
             null or TomlTable => [],
             IEnumerable<object?> list when list.All(item => item is TomlTable) => [.. list.Cast<TomlTable>()],
-            _ => throw new SecretRuleException($"\"{name}\" is no list of tables"),
+            _ => throw new SecretRuleException($"\"{name}\" is not a list of tables"),
         };
 
     private static List<string> Texts(TomlTable? table, string name) => Get(table, name) switch
     {
         null => [],
         IEnumerable<object?> list when list.All(item => item is string) => [.. list.Cast<string>()],
-        _ => throw new SecretRuleException($"\"{name}\" is no list of strings"),
+        _ => throw new SecretRuleException($"\"{name}\" is not a list of strings"),
     };
 
     private static string? Text(TomlTable table, string name) => Get(table, name) switch
     {
         null => null,
         string text => text,
-        _ => throw new SecretRuleException($"\"{name}\" is no string"),
+        _ => throw new SecretRuleException($"\"{name}\" is not a string"),
     };
 
     private static double Number(TomlTable table, string name) => Get(table, name) switch

@@ -135,7 +135,7 @@ public sealed record BearerHandlerOptions : IAuthenticationOptions, IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (!HeaderNames.IsValid(Header)) problems.Add("header", $"\"{Header}\" is no name of a header");
+        if (!HeaderNames.IsValid(Header)) problems.Add("header", $"\"{Header}\" is not a valid header name");
         if (Token.IsEmpty)
         {
             problems.Warn("token", "it is empty, so a receiver with it does not listen",
@@ -210,7 +210,7 @@ public sealed record HeaderHandlerOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (!HeaderNames.IsValid(Key)) problems.Add("key", $"\"{Key}\" is no name of a header");
+        if (!HeaderNames.IsValid(Key)) problems.Add("key", $"\"{Key}\" is not a valid header name");
         bool[] given = [Value is not null, FromContext.Length > 0, FromAttribute.Length > 0];
         if (given.Count(isGiven => isGiven) > 1)
             problems.AddToBlock("only one of value, from_context and from_attribute may be given");
@@ -222,7 +222,7 @@ public sealed record HeaderHandlerOptions : IValidated
     {
         var argument = FromContext.Length > 0 ? "from_context" : "from_attribute";
         if (FromContext.Length > 0 && !HeaderNames.IsValid(FromContext))
-            problems.Add(argument, $"\"{FromContext}\" is no name of a header");
+            problems.Add(argument, $"\"{FromContext}\" is not a valid header name");
         else if (FromContext.Length == 0 && FromAttribute != UsernameAttribute)
             problems.Add(argument, $"only \"{UsernameAttribute}\" is passed on: the other attributes are credentials");
         else if (Array.Find([FromContext, Key], RequestMetadata.IsSecret) is { } secret)

@@ -73,7 +73,7 @@ public sealed record ClientTlsOptions : IValidated
     {
         ToOptions().Validate(problems);
         if (!TlsArguments.TryParseVersion(VersionMin, out _))
-            problems.Add("min_version", $"\"{VersionMin}\" is no version of TLS", "write \"1.2\" or \"1.3\"");
+            problems.Add("min_version", $"\"{VersionMin}\" is not a TLS version", "write \"1.2\" or \"1.3\"");
         else TlsArguments.WarnOfVersions(problems, VersionMin, VersionMax);
         TlsArguments.WarnOfAlgorithms(problems, CipherSuites, CurvePreferences);
     }

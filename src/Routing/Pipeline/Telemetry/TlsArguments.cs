@@ -20,11 +20,11 @@ public static class TlsArguments
     public static void WarnOfVersions(OptionProblems problems, string least, string most)
     {
         if (!TryParseVersion(least, out _))
-            problems.Warn("min_version", $"\"{least}\" is no version of TLS, so it has no effect", VersionHint);
+            problems.Warn("min_version", $"\"{least}\" is not a TLS version, so it has no effect", VersionHint);
         if (most.Length > 0 && ParseVersions(least, most).Max == TlsVersion.Default)
         {
             problems.Warn(
-                "max_version", $"\"{most}\" is no version of TLS from min_version on, so it has no effect",
+                "max_version", $"\"{most}\" is not a TLS version at or above min_version, so it has no effect",
                 VersionHint);
         }
     }

@@ -96,10 +96,10 @@ public sealed class ScrapeComponentTests
     {
         { "status", context => Answer(context, "", 503), "it answered 503 Service Unavailable" },
         { "page", context => Answer(context, "<!DOCTYPE html><p>Hi"), "it answered with a web page, not with metrics" },
-        { "page", context => Answer(context, "a 1\nb{\n"), "line 2 is no sample (its labels do not end): b{" },
+        { "page", context => Answer(context, "a 1\nb{\n"), "line 2 is not a sample (its labels do not end): b{" },
         {
             "body_size_limit", context => Answer(context, new string('#', 5000)),
-            "the page has more than 4KiB, the body_size_limit"
+            "the response is larger than 4KiB, the body_size_limit"
         },
         { "connection", CutAsync, "" },
     };
@@ -133,8 +133,8 @@ public sealed class ScrapeComponentTests
         var samples = await rig.ScrapeAsync();
 
         Assert.Equal(["a 1", "up 1"], samples.Take(2).Select(NameAndValue));
-        const string Doubt = "samples are left out: the page has a series twice, "
-            + "samples are more than 10 min ahead or 30 days old";
+        const string Doubt = "samples are left out: the response has a duplicate series, samples are more than 10 min "
+            + "ahead or 30 days old";
         Assert.Equal(Doubt, Assert.Single(rig.Status.Targets).LastWarning);
         await rig.Host.ReportedAsync(HealthState.Degraded, Doubt);
         Assert.Equal(1, rig.Host.Metrics.Sum("prometheus_target_scrapes_sample_duplicate_timestamp_total"));

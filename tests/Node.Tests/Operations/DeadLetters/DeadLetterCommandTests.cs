@@ -139,7 +139,7 @@ public sealed class DeadLetterCommandTests : OperatorTrial
         Assert.Contains(
             $"several nodes have a dead letter 1: name one of them, --node {Host}@a or --node {Host}@b",
             Errors.ToString(), StringComparison.Ordinal);
-        Assert.Contains("none of these dead letters is kept", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("none of these dead letters was found", Errors.ToString(), StringComparison.Ordinal);
         Assert.Empty(a.Spool.DeadLetters);
         Assert.Empty(b.Spool.DeadLetters);
     }

@@ -61,11 +61,11 @@ public sealed class HealthRoutesTests
     {
         await using var rig = await AdminRig.StartAsync(Routes());
 
-        _components.Add(State("discovery.relabel.c", HealthState.Degraded, "0 of 5 targets go on"));
+        _components.Add(State("discovery.relabel.c", HealthState.Degraded, "0 of 5 targets kept"));
         var degraded = await rig.GetAsync("/-/healthy");
 
         Assert.Equal(
-            (HttpStatusCode.OK, "1 work, but look at them:\ndiscovery.relabel.c: 0 of 5 targets go on"), degraded);
+            (HttpStatusCode.OK, "1 work, but look at them:\ndiscovery.relabel.c: 0 of 5 targets kept"), degraded);
     }
 
     [Fact]

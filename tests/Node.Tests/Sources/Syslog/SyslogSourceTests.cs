@@ -77,7 +77,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
         Assert.Equal(["<13>what", header + new string('x', 100 - header.Length), new string('x', 100),
             new string('x', header.Length), "bad \ufffd", "end"], await Receiver.LinesAsync(6));
         Assert.Equal(
-            ["parse_error=no version behind the priority: set syslog_format to rfc3164 if senders use that",
+            ["parse_error=no version after the priority: set syslog_format to rfc3164 if senders use that",
                 "parse_error=it is longer than max_message_length", "parse_error=it is longer than max_message_length",
                 "parse_error=it is longer than max_message_length", "", ""],
             Receiver.Entries.Select(entry => entry.Metadata));

@@ -17,8 +17,8 @@ public sealed class ClusterOverviewTests
     [InlineData(0, 0, 0, "All 4,812,204 lines of the last 74 min are delivered.")]
     [InlineData(5, 0, 0, "All 4,812,204 lines of the last 74 min are delivered or on their way.")]
     [InlineData(5, 7, 2,
-        "All 4,812,204 lines of the last 74 min are delivered, dropped by your rules, discarded by hand or on their "
-        + "way.")]
+        "All 4,812,204 lines of the last 74 min are delivered, dropped by your rules, discarded by an operator or "
+        + "on their way.")]
     public void Where_all_is_well_the_sentence_says_what_became_of_every_line(
         long waiting, long dropped, long discarded, string expected)
     {
@@ -111,7 +111,7 @@ public sealed class ClusterOverviewTests
             }),
             NodeNamed("a"));
 
-        Assert.Equal("12 lines found no place, and cannot be read again.", overview.Sentence);
+        Assert.Equal("12 lines could not be collected, and cannot be read again.", overview.Sentence);
         var problem = Assert.Single(overview.Problems);
         Assert.Contains(reason, problem.Cause, StringComparison.Ordinal);
         Assert.Contains(remedy, problem.Remedy, StringComparison.Ordinal);
@@ -128,7 +128,7 @@ public sealed class ClusterOverviewTests
         node.Lanes.Add(
             Lane("misconfigured", "status 401: who?; check its credentials", 1 << 30, TimeSpan.FromMinutes(6)));
         node.Lanes.Add(Lane("retrying", "Connection refused (x:1)", 1 << 28, TimeSpan.FromMinutes(2), "b"));
-        node.Degraded.Add("discovery.relabel.c: 0 of 5 targets go on");
+        node.Degraded.Add("discovery.relabel.c: 0 of 5 targets kept");
 
         var overview = Of(node);
 
@@ -139,7 +139,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Theory]
-    [InlineData("sending", "Endpoints refused 7 entries in the last 5 minutes.")]
+    [InlineData("sending", "Endpoints rejected 7 entries in the last 5 minutes.")]
     [InlineData("retrying", "1 lane has 500 bytes waiting, the oldest line for 2 s.")]
     public void A_lane_that_refuses_entries_and_takes_others_owes_nothing(string state, string expected)
     {
@@ -222,14 +222,14 @@ public sealed class ClusterOverviewTests
         var node = NodeNamed("a");
         node.Spool = new SpoolState
         {
-            Trouble = "its disk is full, 0 MiB are free: sources wait; free space on the disk",
+            Trouble = "its disk is full, 0 MiB are free: sources are blocked; free space on the disk",
         };
         node.Unhealthy.Add("loki.source.file.app: /a.log: permission denied");
 
         var overview = Of(node);
 
         Assert.Equal(
-            "The spool of 1 node is in trouble: its disk is full, 0 MiB are free: sources wait; 1 more problem.",
+            "The spool of 1 node is in trouble: its disk is full, 0 MiB are free: sources are blocked; 1 more problem.",
             overview.Sentence);
         Assert.Equal(("spool", "free space on the disk"), (overview.Problems[0].Link, overview.Problems[0].Remedy));
     }
@@ -260,7 +260,7 @@ public sealed class ClusterOverviewTests
         var problem = Assert.Single(Of(writer).Problems);
 
         Assert.Equal(
-            ("no connection: it cannot be reached", "start it; until then spools keep what comes"),
+            ("no connection: it cannot be reached", "start it; until then, new data stays in the spools"),
             (problem.Cause, problem.Remedy));
     }
 
@@ -296,7 +296,7 @@ public sealed class ClusterOverviewTests
 
         var overview = Of(node);
 
-        Assert.Equal("Endpoints refused 7 entries in the last 5 minutes.", overview.Sentence);
+        Assert.Equal("Endpoints rejected 7 entries in the last 5 minutes.", overview.Sentence);
         Assert.Contains(remedy, Assert.Single(overview.Problems).Remedy, StringComparison.Ordinal);
     }
 
@@ -313,7 +313,7 @@ public sealed class ClusterOverviewTests
 
         var overview = Of(nodes);
 
-        Assert.Equal("5 nodes cannot hand over to the broker: spools keep what comes.", overview.Sentence);
+        Assert.Equal("5 nodes cannot publish to the broker: new data stays in the spools.", overview.Sentence);
         var problem = Assert.Single(overview.Problems);
         Assert.Equal(("n0", 4), (problem.Node, problem.MoreNodes));
     }

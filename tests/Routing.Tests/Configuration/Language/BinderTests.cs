@@ -158,7 +158,7 @@ public sealed class BinderTests
             "7:3 missing required attribute \"url\" in endpoint",
             "8:15 \"timeout\" must be between 1ms and 1m",
             "9:15 expected one of \"fast\", \"very_slow\", \"ACK\"",
-            "10:15 expected number, got a string that holds none",
+            "10:15 expected number, got a non-numeric string",
             "11:15 expected an even number",
             "12:24 expected bool, got string",
             "13:29 \"shards\" must be at least 1",
@@ -172,7 +172,8 @@ public sealed class BinderTests
 
     [Theory]
     [InlineData("sample.write \"w\" {\n}", "1:1 missing required block \"endpoint\" in sample.write")]
-    [InlineData("sample.write \"w\" {\nendpoint \"x\" { url = \"a\" }\n}", "2:10 block \"endpoint\" has no label")]
+    [InlineData("sample.write \"w\" {\nendpoint \"x\" { url = \"a\" }\n}",
+        "2:10 block \"endpoint\" does not accept a label")]
     [InlineData("sample.write \"w\" {\nendpoint {\nurl = test.secret\n}\n}", "3:7 expected string, got secret")]
     [InlineData("sample.write \"w\" {\nendpoint {\nurl = \"a\"\nbearer_token = \"t\"\nbearer_token_file = \"f\"\n}\n}",
         "5:21 bearer_token_file: only one of bearer_token and bearer_token_file may be given")]
@@ -194,7 +195,7 @@ public sealed class BinderTests
     [InlineData("extrnal_labels = {}", "did you mean \"external_labels\"?")]
     [InlineData("endpiont {\n}", "did you mean \"endpoint\"?")]
     [InlineData("external_labels = {a = true}", "put it in quotes")]
-    [InlineData("external_labels {\n}", "write external_labels = … with a comma behind each element")]
+    [InlineData("external_labels {\n}", "write external_labels = … with a comma after each element")]
     [InlineData("endpoint = {}", "write it without \"=\": endpoint { … }")]
     public void A_mistake_in_a_body_gets_a_remedy(string line, string hint)
     {

@@ -111,7 +111,7 @@ public sealed class ConfigurationLoaderTests
             "0:8 \"sample.process\" needs a label",
             "0:9 \"sample.self\" has no label",
             "0:10 \"sample.new\" is experimental",
-            "0:11 attribute \"stray\" stands outside of any block",
+            "0:11 attribute \"stray\" is outside of any block",
             "1:1 \"sample.process.a\" is declared in 0.alloy:4:1 already",
             "1:6 illegal single-quoted string",
             "1:9 expected list(map(string)), got SampleReceiver",

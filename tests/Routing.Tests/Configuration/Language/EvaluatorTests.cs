@@ -35,7 +35,7 @@ public sealed class EvaluatorTests
     [Theory]
     [InlineData("1 / 0", "divide by zero error", 1, 7)]
     [InlineData("1 % 0", "divide by zero error", 1, 7)]
-    [InlineData("1 + \"a\"", "operator + does not take number and string", 1, 7)]
+    [InlineData("1 + \"a\"", "operator + cannot be applied to number and string", 1, 7)]
     [InlineData("true || 1 / 0 == 1", "divide by zero error", 1, 15)]
     [InlineData("{a = 1}.b", "field \"b\" does not exist", 1, 13)]
     [InlineData("[1][1]", "index is out of range: the list has 1 elements", 1, 9)]
@@ -45,8 +45,8 @@ public sealed class EvaluatorTests
     [InlineData("sys.evn(\"A\")", "field \"evn\" does not exist", 1, 9)]
     [InlineData("sys.env(1, 2)", "sys.env: expected 1 arguments, got 2", 1, 5)]
     [InlineData("string.join(1, \",\")", "string.join: expected list, got number", 1, 17)]
-    [InlineData("\"a\"()", "expected a function in front of \"(\", got string", 1, 5)]
-    [InlineData("test.secret == test.secret && test.secret", "operator && does not take bool and secret", 1, 32)]
+    [InlineData("\"a\"()", "expected a function before \"(\", got string", 1, 5)]
+    [InlineData("test.secret == test.secret && test.secret", "operator && cannot be applied to bool and secret", 1, 32)]
     public void A_mistake_names_its_place(string expression, string message, int line, int column)
     {
         var found = Evaluating.Error(expression);

@@ -71,8 +71,8 @@ public sealed class ImportAndLoopTests
             StringComparison.Ordinal);
         Assert.Equal(
         [
-            "l:8 block \"sample.process\" stands in a module outside of any declaration",
-            "l:9 block \"logging\" stands in a module outside of any declaration",
+            "l:8 block \"sample.process\" is in a module outside of any declaration",
+            "l:9 block \"logging\" is in a module outside of any declaration",
         ], stray);
         Assert.Equal(["0:2 module \"lib\" declares no \"writer\""], use);
         Assert.Equal(["l:4 expected string, got array (in lib.writer.v, made in 0.alloy:6:1)"], argument);
@@ -279,12 +279,12 @@ public sealed class ImportAndLoopTests
         Assert.Equal(
         [
             "0:5 identifier \"nothing\" does not exist" + Unused,
-            "0:6 block \"argument\" stands outside of a declaration" + Unused,
+            "0:6 block \"argument\" is outside of a declaration" + Unused,
             "0:10 expected list(any), got number",
             "0:14 \"foreach\" needs one block \"template\", it has 0",
             "0:18 component \"sample.process.p\" does not exist",
         ], errors);
-        Assert.Equal(["0:1 var: \"1x\" is no name that expressions can use"],
+        Assert.Equal(["0:1 var: \"1x\" is not a name that expressions can use"],
             Loading.Errors("foreach \"b\" {\ncollection = []\nvar = \"1x\"\ntemplate { }\n}"));
     }
 

@@ -185,8 +185,8 @@ public sealed class ModuleTests
             "0:7 argument \"nn\" is not declared" + Made,
             "0:8 expected list(map(string)), got string" + Made,
             "0:10 component \"sample.process.outside\" does not exist" + Made,
-            "0:11 block \"logging\" configures the node: it cannot stand in a module" + Made,
-            "0:12 attribute \"stray\" stands in the body of a declaration" + Made,
+            "0:11 block \"logging\" configures the node: it is not allowed in a module" + Made,
+            "0:12 attribute \"stray\" is not allowed in the body of a declaration" + Made,
             "0:14 missing required attribute \"o\" in m",
             "0:16 unrecognized attribute \"x\" in m",
             "0:17 unrecognized block \"block\" in m",
@@ -194,7 +194,7 @@ public sealed class ModuleTests
             "0:19 identifier \"undefined\" does not exist",
             "0:20 \"m\" needs a label",
             "0:21 field \"nothing\" does not exist",
-            "0:22 block \"argument\" stands outside of a declaration",
+            "0:22 block \"argument\" is outside of a declaration",
             "0:23 expected the label to be a valid identifier, got \"sample.write\"",
         ], errors);
     }
@@ -207,11 +207,11 @@ public sealed class ModuleTests
     [InlineData("sample.process \"p\" { forward_to = [sample.process.gone.receiver] }",
         "0:2 component \"sample.process.gone\" does not exist")]
     [InlineData("sample.process \"p\" { forward_to = undefined }", "0:2 identifier \"undefined\" does not exist")]
-    [InlineData("stray = 1", "0:2 attribute \"stray\" stands in the body of a declaration")]
-    [InlineData("logging { }", "0:2 block \"logging\" configures the node: it cannot stand in a module")]
+    [InlineData("stray = 1", "0:2 attribute \"stray\" is not allowed in the body of a declaration")]
+    [InlineData("logging { }", "0:2 block \"logging\" configures the node: it is not allowed in a module")]
     [InlineData("argument { }", "0:2 \"argument\" needs a label")]
     [InlineData("declare \"inner\" { stray = 1 }",
-        "0:2 attribute \"stray\" stands in the body of a declaration", "inner")]
+        "0:2 attribute \"stray\" is not allowed in the body of a declaration", "inner")]
     [InlineData("other \"o\" { x = 1 }", "0:2 unrecognized component \"other\"")]
     [InlineData("m \"again\" { }", "0:2 \"m\" contains itself")]
     public void A_mistake_in_a_declaration_that_nothing_uses_is_a_warning(

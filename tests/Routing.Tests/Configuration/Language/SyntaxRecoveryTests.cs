@@ -97,7 +97,7 @@ public sealed class SyntaxRecoveryTests
 
         var error = Assert.Single(found.Items);
         Assert.True(found.HasErrors);
-        Assert.Equal("say which containers are meant: targets = discovery.docker.NAME.targets", error.Hint);
+        Assert.Equal("select the containers: targets = discovery.docker.NAME.targets", error.Hint);
     }
 
     [Fact]

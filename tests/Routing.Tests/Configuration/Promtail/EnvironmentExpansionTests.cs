@@ -70,10 +70,10 @@ public sealed class EnvironmentExpansionTests
 
         Assert.Equal(
         [
-            "f:2:2: warning: the environment variable NONE is not set, so that nothing stands here "
-                + "(set it, or give a default: ${NONE:-default})",
+            "f:2:2: warning: the environment variable NONE is not set, so it expands to an empty string (set it, or "
+            + "give a default: ${NONE:-default})",
             "f:2:10: warning: $B is not expanded, only ${B} is (write ${B} if the variable is meant)",
-            "f:3:1: warning: the environment variable 1 is not set, so that nothing stands here "
+            "f:3:1: warning: the environment variable 1 is not set, so it expands to an empty string "
                 + "(if a group of a regular expression is meant, write $1 or $${1})",
         ], found.Items.Select(item => item.ToString()));
     }
@@ -95,8 +95,8 @@ public sealed class EnvironmentExpansionTests
         [
             "1:39: error: unknown field \"urll\" in clients (did you mean \"url\"?)",
             "2:47: error: unknown field \"jornal\" in scrape_configs (did you mean \"journal\"?)",
-            "2:89: error: \"b-c\" in journal.labels is no name of a label "
-                + "(use letters, digits and underscores, and begin with no digit)",
+            "2:89: error: \"b-c\" in journal.labels is not a valid label name (use letters, digits and underscores, "
+            + "and begin with no digit)",
         ], found);
     }
 

@@ -244,8 +244,7 @@ public sealed class FileConversionTests
         "2:40: error: ${P} is not expanded, but stands for itself "
         + "(Promtail expands variables with -config.expand-env=true, weir with --config.expand-env)")]
     [InlineData(Client + "scrape_configs: [{job_name: a, journal: {}}, {job_name: a, journal: {}}]",
-        "2:57: error: job_name \"a\" is used twice (the first stands on line 2; give each scrape config a name of its "
-        + "own)")]
+        "2:57: error: job_name \"a\" is used twice (the first is on line 2; give each scrape config a unique name)")]
     [InlineData(Client + "scrape_configs: [{job_name: a}]", "2:18: error: scrape config \"a\" reads nothing "
         + "(add static_configs, docker_sd_configs, journal, syslog or another source)")]
     [InlineData(Client + "scrape_configs: [{journal: {}}]",
@@ -255,8 +254,8 @@ public sealed class FileConversionTests
     [InlineData(Client + Job + "servr: {}",
         "3:1: error: unknown field \"servr\" in the file (did you mean \"server\"?)")]
     [InlineData(Client + Job + "server: {http_path_prefix: /x}",
-        "3:10: error: server.http_path_prefix has no equivalent (/ready, /metrics and the rest stand without a prefix; "
-        + "change what calls them)")]
+        "3:10: error: server.http_path_prefix has no equivalent (/ready, /metrics and the other routes have no prefix; "
+        + "update their clients)")]
     [InlineData(Client + Job + "server: {profiling_enabled: true}", "3:10: warning: server.profiling_enabled has no "
         + "equivalent and is left out (the node's own server decides what it serves)")]
     [InlineData(Client + Job + "server: {log_level: loud}",
@@ -272,11 +271,11 @@ public sealed class FileConversionTests
     [InlineData(Client + Job + "positions: text",
         "3:12: error: invalid positions: expected fields with values, this is a text")]
     [InlineData(Client + Job + "wal: {dir: a, dir: b}",
-        "3:15: error: \"dir\" is set twice (the first stands on line 3; remove one of them)")]
+        "3:15: error: \"dir\" is set twice (the first is on line 3; remove one of them)")]
     [InlineData(Client + Job + "---\na: b", "3:1: warning: only the first document of the file is read "
         + "(remove the others, and the --- before them)")]
-    [InlineData(Client + Job + "a: {<<: b}", "3:9: error: << merges maps, this is none (name an anchor that stands on "
-        + "a map)")]
+    [InlineData(Client + Job + "a: {<<: b}",
+        "3:9: error: << merges maps, this is none (use an anchor that refers to a map)")]
     [InlineData("a: *b", "1:4: error: the file is no valid YAML: there is no anchor &b before this alias")]
     [InlineData("{[a]: b}", "1:2: error: a list or map cannot be the name of a field")]
     [InlineData("server:\n\tlog_level: warn",

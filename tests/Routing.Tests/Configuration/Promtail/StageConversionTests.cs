@@ -123,10 +123,11 @@ public sealed class StageConversionTests
 
     [Theory]
     [InlineData("- rgex: {}", "6:5: error: there is no stage \"rgex\" in Promtail (did you mean \"regex\"?)")]
-    [InlineData("- docker", "6:5: error: \"docker\" is no stage: a stage ends with a colon (write \"- docker: {}\")")]
+    [InlineData("- docker",
+        "6:5: error: \"docker\" is not a stage: a stage ends with a colon (write \"- docker: {}\")")]
     [InlineData("- {regex: {expression: a}, output: {source: b}}",
-        "6:30: error: \"output\" stands in the same list element as stage \"regex\" "
-        + "(one - holds one stage: begin another, or indent its fields)")]
+        "6:30: error: \"output\" is in the same list element as stage \"regex\" (one - holds one stage: begin another, "
+        + "or indent its fields)")]
     [InlineData("- regex: {expression: '(a'}",
         "6:25: error: invalid regex.expression: invalid regular expression: ")]
     [InlineData("- regex: {}", "6:5: error: regex needs the field \"expression\" (add expression: …)")]
@@ -142,9 +143,10 @@ public sealed class StageConversionTests
     [InlineData("- drop: {value: a, expression: b}",
         "6:5: error: drop has both a value and an expression (remove one of them)")]
     [InlineData("- tenant: {value: a, source: b}", "6:5: error: tenant needs exactly one of label, source and value")]
-    [InlineData("- labels: {a-b: }", "6:14: error: \"a-b\" in labels is no name of a label "
-        + "(use letters, digits and underscores, and begin with no digit)")]
-    [InlineData("- structured_metadata: {a.b: }", "6:27: error: \"a.b\" in structured_metadata is no name of a label ")]
+    [InlineData("- labels: {a-b: }", "6:14: error: \"a-b\" in labels is not a valid label name (use letters, digits "
+        + "and underscores, and begin with no digit)")]
+    [InlineData("- structured_metadata: {a.b: }",
+        "6:27: error: \"a.b\" in structured_metadata is not a valid label name ")]
     [InlineData("- metrics: {m: {type: Summary, config: {}}}",
         "6:25: error: there is no such type of metric (there are: counter, gauge, histogram)")]
     [InlineData("- metrics: {m: {type: Gauge, config: {action: sett}}}",

@@ -12,8 +12,8 @@ public sealed class SpoolTroubleTests
     private readonly List<SpoolTransaction> _committed = [];
 
     [Theory]
-    [InlineData(SpoolLimit.Disk, "its disk is full, 0 MiB are free: sources wait; free space on the disk")]
-    [InlineData(SpoolLimit.Budget, "its budget is used up, 1 MiB of 1 MiB: sources wait; see which endpoints")]
+    [InlineData(SpoolLimit.Disk, "its disk is full, 0 MiB are free: sources are blocked; free space on the disk")]
+    [InlineData(SpoolLimit.Budget, "its budget is used up, 1 MiB of 1 MiB: sources are blocked; see which endpoints")]
     public void What_endpoints_have_taken_is_noted_while_there_is_no_room_for_more(SpoolLimit limit, string expected)
     {
         var client = new ScriptedPushClient();

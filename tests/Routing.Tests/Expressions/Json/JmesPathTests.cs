@@ -119,7 +119,7 @@ public sealed class JmesPathTests
 
     [Theory]
     [InlineData("", "expected an expression, but the expression ends")]
-    [InlineData("a.", "expected a name, \"[\" or \"{\" behind the dot, but the expression ends")]
+    [InlineData("a.", "expected a name, \"[\" or \"{\" after the dot, but the expression ends")]
     [InlineData("a b", "expected the end at offset 2")]
     [InlineData("a[", "expected a number, \":\" or \"*\", but the expression ends")]
     [InlineData("a[1", "expected \"]\", but the expression ends")]

@@ -36,7 +36,7 @@ public sealed class OttlMistakeTests
     [InlineData("set(severity_text['a'], 1)", "severity_text has no keys")]
     [InlineData("set(cache[1.5], 1)", "a key is a string or an integer")]
     [InlineData("set(Split(body, ',')[0], 1)", "this cannot be written to")]
-    [InlineData("set(body, 1) where 'yes'", "a string is no condition, at character 20")]
+    [InlineData("set(body, 1) where 'yes'", "a string is not a condition, at character 20")]
     [InlineData("set(body, 1) where IsRootSpan()", "IsRootSpan needs the context span")]
     [InlineData("convert_sum_to_gauge()", "convert_sum_to_gauge needs the context metric")]
     [InlineData("set(body, [1, 2)", "] is missing")]

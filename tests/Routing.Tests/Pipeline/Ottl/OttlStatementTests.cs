@@ -115,7 +115,7 @@ public sealed class OttlStatementTests
     [InlineData("set(body, Conkat([], \"\"))", "the function Conkat is not supported (did you mean \"Concat\"?)")]
     [InlineData("set(\"a\", 1)", "this cannot be written to, at character 5")]
     [InlineData("set(span.name, 1)", "span cannot be reached from the context log, at character 5")]
-    [InlineData("set(nothing, 1)", "nothing is no field of log that Weir knows, at character 5")]
+    [InlineData("set(nothing, 1)", "nothing is not a field of log that Weir knows, at character 5")]
     [InlineData("replace_pattern(body, \"(\", \"\")", "the pattern is wrong")]
     [InlineData("replace_match(body, \"{a\", \"\")", "the pattern is wrong")]
     [InlineData("set(body, Decode(body, \"klingon\"))", "this is no encoding that Weir knows, at character 24")]

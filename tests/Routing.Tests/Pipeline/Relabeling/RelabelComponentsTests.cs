@@ -60,9 +60,9 @@ public sealed class RelabelComponentsTests
             new DiscoveryRelabelOptions { Targets = targets, Rules = [Drop("a", "1")] }, default);
         await component.ApplyAsync(new DiscoveryRelabelOptions { Rules = [Drop("a", "1")] }, default);
 
-        await _host.ReportedAsync(HealthState.Degraded, "0 of 2 targets go on: its rules drop every one");
-        await _host.ReportedAsync(HealthState.Healthy, "1 of 2 targets go on");
-        await _host.ReportedAsync(HealthState.Healthy, "0 of 0 targets go on");
+        await _host.ReportedAsync(HealthState.Degraded, "0 of 2 targets kept: its rules drop every one");
+        await _host.ReportedAsync(HealthState.Healthy, "1 of 2 targets kept");
+        await _host.ReportedAsync(HealthState.Healthy, "0 of 0 targets kept");
     }
 
     [Fact]

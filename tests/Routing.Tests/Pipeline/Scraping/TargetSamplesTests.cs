@@ -169,7 +169,7 @@ public sealed class TargetSamplesTests
     [Theory]
     [InlineData("a{x=\"1\",x=\"2\"} 1", "the label x occurs twice: a{x=\"1\",x=\"2\"}")]
     [InlineData("{x=\"1\"} 1", "it has no name: {x=\"1\"}")]
-    [InlineData("a.b 1", "\"a.b\" is no name unless metric_name_validation_scheme is \"utf8\": a.b")]
+    [InlineData("a.b 1", "\"a.b\" is not a name unless metric_name_validation_scheme is \"utf8\": a.b")]
     [InlineData("a{b=\"\u00ff\"} 1", "a label is not UTF-8: a{b=\"\ufffd\"}")]
     [InlineData("a{b=\"1\",c=\"2\",d=\"3\"} 1", "label_limit exceeded: 6 labels, not 5 at the most")]
     [InlineData("a{long_name=\"1\"} 1", "label_name_length_limit exceeded: long_name has more than 8 bytes")]

@@ -102,7 +102,7 @@ public sealed class SecretRuleFileTests
     [InlineData("a = 'x", "line 1: Invalid End-Of-File")]
     [InlineData("a = [1 2]", "line 1: Expected `,` or `]`")]
     [InlineData("a = what", "line 1: Unexpected token `what`")]
-    [InlineData("rules = 1", "\"rules\" is no list of tables")]
+    [InlineData("rules = 1", "\"rules\" is not a list of tables")]
     public void A_file_that_cannot_be_used_is_refused_with_its_reason(string file, string message) =>
         Assert.StartsWith(message, Error(file), StringComparison.Ordinal);
 

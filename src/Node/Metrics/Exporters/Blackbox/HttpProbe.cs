@@ -52,7 +52,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var text = probe.Target.Contains("://", StringComparison.Ordinal) ? probe.Target : "http://" + probe.Target;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is no address");
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is not an address");
         if (!options.LeavesNameToProxy || _proxy is null)
         {
             _firstHost = url.IdnHost.Trim('[', ']');

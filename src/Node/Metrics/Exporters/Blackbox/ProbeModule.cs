@@ -301,7 +301,7 @@ public sealed record DnsProbeOptions : IValidated
     {
         if (Transport is not ("udp" or "tcp")) problems.Add("transport_protocol", "it must be udp or tcp");
         if (DnsReply.TypeOf(QueryType) == 0)
-            problems.Add("query_type", $"\"{QueryType}\" is no type that Weir knows");
+            problems.Add("query_type", $"\"{QueryType}\" is not a supported type");
     }
 }
 

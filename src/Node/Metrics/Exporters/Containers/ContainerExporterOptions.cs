@@ -128,7 +128,7 @@ public sealed record ContainerExporterOptions : IValidated
     {
         foreach (var kind in kinds.Where(kind => !ContainerMetricKindNames.IsKnown(kind)))
         {
-            problems.Add(argument, $"\"{kind}\" is no kind of metrics",
+            problems.Add(argument, $"\"{kind}\" is not a kind of metrics",
                 "one of " + string.Join(", ", ContainerMetricKindNames.All.Order(StringComparer.Ordinal)));
         }
     }

@@ -97,7 +97,7 @@ internal sealed class IpvsCollector(HostPaths host, IpvsOptions options) : IColl
         var isVersion4 = uint.TryParse(host, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var bits);
         var address = isVersion4 ? new IPAddress(IPAddress.HostToNetworkOrder((int)bits) & 0xFFFFFFFF)
             : IPAddress.TryParse(host, out var parsed) ? parsed
-            : throw new InvalidDataException($"\"{host}\" is no address of a server");
+            : throw new InvalidDataException($"\"{host}\" is not a server address");
         return (address.ToString(), port.ToString(CultureInfo.InvariantCulture));
     }
 

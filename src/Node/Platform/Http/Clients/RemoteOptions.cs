@@ -43,9 +43,9 @@ public sealed record RemoteOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (!HttpAddress.TryParse(Url, out _, out var problem)) problems.Add("url", problem);
-        if (!HeaderNames.IsValid(Method)) problems.Add("method", $"\"{Method}\" is no method of HTTP");
+        if (!HeaderNames.IsValid(Method)) problems.Add("method", $"\"{Method}\" is not an HTTP method");
         if (PollTimeout >= PollFrequency) problems.Add("poll_timeout", "it must be less than poll_frequency");
         foreach (var name in Headers.Keys)
-            if (!HeaderNames.IsValid(name)) problems.Add("headers", $"\"{name}\" is no name of a header");
+            if (!HeaderNames.IsValid(name)) problems.Add("headers", $"\"{name}\" is not a valid header name");
     }
 }

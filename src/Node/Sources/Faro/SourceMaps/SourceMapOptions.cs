@@ -83,7 +83,7 @@ public sealed record SourceMapLocationOptions : IValidated
         else if (new MapLocation(this) is { IsRemote: true, Server: null })
         {
             problems.Warn("path", "it names no fixed server, so download_from_origins has to list each one",
-                "put {{ .Release }} behind the host");
+                "put {{ .Release }} after the host");
         }
     }
 }

@@ -59,7 +59,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
 
     /// <inheritdoc cref="GetText"/>
     public RecordField GetField(string key, string? unsaid = null) => RecordField.Parse(GetText(key, unsaid))
-        ?? throw Refuse($"{key} is no field", "write body, attributes.name or resource[\"a.name\"]");
+        ?? throw Refuse($"{key} is not a field", "write body, attributes.name or resource[\"a.name\"]");
 
     /// <summary>A field that holds one value.</summary>
     public RecordField GetSingleField(string key) => GetField(key) is { IsAllAttributes: false } field ? field

@@ -26,8 +26,8 @@ internal sealed class SeverityParser
             var severity = Enumerable.Range(1, SeverityLevel.Max)
                 .FirstOrDefault(one => name.Equals(SeverityLevel.Of(one), StringComparison.OrdinalIgnoreCase));
             if (severity == 0)
-                throw settings.Refuse($"mapping: \"{name}\" is no severity",
-                    "write trace, debug, info, warn, error or fatal, alone or with 2, 3 or 4 behind it");
+                throw settings.Refuse($"mapping: \"{name}\" is not a severity",
+                    "write trace, debug, info, warn, error or fatal, optionally followed by 2, 3 or 4");
             foreach (var value in (values as ArrayValue)?.Elements ?? [values])
                 if (!TryAdd(value, severity))
                     throw settings.Refuse($"mapping: {name} takes texts, numbers and {{ min = …, max = … }}");

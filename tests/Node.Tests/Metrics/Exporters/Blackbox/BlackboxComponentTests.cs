@@ -49,7 +49,7 @@ public sealed class BlackboxComponentTests
         "modules.a.http.fail_if_body_matches_regexp: ")]
     [InlineData("modules: { a: { prober: dns } }", "modules.a.dns: it needs a query_name")]
     [InlineData("modules: { a: { prober: dns, dns: { query_name: x, query_type: LOC } } }",
-        "modules.a.dns.query_type: \"LOC\" is no type that Weir knows")]
+        "modules.a.dns.query_type: \"LOC\" is not a supported type")]
     public void A_mistake_in_a_module_is_named_with_its_place(string yaml, string expected)
     {
         ProbeModule.ReadAll(yaml, out var problem);

@@ -114,7 +114,7 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         options.Validate(problems);
 
-        Assert.Equal((argument, $"\"{path}\" is no absolute path", null), Assert.Single(problems.Items));
+        Assert.Equal((argument, $"\"{path}\" is not an absolute path", null), Assert.Single(problems.Items));
     }
 
     [Fact]
