@@ -19,8 +19,7 @@ internal static class BuiltInConfiguration
         string? systemLog = null)
     {
         var text = new StringBuilder();
-        var docker = environment("DOCKER_HOST") is { Length: > 0 } host ? host
-            : exists(DockerSocket) ? $"unix://{DockerSocket}" : null;
+        var docker = FindDocker(environment, exists);
         if (docker is not null) text.Append(Docker.Replace("DOCKER_HOST", docker, StringComparison.Ordinal));
         if (store is null || environment("WEIR_LOKI_URL") is { Length: > 0 }) systemLog = null;
         var excluded = systemLog == SystemLogChoice.Syslog ? CopiesOfSyslog : "";
@@ -33,6 +32,16 @@ internal static class BuiltInConfiguration
                 .Replace("TOKEN", token is null ? "" : $"\n\t\tbearer_token = \"{token}\"", StringComparison.Ordinal));
         return text.ToString();
     }
+
+    /// <summary>Describes the sources that <see cref="Compose"/> chooses, for the start-up message.</summary>
+    public static string Describe(Func<string, string?> environment, Func<string, bool> exists) =>
+        FindDocker(environment, exists) is null
+            ? "Weir collects the readable log files in /var/log and its own log. Docker was not found."
+            : "Weir collects Docker container logs, the readable log files in /var/log and its own log.";
+
+    private static string? FindDocker(Func<string, string?> environment, Func<string, bool> exists) =>
+        environment("DOCKER_HOST") is { Length: > 0 } host ? host
+        : exists(DockerSocket) ? $"unix://{DockerSocket}" : null;
 
     private static string Loki(Func<string, string?> environment)
     {

@@ -1,3 +1,4 @@
+using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
@@ -33,8 +34,8 @@ internal sealed class StartAnnouncements(
         if (settings.Configuration is not null || settings.Managed.Managed == true) return;
         var token = access.NeedsToken ? $" -H \"Authorization: Bearer ${AdminToken.Variable}\"" : "";
         Console.WriteLine($"""
-            Weir collects this host's containers, the log files below /var/log that it may read, and its own log.
-              page        {address}
+            {BuiltInConfiguration.Describe(Environment.GetEnvironmentVariable, Path.Exists)}
+              web UI      {address}
               metrics     {address}metrics
             """);
         if (!settings.ServesStore) return;

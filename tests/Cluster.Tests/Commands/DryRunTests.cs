@@ -74,6 +74,6 @@ public sealed class DryRunTests : SinkTrial
         var (exitCode, _, errors) = await WeirCommand.RunAsync("run", "--dry-run");
 
         Assert.Equal(2, exitCode);
-        Assert.Contains("which configuration? Give the PATH", errors, StringComparison.Ordinal);
+        Assert.Contains("no configuration given: pass the PATH", errors, StringComparison.Ordinal);
     }
 }

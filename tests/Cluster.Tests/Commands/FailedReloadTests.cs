@@ -66,7 +66,7 @@ public sealed class FailedReloadTests : SinkTrial
         var address = (await weir.AddressAsync()).Authority;
         var status = await WeirCommand.RunAsync("status", "--addr", address);
 
-        Assert.Matches(@"discovery\.relabel\.none.*\n  0 of 2 targets go on", status.Output);
+        Assert.Matches(@"discovery\.relabel\.none.*\n  0 of 2 targets kept", status.Output);
         Assert.Contains("targets is empty: nothing is read (and 1 more)", status.Output, StringComparison.Ordinal);
         Assert.Contains("0 of 2 targets kept", weir.Log, StringComparison.Ordinal);
         Assert.Contains("targets is empty", weir.Log, StringComparison.Ordinal);

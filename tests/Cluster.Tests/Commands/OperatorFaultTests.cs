@@ -48,9 +48,9 @@ public sealed class OperatorFaultTests : SinkTrial
             ("status 401: invalid credentials", "check user, password or token of the endpoint"),
             ("status 403: tenant acme is not allowed", "whether they may write for this tenant"),
             ("Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }"),
-            ("Connection refused (127.0.0.1:9)", "see whether the server runs and listens there"),
+            ("Connection refused (127.0.0.1:9)", "check that the server is running and listening"),
             ("closed.log: permission denied", "let the user that runs weir read the file"),
-            ("was not taken over at ", "` names every mistake in the file"),
+            ("was not taken over at ", "fix the problems that `weir doctor"),
             ("it was set back by 2 h", "check its time synchronisation"));
     }
 
@@ -77,7 +77,8 @@ public sealed class OperatorFaultTests : SinkTrial
             loki.write "default" { }
             """);
         await using var weir = WeirProcess.Start(path, disk.Folder);
-        await NamedAsync(weir, ("no live writer has endpoints for it", "start a writer whose configuration"));
+        await NamedAsync(weir, (
+            "no live writer has endpoints for this destination", "start a writer that has endpoints"));
 
         await broker.KillAsync();
         disk.Fill();

@@ -14,7 +14,7 @@ public sealed class StatusCheckTests : SinkTrial
         await UntilAsync(weir, $"{Folder}/*.log matches no file\n  → check the spelling");
         Configure("a line\n", "app.log");
 
-        await UntilAsync(weir, "1 component should be looked at", isThere: false);
+        await UntilAsync(weir, "1 component is degraded", isThere: false);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class StatusCheckTests : SinkTrial
         var address = $"127.0.0.1:{LoopbackPort.Pick()}";
         var path = Configure($$"""
             loki.source.file "f" {
-                targets    = [{ __path__ = "{{Configure("a line\n", "app.log")}}" }]
+                targets    = [{ __path__ = "{{Configure("one\ntwo\nthree\n", "app.log")}}" }]
                 forward_to = [loki.write.own.receiver]
             }
 
@@ -38,6 +38,7 @@ public sealed class StatusCheckTests : SinkTrial
             "run", path, $"--storage.path={Data}", $"--server.http.listen-addr={address}");
 
         await UntilAsync(weir, "→ start the node at this address with --store.enabled");
+        await UntilAsync(weir, "counts fragments (compressed batches), not lines.\nThe backlog has 3 entries.");
     }
 
     private static async Task UntilAsync(WeirProcess weir, string text, bool isThere = true)

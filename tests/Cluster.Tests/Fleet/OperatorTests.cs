@@ -34,7 +34,7 @@ public sealed class OperatorTests
         await TailAsync(fleet, other);
         var last = await IdOfAsync(one);
 
-        Assert.Contains("drains, and ends", await AskAsync(agent, "drain", "w1"), StringComparison.Ordinal);
+        Assert.Contains("is draining and will stop", await AskAsync(agent, "drain", "w1"), StringComparison.Ordinal);
         await other.ExitedAsync();
         seen = await SameAsync(shards => shards.Values.All(owner => owner == last), agent, one);
         Assert.Equal(FleetFixture.Shards, seen.Count);

@@ -22,13 +22,13 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await OpenAsync("flow");
         var problem = _page.Locator(".problems li").Filter(new() { HasText = trial.DeadEndpoint });
 
-        await Button(problem, "Try now").ClickAsync();
-        await Expect(Notice).ToContainTextAsync("trying now");
+        await Button(problem, "Retry now").ClickAsync();
+        await Expect(Notice).ToContainTextAsync("retrying now");
         await Button(problem, "Pause").ClickAsync();
-        await Expect(problem).ToContainTextAsync("An operator has paused it");
+        await Expect(problem).ToContainTextAsync("An operator paused this lane");
         await Button(problem, "Resume").ClickAsync();
 
-        await Expect(Notice).ToContainTextAsync("The lane goes on");
+        await Expect(Notice).ToContainTextAsync("The lane is resumed");
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await _page.Keyboard.PressAsync("Tab");
         await _page.Keyboard.PressAsync("Enter");
 
-        await Expect(Notice).ToContainTextAsync("is left out");
+        await Expect(Notice).ToContainTextAsync("was skipped");
         await Expect(skip).ToBeFocusedAsync();
     }
 
@@ -104,18 +104,18 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         var node = (await (await trial.StartAsync()).AddressAsync()).ToString();
         await _page.GotoAsync($"{node}#/lanes");
         var lane = _page.Locator("tbody").Filter(new() { HasText = trial.DeadEndpoint });
-        await Expect(lane).ToContainTextAsync("Trying again");
+        await Expect(lane).ToContainTextAsync("Retrying");
         var text = await File.ReadAllTextAsync(trial.Configuration);
         // Another account, so the new endpoint does not inherit the backlog.
         await File.WriteAllTextAsync(trial.Configuration, text.Replace(
             trial.DeadEndpoint, $"other:secret@{trial.Sink.PushUrl.Authority}", StringComparison.Ordinal));
         await _page.GotoAsync($"{node}#/configuration");
         await Button(_page, "Reload").ClickAsync();
-        await Expect(Notice).ToContainTextAsync("in force now");
+        await Expect(Notice).ToContainTextAsync("was reloaded");
         await File.WriteAllTextAsync(trial.Configuration, text);
 
         await _page.GotoAsync($"{node}#/lanes");
-        await Expect(lane).ToContainTextAsync("No configuration has this endpoint any more");
+        await Expect(lane).ToContainTextAsync("This endpoint is no longer configured");
         await Button(lane, "Discard").ClickAsync();
         await Button(_page.GetByRole(AriaRole.Dialog), "Discard").ClickAsync();
 
@@ -201,7 +201,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
 
     private async Task TakeLineAsync()
     {
-        await Button(_page, "Take the next line").ClickAsync();
+        await Button(_page, "Capture the next line").ClickAsync();
         await trial.WriteUntilAsync(_page.Locator(".steps"));
     }
 }

@@ -29,7 +29,7 @@ public sealed class FigureTests : SinkTrial
 
         var saved = await File.ReadAllLinesAsync(await download.PathAsync());
         Assert.Equal(lines, saved.Select(line => JsonElement.Parse(line).GetProperty("line").GetString()));
-        await Expect(page.Locator(".empty h2")).ToHaveTextAsync("No dead letter is kept");
+        await Expect(page.Locator(".empty h2")).ToHaveTextAsync("No dead letters");
         await page.GetByRole(AriaRole.Link, new() { Name = "Cluster" }).ClickAsync();
         await Expect(page.Locator("td[data-name=Waiting]")).ToHaveTextAsync("–");
     }
@@ -54,7 +54,7 @@ public sealed class FigureTests : SinkTrial
         await page.GetByRole(AriaRole.Link, new() { Name = "Labels", Exact = true }).ClickAsync();
         var job = page.Locator("tbody").Filter(new() { HasText = "job" });
         await WriteUntilAsync(job);
-        await Expect(job).ToContainTextAsync("as many as with it");
+        await Expect(job).ToContainTextAsync("no change");
 
         // In one look: both come from one count, also while lines are written.
         await page.GetByRole(AriaRole.Link, new() { Name = "Flow" }).ClickAsync();
@@ -72,6 +72,33 @@ public sealed class FigureTests : SinkTrial
                 await Task.Delay(250);
             }
         }
+    }
+
+    [Fact]
+    public async Task The_built_in_configuration_is_not_described_as_a_file()
+    {
+        await using var weir = WeirProcess.Start(null, Data, new Dictionary<string, string>
+        {
+            ["DOCKER_HOST"] = $"unix://{Path.Combine(Folder, "none.sock")}",
+        });
+        await using var browser = await Chromium.StartAsync();
+
+        var page = await OpenAsync(browser, weir, "configuration");
+
+        await Expect(page.Locator(".verdict")).ToContainTextAsync("The built-in configuration is running");
+    }
+
+    [Fact]
+    public async Task Labels_says_that_it_does_not_count_earlier_lines()
+    {
+        Configure("an earlier line\n", "app.log");
+        await using var weir = Start(ConfigureFiles("", Sink));
+        await using var browser = await Chromium.StartAsync();
+        await weir.SaidAsync("delivered the first lines");
+
+        var page = await OpenAsync(browser, weir, "labels");
+
+        await Expect(page.Locator(".empty")).ToContainTextAsync("only the lines that are read while it is open");
     }
 
     private static ILocator Button(ILocator place, string name) =>

@@ -48,4 +48,34 @@ public sealed class FlowRoutingTests : SinkTrial
             await Assertions.Expect(page.Locator(".river")).ToContainTextAsync(text);
         await Assertions.Expect(page.Locator(".problems li")).ToContainTextAsync("skips this tenant");
     }
+
+    [Fact]
+    public async Task Flow_adds_up_the_sources_of_all_hosts_and_shows_no_empty_placeholder_lane()
+    {
+        await using var node = Start(ConfigureFiles("", Sink));
+        await using var browser = await Chromium.StartAsync();
+        var page = await browser.OpenAsync();
+        await page.GotoAsync($"{await node.AddressAsync()}");
+
+        Assert.Equal("file · 10 files, well → eu", await DrawAsync(0, "5 files", "5 files"));
+        Assert.Equal("file · 1,201 files, well → eu,No endpoint yet", await DrawAsync(9, "1,200 files", "1 file"));
+        Assert.Equal("file · 5+ files, wrong → eu", await DrawAsync(0, "denied", "5 files"));
+
+        // One host for each health message of the source.
+        Task<string> DrawAsync(int unassignedBytes, params string[] messages) => page.EvaluateAsync<string>("""
+            async ({ unassignedBytes, messages }) => {
+              const { riverOf } = await import('/page/screens/flow-model.js');
+              const members = messages.map((message, i) => ({ id: `h${i}`, name: `h${i}`, components: [
+                { id: 'in', name: 'loki.source.file', references: ['out'],
+                  health: { message, state: message === 'denied' ? 'unhealthy' : 'healthy' } },
+                { id: 'out', name: 'loki.write', references: [], exports: { receiver: '' } },
+              ] }));
+              const lanes = [['eu', 0], ['@writers', unassignedBytes]].map(([endpoint, backlog_bytes]) =>
+                ({ id: endpoint, destination: 'out', endpoint, state: 'idle', backlog_bytes }));
+              const { columns } = riverOf({ members, lanes, shards: [] }, members, new Map());
+              const [{ note, mood }] = columns[1].places;
+              return `${note}, ${mood} → ${columns.at(-1).places.map(place => place.label)}`;
+            }
+            """, new { unassignedBytes, messages });
+    }
 }

@@ -146,7 +146,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     public async Task Xray_shows_a_line_after_each_stage_and_tries_others()
     {
         await OpenAsync("xray");
-        await _page.GetByRole(AriaRole.Button, new() { Name = "Take the next line" }).ClickAsync();
+        await _page.GetByRole(AriaRole.Button, new() { Name = "Capture the next line" }).ClickAsync();
         await trial.WriteUntilAsync(_page.Locator(".steps"));
         await Expect(_page.Locator(".steps li").Nth(1)).ToContainTextAsync("levelerror");
 
@@ -171,7 +171,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await Expect(_page.Locator(".source .new")).ToHaveCountAsync(1);
         await _page.GetByRole(AriaRole.Button, new() { Name = "Reload" }).ClickAsync();
 
-        await Expect(_page.Locator(".verdict")).ToContainTextAsync("What is on disk is what runs");
+        await Expect(_page.Locator(".verdict")).ToContainTextAsync("The running configuration is up to date");
     }
 
     /// <summary>The rules of the WCAG that a program can check, in both colour schemes.</summary>
@@ -225,7 +225,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
 
         await page.GetByLabel("Token").FillAsync("a wrong one, long enough");
         await page.Keyboard.PressAsync("Enter");
-        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("does not take this token");
+        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("rejected this token");
         await page.GetByLabel("Token").FillAsync(Token);
         await page.Keyboard.PressAsync("Enter");
 

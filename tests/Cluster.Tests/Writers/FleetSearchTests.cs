@@ -26,12 +26,12 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
 
         var found = await Eventually.SeeAsync(
             "two lines", () => writer.AskAsync("logs", "timeout"),
-            result => result.Output.Split("[waiting]").Length == 3 && result.Errors.Contains("h2 is not there"));
+            result => result.Output.Split("[waiting]").Length == 3 && result.Errors.Contains("h2 is unreachable"));
 
         var lines = found.Expect(
             2, "h0 unknown_service [waiting]: Gateway timeout on h0",
             "h1 unknown_service [waiting]: Gateway timeout on h1",
-            "the result is partial: node h2 is not there");
+            "the result is partial: node h2 is unreachable");
         Assert.Equal(2, lines.Split('\n').Length);
         (await Machine.RunAsync(other.Asking(token, "logs", "timeout"))).Expect(2, "on h0", "on h1");
         var alone = (await other.AskAsync("logs", "timeout")).Expect(0, "on h1", "only this host was searched");

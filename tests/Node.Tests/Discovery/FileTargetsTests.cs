@@ -142,9 +142,9 @@ public sealed class FileTargetsTests
 
     [Theory]
     [InlineData("[]", "it must name a file")]
-    [InlineData("[\"/a/b.txt\"]", "is no path of a .json, .yml or .yaml file")]
-    [InlineData("[\"/*/b.json\"]", "with one * in its name")]
-    [InlineData("[\"/a/*b*.json\"]", "with one * in its name")]
+    [InlineData("[\"/a/b.txt\"]", "must be the path of a .json, .yml or .yaml file")]
+    [InlineData("[\"/*/b.json\"]", "with at most one * in its name")]
+    [InlineData("[\"/a/*b*.json\"]", "with at most one * in its name")]
     public async Task Paths_that_cannot_be_are_refused(string files, string problem)
     {
         await using var rig = new RunningModules();

@@ -169,7 +169,8 @@ public sealed class ObjectDataTests : IAsyncLifetime
     [InlineData("")]
     [InlineData("..")]
     public async Task A_name_that_would_be_another_path_is_refused(string name) => Assert.Contains(
-        "is no name in Kubernetes", Assert.Single(await _rig.LoadAsync(SecretText(name))), StringComparison.Ordinal);
+        "is not a valid Kubernetes name",
+        Assert.Single(await _rig.LoadAsync(SecretText(name))), StringComparison.Ordinal);
 
     private Task SaysAsync(string text) => _rig.UntilAsync(text, () => _rig[Secret].Health is
         { State: HealthState.Unhealthy, Message: var message } && message.Contains(text, StringComparison.Ordinal));

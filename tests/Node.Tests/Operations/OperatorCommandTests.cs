@@ -29,7 +29,8 @@ public sealed class OperatorCommandTests : OperatorTrial
         var text = Output.ToString();
         Assert.Equal((0, ""), (code, Errors.ToString()));
         Assert.StartsWith("1 lane has ", text, StringComparison.Ordinal);
-        Assert.Contains("\n\n1 node, 1 writer, no shards, broker: none\n", text, StringComparison.Ordinal);
+        Assert.Contains("\n\nStandalone node\n", text, StringComparison.Ordinal);
+        Assert.Contains("\"waiting\" counts fragments", text, StringComparison.Ordinal);
         Assert.Matches($@"(?m)^{Host} +alive +agent,writer +0\.3\.0\S* +now ", text);
         Assert.Matches(@"(?m)^loki\.write\.default +1 +\d+B +\S+ +loki$", text);
         Assert.Matches(
@@ -51,8 +52,8 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Equal(0, code);
         Assert.Matches($@"(?m)^{Host} .* 1 unhealthy, 1 degraded$", Output.ToString());
         Assert.StartsWith(
-            "The newest configuration is not in force; 1 more problem.\n\n"
-            + $"{Host}: configuration\n  a.alloy was not taken over\n  → `weir doctor --addr {Address(rig)}` ",
+            $"The latest configuration failed to load; 1 more problem.\n\n{Host}: configuration\n  a.alloy was not "
+            + $"taken over\n  → fix the problems that `weir doctor --addr {Address(rig)}` ",
             Output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
             $"\n\n{Host}: discovery.relabel.c\n  0 of 5 targets kept\n  → ", Output.ToString(),
@@ -170,14 +171,14 @@ public sealed class OperatorCommandTests : OperatorTrial
 
         Assert.Equal((1, 0), (unknown, named));
         Assert.Contains("no node elsewhere is alive", Errors.ToString(), StringComparison.Ordinal);
-        Assert.Equal($"node {Host} drains, and ends\n", Output.ToString());
+        Assert.Equal($"node {Host} is draining and will stop\n", Output.ToString());
     }
 
     [Theory]
     [InlineData(null, 0, "")]
-    [InlineData("n", 1, "nothing is drained")]
-    [InlineData("", 1, "nothing is drained")]
-    [InlineData("y", 0, "Drain HOST, the node that is asked?")]
+    [InlineData("n", 1, "nothing was drained")]
+    [InlineData("", 1, "nothing was drained")]
+    [InlineData("y", 0, "Drain HOST?")]
     [InlineData("n", 0, "", "--yes")]
     public async Task Drain_without_a_name_asks_back_where_there_is_a_terminal(
         string? answer, int expected, string said, params string[] options)
@@ -196,8 +197,8 @@ public sealed class OperatorCommandTests : OperatorTrial
     }
 
     [Theory]
-    [InlineData(null, 1, "would be lost: add --yes to discard it")]
-    [InlineData("n", 1, "for gone? They are lost. [y/N] weir: nothing was discarded")]
+    [InlineData(null, 1, "add --yes to confirm")]
+    [InlineData("n", 1, "for gone? This cannot be undone. [y/N] weir: nothing was discarded")]
     [InlineData("y", 0, "Discard 1 fragments")]
     [InlineData(null, 0, "", "--yes")]
     public async Task Orphaned_lanes_are_discarded_after_a_confirmation_and_show_in_the_health_until_then(

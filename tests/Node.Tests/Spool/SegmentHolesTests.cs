@@ -218,7 +218,7 @@ public sealed class SegmentHolesTests
         await rig.AcknowledgeAsync(stalled, "slow");
 
         Assert.Equal(1, disk.Asked);
-        Assert.Single(rig.Log.Lines, line => line.Message.Contains("cannot give back parts of files"));
+        Assert.Single(rig.Log.Lines, line => line.Message.Contains("cannot punch holes in files"));
         Assert.InRange(held, 5_000_000, SpoolOptions.BytesMin);
         Assert.InRange(rig.Spool.Usage.Bytes, 0, SpoolOptions.BytesMin / 4);
     }

@@ -29,8 +29,8 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("weir status has no option --josn: did you mean --json?", "status", "--josn")]
     [InlineData("weir has no option --bogus", "--bogus")]
     [InlineData("weir has no command stauts: did you mean status?", "stauts")]
-    [InlineData("weir lanes pause does not take so many arguments: b is one too many", "lanes", "pause", "a", "b")]
-    [InlineData("weir nodes does not take so many arguments: b is one too many", "nodes", "a", "b")]
+    [InlineData("unexpected argument b for weir lanes pause", "lanes", "pause", "a", "b")]
+    [InlineData("unexpected argument b for weir nodes", "nodes", "a", "b")]
     public async Task A_mistake_comes_first_and_a_line_of_usage_below_it(string expected, params string[] arguments)
     {
         var code = await RunAsync(arguments);
@@ -44,10 +44,10 @@ public sealed class CommandLineTests : CommandTrial
 
     [Theory]
     [InlineData("expected a command: run, validate,")]
-    [InlineData("which configuration?", "validate")]
+    [InlineData("no configuration given", "validate")]
     [InlineData("give the configuration once", "validate", "a", "--config.file=b")]
     [InlineData("Argument 'toml' not recognized.", "run", "--config.format=toml")]
-    [InlineData("Weir does not support -server.http-listen: Weir's listener has --server.http.listen-addr",
+    [InlineData("Weir does not support -server.http-listen: use --server.http.listen-addr",
         "run", "-server.http-listen=:80")]
     [InlineData("Weir does not support -inspect: `weir run --dry-run FILE`", "run", "-inspect")]
     public async Task The_remedy_is_named_where_it_is_known(string expected, params string[] arguments)

@@ -26,8 +26,8 @@ internal static class ShadowCommand
         };
         var others = new Option<string>("--selector")
         {
-            Description = """What the other program sends, as in {host="web-1"}: finds streams that would not be """
-                + "sent at all.",
+            Description = """The streams that Promtail or Alloy sends, such as {host="web-1"}. Finds streams """
+                + "that Weir would not send.",
             DefaultValueFactory = _ => "",
         };
         var alloy = new Option<string>("--storage.alloy-path")

@@ -27,6 +27,9 @@ internal static class LanesCommand
             {
                 Print(cluster.Lanes, cluster.Members, client.Screen);
                 PrintOmitted(cluster, client.Screen);
+                // Only on a terminal: scripts read each line as a lane.
+                if (client.Screen.Width is not null && cluster.Lanes.Any(lane => lane.BacklogFragments > 0))
+                    ExplainWaiting(entries: null, client.Screen);
             }
 
             return ExitCodes.Done;
@@ -65,6 +68,14 @@ internal static class LanesCommand
         }
 
         table.Print(screen);
+    }
+
+    /// <summary>Prints the unit of the column "waiting", and the backlog in entries if that is known.</summary>
+    public static void ExplainWaiting(long? entries, Screen screen)
+    {
+        screen.WriteLine();
+        screen.WriteLine("\"waiting\" counts fragments (compressed batches), not lines.");
+        if (entries is > 0 and { } count) screen.WriteLine($"The backlog has {Amount.Of(count, "entry", "entries")}.");
     }
 
     /// <summary>Nodes say how their largest lanes are, and how many more they have.</summary>

@@ -79,7 +79,8 @@ internal static class StatusCommand
             client.GetAsync<ClusterAnswer>("/api/v1/cluster?brief=true", cancel),
             client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
         var (cluster, destinations) = (await all, await named);
-        if (await judged is { } overview) ProblemText.Print(overview, client.Screen);
+        var overview = await judged;
+        if (overview is not null) ProblemText.Print(overview, client.Screen);
         else
         {
             client.Screen.WriteLine("This node runs an older version, which does not suggest fixes.");
@@ -98,6 +99,8 @@ internal static class StatusCommand
 
         PrintDestinations(destinations, cluster.Broker is not null, client.Screen);
         PrintTroubled(cluster, client.Screen);
+        if (destinations.Exists(one => one.WaitingFragments > 0))
+            LanesCommand.ExplainWaiting(overview?.Waiting.Lines, client.Screen);
         return ExitCodes.Done;
     }
 
@@ -108,6 +111,9 @@ internal static class StatusCommand
             return "This is one host of a cluster. To see the whole fleet, run this command on a writer, or set "
                 + "WEIR_TOKEN to a token from `weir cluster token --operator`.";
         }
+
+        if (cluster.Broker is null && !cluster.IsFleetWithoutBroker())
+            return cluster.WriterCluster is null ? "Standalone node" : "1 writer, no hosts connected";
 
         var live = cluster.Members.Where(NodesCommand.IsLive).ToList();
         var writers = live.Count(member => member.Roles.Contains(NodeSelf.Writer));

@@ -71,12 +71,13 @@ public sealed record ClusterOverview(
         facts.Lines?.Describe(waiting.Bytes == 0 && facts.Shards.All(one => one.Ready + one.Unacknowledged == 0))
             ?? "No problem is known.";
 
-    /// <summary>What is the same on several nodes is one problem.</summary>
+    /// <summary>Merges identical problems. One node can have several of them, and counts once.</summary>
     private static IEnumerable<Problem> Joined(List<Problem> problems) => problems
         .GroupBy(one => (one.Level, one.Subject, one.Cause, one.Remedy))
-        .Select(alike => alike.Count() == 1 ? alike.First() : alike.First() with
+        .Select(alike => alike.First() with
         {
-            MoreNodes = alike.Sum(one => one.MoreNodes + 1) - 1, Since = alike.Min(one => one.Since),
+            MoreNodes = alike.SelectMany(one => one.Nodes ?? [one.Node]).Distinct().Count() - 1,
+            Since = alike.Min(one => one.Since),
         });
 
     private static TrafficRates RatesOf(ClusterFacts facts)

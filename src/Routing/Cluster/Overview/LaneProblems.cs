@@ -64,12 +64,12 @@ internal sealed class LaneProblems : IProblemKind
         if (lane is { State: "orphaned", IsPaused: false }) remedy = BacklogAdvice.GetOrphanRemedy(facts, lane);
         if (lane.IsWriterError) remedy = RemedyCommands.ReloadOnWriters(remedy);
         (level, cause, remedy) = BacklogAdvice.AddConsequences(facts, parts, level, cause, remedy);
-        var nodes = parts.Select(part => part.Node).Distinct().Count();
+        var nodes = parts.Select(part => facts.Names.Of(part.Node)).ToList();
         return new Problem(
             level, facts.Names.Of(lane.Node), NameOf(lane), $"lanes/{lane.Id}", cause, remedy,
             oldest > TimeSpan.Zero ? facts.Now - oldest : null)
         {
-            MoreNodes = nodes - 1,
+            Nodes = nodes,
         };
     }
 
@@ -97,7 +97,7 @@ internal sealed class LaneProblems : IProblemKind
             "orphaned" => (ProblemLevel.Warning, "this endpoint is no longer configured", ""),
             _ when refused > 0 => (
                 ProblemLevel.Error,
-                $"it {DescribeRefusal(refused, [lane])}: {lane.LastError}",
+                $"the endpoint {DescribeRefusal(refused, [lane])}: {lane.LastError}",
                 RemedyOfRefusal(lane)),
             "throttled" => (ProblemLevel.Warning, $"rate limited: {lane.LastError}", LaneRemedy.Of(lane)),
             _ => (

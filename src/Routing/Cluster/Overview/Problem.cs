@@ -23,4 +23,7 @@ public sealed record Problem(
 {
     /// <summary>Further nodes that have the same.</summary>
     public int MoreNodes { get; init; }
+
+    /// <summary>Names of all affected nodes; null if <see cref="Node"/> is the only one.</summary>
+    internal IReadOnlyList<string>? Nodes { get; init; }
 }

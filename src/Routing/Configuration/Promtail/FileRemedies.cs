@@ -7,7 +7,7 @@ internal static partial class FileRemedies
 {
     private static readonly (string Language, string File)[] Words =
     [
-        ("; or bound it with cardinality_guard in loki.write", ""),
+        (", or limit it with cardinality_guard in loki.write", ""),
         ("basic_auth { password = sys.env(\"NAME\") }", "basic_auth: {username: …, password_file: …}"),
         ("sys.env(\"NAME\")", "${NAME} with --config.expand-env"),
     ];

@@ -53,7 +53,7 @@ public abstract class LogQlReader
 
     private protected void Expect(string sign)
     {
-        if (!Current.Is(sign)) throw Fault($"expected {sign}, found {Current}");
+        if (!Current.Is(sign)) throw Fault($"expected \"{sign}\", found {Current}");
         Take();
     }
 

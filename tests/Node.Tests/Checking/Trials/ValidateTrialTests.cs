@@ -99,7 +99,7 @@ public sealed class ValidateTrialTests : CommandTrial
             "loki.write \"w\" { endpoint { url = \"http://u:hunter@2@<IP_HOST>:3100/loki/api/v1/push\" } }\n"));
 
         Assert.Equal(0, code);
-        Assert.Contains("the url's host is no name of a host", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("the url does not have a valid host name", Errors.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("hunter", Errors.ToString(), StringComparison.Ordinal);
     }
 

@@ -191,8 +191,8 @@ public sealed class ContentTests
     [Theory]
     [InlineData("url = \"ftp://a\"", "it must begin with http:// or https://")]
     [InlineData("url = \"http://a\"\npoll_timeout = \"1m\"", "it must be less than poll_frequency")]
-    [InlineData("url = \"http://a\"\nmethod = \"A B\"", "is no method of HTTP")]
-    [InlineData("url = \"http://a\"\nheaders = {\"a b\" = \"c\"}", "is no name of a header")]
+    [InlineData("url = \"http://a\"\nmethod = \"A B\"", "is not an HTTP method")]
+    [InlineData("url = \"http://a\"\nheaders = {\"a b\" = \"c\"}", "is not a valid header name")]
     public async Task Requests_that_cannot_be_are_refused(string arguments, string problem)
     {
         await using var rig = new RunningModules();

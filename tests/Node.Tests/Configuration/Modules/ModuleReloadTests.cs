@@ -38,7 +38,7 @@ public sealed class ModuleReloadTests
         await rig.Log.SeenAsync("lib.pipe.a/loki.process.one: removed");
         var second = rig.Ids.ToList();
         rig.Write("lib.alloy", ModuleWith("three").Replace("argument.to", "argument.from", StringComparison.Ordinal));
-        await rig.Log.SeenAsync("import.file.lib: cannot be taken over");
+        await rig.Log.SeenAsync("import.file.lib: cannot be applied");
         var (third, refused) = (rig.Ids.ToList(), rig["import.file.lib"].Health);
         rig.Write("lib.alloy", ModuleWith("four"));
         await rig.Log.SeenAsync("lib.pipe.a/loki.process.two: removed");

@@ -23,10 +23,10 @@ public sealed class MonitorTroubleTests
     [InlineData("'endpoints':[{'interval':'soon'}]", "spec.endpoints[0].interval: expected a duration")]
     [InlineData("'endpoints':[{'interval':'1s','scrapeTimeout':'2s'}]", "it is longer than the interval, 1s")]
     [InlineData("'endpoints':[{'port':'web'},{'port':'('}]", "spec.endpoints[1].port: regex")]
-    [InlineData("'endpoints':[{'relabelings':[{'action':'3'}]}]", "relabelings[0].action: '3' is no action")]
+    [InlineData("'endpoints':[{'relabelings':[{'action':'3'}]}]", "relabelings[0].action: '3' is not a relabel action")]
     [InlineData("'endpoints':[{'metricRelabelings':[{'action':'hashmod'}]}]", "hashmod needs a modulus")]
     [InlineData("'selector':{'matchExpressions':[{'key':'a','operator':'Is'}]}", "operator: it must be In, NotIn")]
-    [InlineData("'namespaceSelector':{'matchNames':['shop/pods?']}", "matchNames[0]: it is no name of a namespace")]
+    [InlineData("'namespaceSelector':{'matchNames':['shop/pods?']}", "matchNames[0]: it is not a valid namespace name")]
     [InlineData("'endpoints':[{'tlsConfig':{'caFile':'absent'}}]", "tlsConfig.caFile: it names a file")]
     [InlineData("'endpoints':[{'tlsConfig':{'certFile':'absent'}}]", "tlsConfig.certFile: it names a file")]
     [InlineData("'endpoints':[{'tlsConfig':{'keyFile':'absent'}}]", "tlsConfig.keyFile: it names a file")]
@@ -58,7 +58,7 @@ public sealed class MonitorTroubleTests
     [Theory]
     [InlineData("'targetLabel':'__scrape_interval__','replacement':'1us'},"
         + "{'targetLabel':'__scrape_timeout__','replacement':'1us'", "its interval is shorter than 10ms")]
-    [InlineData("'targetLabel':'a b','replacement':'c'", "'a b' is no name of a label")]
+    [InlineData("'targetLabel':'a b','replacement':'c'", "'a b' is not a valid label name")]
     [InlineData("'action':'labeldrop','regex':'__address__'", "a target has no __address__")]
     public async Task A_target_that_would_harm_others_is_not_scraped(string rule, string problem)
     {
@@ -75,7 +75,7 @@ public sealed class MonitorTroubleTests
     [Theory]
     [InlineData("servicemonitors", 404, "missing_kind", "install its CustomResourceDefinition")]
     [InlineData("servicemonitors", 403, "forbidden", "give Weir's account that right")]
-    [InlineData("servicemonitors", 500, "unreachable", "see whether the API server runs")]
+    [InlineData("servicemonitors", 500, "unreachable", "check that the API server is running")]
     [InlineData("pods", 403, "forbidden", "ServiceMonitor shop/m: GET /api/v1/namespaces/shop/pods: 403")]
     [InlineData("secrets/s", 403, "forbidden", "the Secret shop/s cannot be read")]
     public async Task A_refusal_names_cause_and_remedy_and_ends_by_itself(

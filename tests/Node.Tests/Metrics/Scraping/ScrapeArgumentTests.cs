@@ -103,7 +103,7 @@ public sealed class ScrapeArgumentTests
 
     [Theory]
     [InlineData("", "weir_test_total")]
-    [InlineData("body_size_limit = `10B`", "the page has more than 10B")]
+    [InlineData("body_size_limit = `10B`", "the response is larger than 10B")]
     public async Task The_own_metrics_are_scraped_within_the_same_limit(string argument, string expected)
     {
         var own = new RecordingHost("prometheus.exporter.self.t");

@@ -53,7 +53,7 @@ public sealed class ClusterRoutesTests
 
         Assert.StartsWith("1 lane has ", Text(overview, "sentence"), StringComparison.Ordinal);
         var problem = Assert.Single(overview.GetProperty("problems").EnumerateArray());
-        Assert.Equal("it answers status 401", Text(problem, "cause"));
+        Assert.Equal("the endpoint returns status 401", Text(problem, "cause"));
         Assert.Contains("password", Text(problem, "remedy"), StringComparison.Ordinal);
         Assert.True(overview.GetProperty("waiting").GetProperty("oldestSeconds").GetDouble() >= 0);
         Assert.Equal(0, overview.GetProperty("rates").GetProperty("deliveredLines").GetDouble());

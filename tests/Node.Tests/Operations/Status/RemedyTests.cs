@@ -37,8 +37,8 @@ public sealed partial class RemedyTests
 
     [Fact]
     public void A_line_is_broken_before_a_command_and_not_in_it() => Assert.Equal(
-        ["mend the cause, then", "`weir deadletters resend --all`"],
-        ProblemText.Wrap("mend the cause, then `weir deadletters resend --all`", 40));
+        ["fix the cause, then", "`weir deadletters resend --all`"],
+        ProblemText.Wrap("fix the cause, then `weir deadletters resend --all`", 40));
 
     [GeneratedRegex("`weir ([^`]+)`")]
     private static partial Regex Command();

@@ -109,10 +109,10 @@ public sealed class OperatorTests
     [InlineData("operators = [{ type = 'noop', output = 'x' }, { type = 'noop' }]", "output \"x\"", "order")]
     [InlineData("operators = [{ type = 'json_parser', parse_too = 'body' }]", "\"parse_too\"", "\"parse_to\"")]
     [InlineData("operators = [{ type = 'json_parser', timestamp = { parse_from = 't' } }]",
-        "timestamp: parse_from is no field", "attributes.name")]
+        "timestamp: parse_from is not a field", "attributes.name")]
     [InlineData("operators = [{ type = 'regex_parser', regex = '(a)' }]", "no named group", "?P<name>")]
     [InlineData("operators = [" + Time + "layout = '%Y', location = 'Mars' }]", "\"Mars\"", "IANA")]
-    [InlineData("operators = [" + Severity + "mapping = { bad = 1 } }]", "is no severity", "fatal")]
+    [InlineData("operators = [" + Severity + "mapping = { bad = 1 } }]", "is not a severity", "fatal")]
     [InlineData("operators = [{ type = 'container' }]; multiline { line_end_pattern = 'a' }", "multiline", "remove")]
     [InlineData("multiline { }", "exactly one of", "")]
     [InlineData("exclude = ['[']", "exclude: ", "")]

@@ -41,8 +41,8 @@ public sealed class JournalPlaceTests
     [InlineData("", null)]
     [InlineData("PRIORITY", "\"PRIORITY\" is no FIELD=value")]
     [InlineData("A=1 + B=2", "\"+\" is no FIELD=value")]
-    [InlineData("priority=3", "\"priority\" is no name of a journal field")]
-    [InlineData("=3", "\"\" is no name of a journal field")]
+    [InlineData("priority=3", "\"priority\" is not a journal field name")]
+    [InlineData("=3", "\"\" is not a journal field name")]
     public void Matches_are_fields_and_values(string matches, string? problem)
     {
         var found = JournalMatches.ProblemOf(matches);

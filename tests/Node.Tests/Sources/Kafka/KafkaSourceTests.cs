@@ -189,7 +189,7 @@ public sealed class KafkaSourceTests : KafkaTrial
     [Theory]
     [InlineData("brokers = []", "brokers: there is none")]
     [InlineData("topics = []", "topics: there is none")]
-    [InlineData("topics = [\"^(\"]", "\"^(\" is no regular expression")]
+    [InlineData("topics = [\"^(\"]", "\"^(\" is not a regular expression")]
     [InlineData("assignor = \"fair\"", "use range, roundrobin or sticky")]
     [InlineData("authentication { type = \"tls\" }", "use none, ssl or sasl")]
     [InlineData("authentication {\nsasl_config { mechanism = \"GSSAPI\" }\n}", "use PLAIN, SCRAM-SHA-256")]

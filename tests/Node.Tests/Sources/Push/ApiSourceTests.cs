@@ -240,7 +240,7 @@ public sealed class ApiSourceTests : IAsyncLifetime
         _options = _options with { Http = _options.Http with { Address = address, Auth = auth } };
         await StartAsync();
 
-        Assert.Equal(isSaid, _host.Log.Lines.Any(line => line.Contains("may push", StringComparison.Ordinal)));
+        Assert.Equal(isSaid, _host.Log.Lines.Any(line => line.Contains("can push", StringComparison.Ordinal)));
     }
 
     private static byte[] Protobuf()

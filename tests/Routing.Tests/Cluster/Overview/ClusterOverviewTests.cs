@@ -15,10 +15,10 @@ public sealed class ClusterOverviewTests
 
     [Theory]
     [InlineData(0, 0, 0, "All 4,812,204 lines of the last 74 min are delivered.")]
-    [InlineData(5, 0, 0, "All 4,812,204 lines of the last 74 min are delivered or on their way.")]
+    [InlineData(5, 0, 0, "All 4,812,204 lines of the last 74 min are delivered or in transit.")]
     [InlineData(5, 7, 2,
-        "All 4,812,204 lines of the last 74 min are delivered, dropped by your rules, discarded by an operator or "
-        + "on their way.")]
+        "All 4,812,204 lines of the last 74 min are delivered, dropped by your rules, discarded by an operator "
+        + "or in transit.")]
     public void Where_all_is_well_the_sentence_says_what_became_of_every_line(
         long waiting, long dropped, long discarded, string expected)
     {
@@ -96,8 +96,8 @@ public sealed class ClusterOverviewTests
 
     [Theory]
     [InlineData("loki.source.syslog.a", "udp_queue_full", "send syslog over TCP")]
-    [InlineData("loki.source.gelf.a", "udp_queue_full", "send less at once")]
-    [InlineData("loki.source.gelf.a", "malformed", "correct what sends them")]
+    [InlineData("loki.source.gelf.a", "udp_queue_full", "reduce the senders' bursts")]
+    [InlineData("loki.source.gelf.a", "malformed", "fix the sender")]
     [InlineData("loki.source.journal.a", "journal_removed", "SystemMaxUse=")]
     public void Lines_that_a_source_could_not_keep_are_named_with_reason_and_remedy(
         string source, string reason, string remedy)
@@ -165,10 +165,11 @@ public sealed class ClusterOverviewTests
     [Theory]
     [InlineData("status 401: unauthorized; check its credentials", "misconfigured", "user, password or token")]
     [InlineData("status 404: page not found; check its url", "misconfigured", "/loki/api/v1/push")]
-    [InlineData("Connection refused (loki:3100)", "retrying", "whether the server runs")]
+    [InlineData("Connection refused (loki:3100)", "retrying", "that the server is running")]
     [InlineData("status 429: Maximum active stream limit exceeded", "throttled", "cardinality_guard")]
-    [InlineData("status 503: ingester is down", "retrying", "server's own log")]
-    [InlineData("status 404: no queries here, when asked for the last push", "retrying", "without asking")]
+    [InlineData("status 503: ingester is down", "retrying", "server's log")]
+    [InlineData("status 404: no queries here, when asked for the last push", "retrying",
+        "without checking for duplicates")]
     public void A_lane_says_what_the_endpoint_answered_and_what_helps(string error, string state, string remedy)
     {
         var node = NodeNamed("a");
@@ -229,7 +230,7 @@ public sealed class ClusterOverviewTests
         var overview = Of(node);
 
         Assert.Equal(
-            "The spool of 1 node is in trouble: its disk is full, 0 MiB are free: sources are blocked; 1 more problem.",
+            "The spool of 1 node is unhealthy: its disk is full, 0 MiB are free: sources are blocked; 1 more problem.",
             overview.Sentence);
         Assert.Equal(("spool", "free space on the disk"), (overview.Problems[0].Link, overview.Problems[0].Remedy));
     }
@@ -340,6 +341,27 @@ public sealed class ClusterOverviewTests
 
         Assert.Equal("1 node went silent.", overview.Sentence);
         Assert.Equal("nodes/n1", Assert.Single(overview.Problems).Link);
+    }
+
+    [Theory]
+    [InlineData(0, "abc")]
+    [InlineData(1, "abc", "abc")]
+    [InlineData(2, "a", "ab", "b")]
+    public void A_node_counts_once_however_many_of_its_lanes_have_the_problem(int more, params string[] lanesByNode)
+    {
+        NodeState[] nodes = [.. lanesByNode.Select((lanes, i) =>
+        {
+            var node = NodeNamed($"n{i}");
+            foreach (var suffix in lanes)
+            {
+                node.Lanes.Add(Lane("retrying", "Connection refused", 5, TimeSpan.FromMinutes(2)));
+                node.Lanes[^1].Endpoint += $"#{suffix}";
+            }
+
+            return node;
+        })];
+
+        Assert.Equal(more, Assert.Single(Of(nodes).Problems).MoreNodes);
     }
 
     private static ClusterOverview Of(params NodeState[] nodes) => Of(null, nodes);

@@ -109,7 +109,7 @@ public sealed class ConfigurationLoaderTests
             "0:5 field \"recever\" does not exist",
             "0:6 unrecognized attribute \"other\" in sample.process",
             "0:8 \"sample.process\" needs a label",
-            "0:9 \"sample.self\" has no label",
+            "0:9 \"sample.self\" does not accept a label",
             "0:10 \"sample.new\" is experimental",
             "0:11 attribute \"stray\" is outside of any block",
             "1:1 \"sample.process.a\" is declared in 0.alloy:4:1 already",

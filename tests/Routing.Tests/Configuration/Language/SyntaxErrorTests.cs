@@ -28,7 +28,7 @@ public sealed class SyntaxErrorTests
     }
 
     [Theory]
-    [InlineData("# a comment", "a comment begins with //")]
+    [InlineData("# a comment", "comments start with //")]
     [InlineData("a = 'x'", "use double quotes")]
     [InlineData("loki.write \"my-logs\" {\n}", "\"my_logs\"")]
     [InlineData("loki.write logs {\n}", "write \"logs\"")]
@@ -40,7 +40,7 @@ public sealed class SyntaxErrorTests
     [InlineData("a \"b\"\n{\n}", "move it to the end of the line above")]
     [InlineData("a = 5m", "\"5m\"")]
     [InlineData("a = \"\\d+\"", "write \\\\d for a backslash, or put the string in backticks")]
-    [InlineData("a = 1,", "parted by line ends, not by commas")]
+    [InlineData("a = 1,", "with line breaks, not commas")]
     [InlineData("a = {b: 1}", "write name = value")]
     [InlineData("a = ${HOME}", "sys.env(\"NAME\")")]
     [InlineData("- job_name: x", "--config.format=promtail")]

@@ -50,7 +50,7 @@ public sealed class SyntaxRecoveryTests
     [InlineData("http { tls { cert_file = \"c\" } }", "\"tls\"",
         "write http { tls { cert_file = … then key_file = … } }")]
     [InlineData("enable_runtime_reload = true", "\"enable_runtime_reload\"", "POST /-/reload and SIGHUP always reload")]
-    [InlineData("whatever = 1", "\"whatever\"", "nothing in weir does its work")]
+    [InlineData("whatever = 1", "\"whatever\"", "weir has no equivalent")]
     public void Each_field_of_a_server_block_is_named_with_what_does_its_work(string field, string name, string hint)
     {
         var (body, found) = Mend($"server {{\n  {field}\n}}\n");

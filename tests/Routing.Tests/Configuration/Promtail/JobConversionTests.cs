@@ -383,7 +383,7 @@ public sealed class JobConversionTests
     [InlineData("relabel_configs: [{action: replce}]",
         "5:30: error: invalid relabel_configs.action: expected one of replace, keep, ")]
     [InlineData("relabel_configs: {action: drop}",
-        "5:20: error: relabel_configs is no list (put a - before each of its elements)")]
+        "5:20: error: relabel_configs is not a list (put a - before each of its elements)")]
     [InlineData("docker_sd_configs: [{hots: x}]",
         "5:24: error: unknown field \"hots\" in docker_sd_configs (did you mean \"host\"?)")]
     [InlineData("kafka: {topics: t, brokers: [{a: b}]}", "5:31: error: invalid kafka.brokers: ")]

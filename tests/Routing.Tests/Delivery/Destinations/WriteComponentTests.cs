@@ -186,7 +186,7 @@ public sealed class WriteComponentTests
     {
         await component.ApplyAsync((object)Options(), default);
 
-        Assert.Contains("it has no endpoint, so its sources wait", await HealthAsync(component),
+        Assert.Contains("it has no endpoint, so its sources are blocked", await HealthAsync(component),
             StringComparison.Ordinal);
     });
 

@@ -59,7 +59,7 @@ public sealed class SpoolTroubleTests
             await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time); // longer than the disk is left alone
             await _fixture.DeliveredAsync();
 
-            Assert.StartsWith("its disk fails (input/output error): sources wait", trouble);
+            Assert.StartsWith("its disk fails (input/output error): sources are blocked", trouble);
             Assert.Equal(0, owed);
             Assert.Null(_fixture.Delivery.SpoolTrouble);
         });

@@ -112,17 +112,17 @@ public sealed class LogFilterTests
         Assert.Equal(isTaken, Takes(filter, line));
 
     [Theory]
-    [InlineData("a \"b", "col 3: a closing \" is expected")]
-    [InlineData("a - b", "a word is expected behind -")]
-    [InlineData("service= api", "a value is expected behind service=")]
-    [InlineData("service = api", "name=value without spaces is expected")]
-    [InlineData("error |= \"x\"", "begins with a selector")]
-    [InlineData("\"id\":7", "a space is expected")]
-    [InlineData("{\"id\":7}", "piece of JSON")]
-    [InlineData("\"\"", "a text is expected")]
+    [InlineData("a \"b", "col 3: expected a closing \"")]
+    [InlineData("a - b", "expected a word after -")]
+    [InlineData("service= api", "expected a value after service=")]
+    [InlineData("service = api", "name=value without spaces")]
+    [InlineData("error |= \"x\"", "must start with a selector")]
+    [InlineData("\"id\":7", "expected a space after the closing quote")]
+    [InlineData("{\"id\":7}", "JSON text")]
+    [InlineData("\"\"", "expected text")]
     [InlineData("a=~(", "col 4")]
-    [InlineData("rate({a=\"b\"}[1m])", "not a function")]
-    [InlineData("{a=", "a quoted string stands here")]
+    [InlineData("rate({a=\"b\"}[1m])", "found a function")]
+    [InlineData("{a=", "expected a quoted string, found")]
     public void A_mistake_says_what_was_expected(string filter, string message) => Assert.Contains(
         message, Assert.Throws<LogQlException>(() => LogFilter.Parse(filter)).Message, StringComparison.Ordinal);
 

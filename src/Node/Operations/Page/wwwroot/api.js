@@ -45,7 +45,7 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
     answer = await fetch(withTenant(path), { method, headers, body, signal, cache: 'no-store' });
   } catch (failure) {
     if (signal?.aborted) throw failure;
-    throw new Refusal(0, 'The node does not answer. It may be stopped, or the network is down. Trying again.');
+    throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down. Retrying.');
   }
   if (answer.ok) return answer;
   const refusal = new Refusal(answer.status, (await answer.text()).trim() || `status ${answer.status}`);

@@ -81,7 +81,7 @@ function Notices() {
 /** @param reason what the node said */
 function Locked({ reason, unlock }) {
   const hint = hasClusterToken() ? reason
-    : hasToken() ? 'The node does not take this token.' : /has no token/.test(reason) ? reason : null;
+    : hasToken() ? 'The node rejected this token.' : /has no token/.test(reason) ? reason : null;
   const submit = event => {
     event.preventDefault();
     keepToken(event.target.elements.token.value.trim());
@@ -90,8 +90,8 @@ function Locked({ reason, unlock }) {
   return html`
     <main class="locked">
       <form onSubmit=${submit}>
-        <h1>This node asks for its token</h1>
-        <p>It is in the file that <code>--server.http.token-file</code> names. In a fleet, an operator or reader
+        <h1>This node requires a token</h1>
+        <p>Enter the token from <code>--server.http.token-file</code>. In a fleet, an operator or reader
           token works too. This tab forgets it when it is closed.</p>
         <label>Token <input name="token" type="password" autocomplete="off" required autofocus /></label>
         <button class="primary">Open</button>

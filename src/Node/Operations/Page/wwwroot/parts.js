@@ -20,7 +20,7 @@ export const Empty = ({ title, children }) => html`
 
 /** What stands in place of an answer that is not there yet. */
 export const Waiting = ({ failure }) => (failure
-  ? html`<${Failure} failure=${failure} />` : html`<p class="waiting" aria-busy="true">Asking the node …</p>`);
+  ? html`<${Failure} failure=${failure} />` : html`<p class="waiting" aria-busy="true">Loading …</p>`);
 
 /** @param mood well, late, wrong, paused or plain */
 export const State = ({ mood, children }) => html`<span class=${`state ${mood}`}>${children}</span>`;
@@ -116,9 +116,11 @@ const moods = {
 export const moodOf = lane => (lane.is_paused ? 'paused' : lane.refused_lately > 0 ? 'wrong'
   : moods[lane.state] === 'well' && lane.lag_seconds > 60 ? 'late' : moods[lane.state] ?? 'plain');
 
+/** Lanes that have no endpoint. A host spools for `@writers` until a writer names the destination's endpoints. */
+const placeholders = new Map([['@unrouted', 'Unrouted'], ['@writers', 'No endpoint yet'], ['@broker', 'The broker']]);
+
 /** The endpoint without what the tenant's name repeats. */
-export const endpointOf = lane => (lane.endpoint === '@unrouted' ? 'Unrouted'
-  : lane.endpoint.startsWith('@') ? `The ${lane.endpoint.slice(1)}` : lane.endpoint.split('#')[0]);
+export const endpointOf = lane => placeholders.get(lane.endpoint) ?? lane.endpoint.replace(/^@/, '').split('#')[0];
 
 /** A lane on which an agent hands over to the cluster's writers. */
 export const isOfBroker = lane => lane.endpoint === '@broker';

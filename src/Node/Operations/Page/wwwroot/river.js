@@ -156,7 +156,7 @@ export function River({ columns, links }) {
     <div class="river" ref=${element}>
       ${width > 0 && html`
         ${shown.some(column => column.title) && html`<div class="river-titles" aria-hidden="true">${head}</div>`}
-        <svg width=${width} height=${height} role="group" aria-label="What flows from where to where">
+        <svg width=${width} height=${height} role="group" aria-label="Data flow from sources to destinations">
           ${drawn.map(link => html`
             <path key=${`${link.from} ${link.to}`} class=${`flow ${link.mood} ${isFaint(link.from, link.to)}`}
               d=${path(link)} stroke-width=${link.width} />`)}

@@ -9,9 +9,9 @@ import { columnsOf, linksOf, useRates } from './flow-model.js';
 const drawnMax = 40; // more are drawn only around the one that is chosen
 
 const states = {
-  healthy: ['well', 'Well'], degraded: ['late', 'Works, look at it'], unhealthy: ['wrong', 'Needs a look'],
-  blocked: ['wrong', 'Held back'], exited: ['plain', 'Done'], unknown: ['plain', 'Starting'],
-  disabled: ['plain', 'Left out'],
+  healthy: ['well', 'Healthy'], degraded: ['late', 'Degraded'], unhealthy: ['wrong', 'Unhealthy'],
+  blocked: ['wrong', 'Blocked'], exited: ['plain', 'Done'], unknown: ['plain', 'Starting'],
+  disabled: ['plain', 'Disabled'],
 };
 
 const order = ['unhealthy', 'blocked', 'degraded', 'disabled', 'unknown', 'healthy', 'exited'];
@@ -63,17 +63,17 @@ function Graph({ node, chosen, query }) {
 /** Moves the position of a source in a file. */
 const restart = (component, node, target, from) => async () => {
   await post(`/api/v1/nodes/${node.id}/files/restart`, { component: component.id, path: target.path, from });
-  return from === 'start' ? `${target.path} is read again.` : `The rest of ${target.path} is left out.`;
+  return from === 'start' ? `${target.path} will be read again.` : `The rest of ${target.path} was skipped.`;
 };
 
 const FileActions = ({ component, node, target }) => html`
   <${Act} run=${restart(component, node, target, 'start')} ask=${{
     title: 'Read the file again?', verb: 'Read again',
-    text: `All of ${target.path}, ${bytes(target.size)}, is sent once more. Loki may have its lines twice then.`,
+    text: `All of ${target.path}, ${bytes(target.size)}, will be sent again. This can duplicate lines in Loki.`,
   }}>Read again<//>
   <${Act} run=${restart(component, node, target, 'end')} ask=${{
     title: 'Skip to the end of the file?', verb: 'Skip',
-    text: `What is not read yet of ${target.path}, ${bytes(target.size - target.position)}, is never sent.`,
+    text: `The unread part of ${target.path}, ${bytes(target.size - target.position)}, will never be sent.`,
   }}>Skip to end<//>`;
 
 /** Files that a source reads, and where it stands in each; of others, what they say. */
@@ -82,7 +82,7 @@ function Status({ component, node }) {
   if (!status || status.length === 0) return null;
   if (status[0]?.lane) {
     return html`<section aria-labelledby="status"><h2 id="status">${many(status.length, 'lane')}</h2>
-      <p><a href=${href('lanes')}>See what waits in them</a></p></section>`;
+      <p><a href=${href('lanes')}>Show their backlogs</a></p></section>`;
   }
   if (status[0]?.size === undefined) {
     return html`<section aria-labelledby="status"><h2 id="status">Status</h2>
@@ -110,7 +110,7 @@ function Detail({ component, node }) {
     <${Status} component=${component} node=${node} />
     ${component.arguments && html`<section aria-labelledby="arguments"><h2 id="arguments">Arguments</h2>
       <${Tree} value=${given(component.arguments)} /></section>`}
-    ${component.exports && html`<section aria-labelledby="exports"><h2 id="exports">What others get from it</h2>
+    ${component.exports && html`<section aria-labelledby="exports"><h2 id="exports">Exports</h2>
       <${Tree} value=${component.exports} /></section>`}`;
 }
 
@@ -129,7 +129,7 @@ export function Components({ path, query }) {
   const columns = [
     ['Component', ({ id }) => html`<a href=${href('components', ...id.split('/')) + suffix}><b>${id}</b></a>`, 'wide'],
     ['State', ({ health }) => html`<${Health} health=${health} />`],
-    ['Says', ({ health }) => health.message, 'wide'],
+    ['Message', ({ health }) => health.message, 'wide'],
   ];
   const live = cluster?.members.filter(member => member.condition === 'alive') ?? [];
   return html`
@@ -147,7 +147,7 @@ export function Components({ path, query }) {
     </div>
     <${Graph} node=${node} chosen=${chosen} query=${suffix} />
     ${component ? html`<${Detail} component=${component} node=${node} />`
-      : chosen ? html`<${Empty} title="It does not run on ${node.name}">The configuration may have changed.<//>`
+      : chosen ? html`<${Empty} title="Not running on ${node.name}">The configuration may have changed.<//>`
         : html`<section><${Table} label="Components" columns=${columns} rows=${rows} keyOf=${({ id }) => id} />
             ${rows.length === 0 && html`<p class="waiting">${count(0)} match.</p>`}</section>`}`;
 }

@@ -4,6 +4,7 @@ import { ago, many, moment } from '../format.js';
 import { Act, Failure, State, Title, Waiting, href } from '../parts.js';
 import { html } from '../preact.js';
 
+const builtIn = 'built-in configuration'; // the API's name for it, in place of a file
 const comparedMax = 4_000_000; // pairs of lines: more are shown as replaced at once
 
 /** Lines as { text, kind: same | gone | new, number on disk }. */
@@ -59,7 +60,7 @@ function File({ file, findings }) {
     <section aria-label=${file.name}>
       <h2>${file.name}</h2>
       ${file.on_disk === null && html`
-        <p class="why wrong">The file is gone from the disk. What runs stays in force.</p>`}
+        <p class="why wrong">The file no longer exists. The loaded configuration keeps running.</p>`}
       ${file.is_changed && file.in_force === file.on_disk && html`
         <p class="why">It differs only in credentials, which are not shown.</p>`}
       <div class="source" tabindex="0" role="region" aria-label="Text">${lines.map((line, index) => html`
@@ -79,9 +80,9 @@ export async function reload() {
   } catch (failure) {
     // The node draws each mistake below the first line, for a terminal.
     const [said] = failure.message.split('\n');
-    throw new Error(said[0].toUpperCase() + said.slice(1).replace(/:$/, '. The screen Configuration shows why.'));
+    throw new Error(said[0].toUpperCase() + said.slice(1).replace(/:$/, '. The Configuration screen shows why.'));
   }
-  return 'The configuration on disk is in force now.';
+  return 'The configuration was reloaded.';
 }
 
 export function Configuration() {
@@ -91,14 +92,15 @@ export function Configuration() {
   const errors = data.findings.filter(finding => finding.severity === 'error');
   const known = new Set(data.files.map(file => file.name));
   return html`
-    <${Title} note=${`${data.file}, in force since ${moment(data.in_force_since)}, ${ago(data.in_force_since)}`}>
+    <${Title} note=${`${data.file}, loaded ${moment(data.in_force_since)}, ${ago(data.in_force_since)}`}>
       Configuration<//>
     <${Failure} failure=${failure} />
     <p class="verdict">
       <${State} mood=${errors.length > 0 ? 'wrong' : isChanged ? 'late' : 'well'}>
-        ${errors.length > 0 ? `The file on disk has ${many(errors.length, 'mistake')}: it would not be loaded.`
+        ${errors.length > 0 ? `The file on disk has ${many(errors.length, 'error')} and cannot be loaded.`
           : isChanged ? 'The file on disk has changed and is valid. Reload to use it.'
-            : 'What is on disk is what runs.'}<//>
+            : data.file === builtIn ? 'The built-in configuration is running. To use your own, start weir run FILE.'
+              : 'The running configuration is up to date.'}<//>
     </p>
     <${Mistakes} errors=${errors.filter(finding => finding.line && known.has(finding.file))} />
     <div class="tools">

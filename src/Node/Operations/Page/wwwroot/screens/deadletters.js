@@ -144,7 +144,7 @@ function Group({ group, refresh }) {
         <${Act} kind="danger" run=${then(async () =>
           `${many(await steer(letters, 'discard'), 'push', 'pushes')} discarded.`)} ask=${{
           title: `Discard ${many(group.entries, 'entry', 'entries')}?`, verb: 'Discard',
-          text: 'They are removed for good. Export them first if somebody may miss them.',
+          text: 'This permanently deletes them. Export them first if you may need them.',
         }}>Discard<//>
       </div>
       ${isOpen && html`<${Sample} letter=${newest} />`}
@@ -156,14 +156,14 @@ export function DeadLetters() {
   if (!data) return html`<${Waiting} failure=${failure} />`;
   const groups = groupsOf(data.letters);
   return html`
-    <${Title} note="What an endpoint refused for good is kept here until you decide.">Dead letters<//>
+    <${Title} note="Data that an endpoint rejected stays here until you resend or discard it.">Dead letters<//>
     <${Failure} failure=${failure} />
-    ${data.missing && html`<${Failure} failure=${{ message: `Not all is shown. ${data.missing}` }} />`}
+    ${data.missing && html`<${Failure} failure=${{ message: `The list is incomplete. ${data.missing}` }} />`}
     ${data.letters.length >= perRequest && html`
-      <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Decide on them to see the others.</p>`}
+      <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Resend or discard them to see more.</p>`}
     ${groups.length === 0 ? html`
-      <${Empty} title="No dead letter is kept">
-        ${' '}<a href=${href('flow')}>Flow</a> shows what became of every line, also of those that were discarded.<//>`
+      <${Empty} title="No dead letters">
+        ${' '}<a href=${href('flow')}>Flow</a> accounts for every line, including discarded ones.<//>`
       : html`
       <ol class="groups">${groups.map(group => html`
         <${Group} key=${group.key} group=${group} refresh=${refresh} />`)}</ol>`}`;

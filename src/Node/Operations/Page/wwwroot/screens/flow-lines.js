@@ -109,12 +109,12 @@ export function Services({ last, tallies, recent }) {
   const since = new Date(recent?.since) > new Date(data.since) ? recent.since : data.since;
   const columns = [
     ['Service', service => html`<a href=${linkOf(service, data.since)}><b>${service.name}</b></a>`, 'wide'],
-    ['Of the lines kept', ({ lines }) => html`
+    ['Share of lines', ({ lines }) => html`
       <span title=${many(lines, 'line')}><${Bar} part=${lines / most} />${share(lines / all)}</span>`, 'number'],
     ['Errors', service => html`
       <${Errors} service=${service} since=${data.since} counts=${counts} seen=${tallies.get(service.name)} />`,
       'number'],
-    ['Just read', ({ name }) => (last.has(name) ? html`<${Message} line=${last.get(name)} />` : '–'), 'cut'],
+    ['Latest line', ({ name }) => (last.has(name) ? html`<${Message} line=${last.get(name)} />` : '–'), 'cut'],
   ];
   const hidden = data.services.length - servicesShown;
   return html`
@@ -129,8 +129,8 @@ export function Services({ last, tallies, recent }) {
 export function LastLines({ lines }) {
   return html`
     <section aria-labelledby="lines">
-      <h2 id="lines">Just read</h2>
-      ${lines.length === 0 ? html`<p class="waiting">No line has come since you opened this page.</p>` : html`
+      <h2 id="lines">Latest lines</h2>
+      ${lines.length === 0 ? html`<p class="waiting">No new lines since you opened this page.</p>` : html`
         <ol class="lines">${lines.map(line => html`
           <li key=${line.timestamp + line.line}>
             <time>${moment(nanoseconds(line.timestamp))}</time>

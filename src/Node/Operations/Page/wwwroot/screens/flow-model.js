@@ -134,11 +134,12 @@ function fold(column, links, id, what) {
     if (rest.has(link.from)) link.from = id;
     if (rest.has(link.to)) link.to = id;
   }
-  return [...sorted, { id, label: `${rest.size} more ${what}`, note: 'with less', href: '#/components', mood: 'well' }];
+  return [...sorted, { id, label: `${rest.size} more ${what}`, note: 'lower volume', href: '#/components', mood: 'well' }];
 }
 
 /** An empty lane without an endpoint is only a leftover. */
-const isShown = lane => !isOfBroker(lane) && (lane.state !== 'orphaned' || lane.backlog_bytes > 0);
+const isShown = lane => !isOfBroker(lane)
+  && (lane.backlog_bytes > 0 || (lane.state !== 'orphaned' && lane.endpoint !== '@writers'));
 
 /** The queues through which agents hand over to writers; null where no broker is between them. */
 function placeOfShards(cluster, destination) {
@@ -201,7 +202,7 @@ function placesOfLanes(cluster, destination, endpoints) {
     const mood = ['wrong', 'paused', 'late'].find(one => moods.includes(one)) ?? 'well';
     const refused = parts.reduce((total, lane) => total + lane.refused_lately, 0);
     const sent = parts.reduce((total, lane) => total + lane.bytes_per_second, 0);
-    const state = mood === 'paused' ? 'paused' : refused > 0 ? `${count(refused)} refused`
+    const state = mood === 'paused' ? 'paused' : refused > 0 ? `${count(refused)} rejected`
       : lag > 10 || mood === 'wrong' ? `${duration(lag)} behind` : isBlocked ? 'sources blocked' : 'up to date';
     return {
       id, mood, href: href('lanes', id), title: `${destination} ${endpointOf(parts[0])} ${parts[0].tenant}`,
@@ -211,8 +212,18 @@ function placesOfLanes(cluster, destination, endpoints) {
   });
 }
 
-/** How many files a source has found; nothing where it does not read files. */
-const filesOf = ({ health }) => /^\d+ files?$/.exec(health.message)?.[0];
+/**
+ * Adds up the files of a source over all nodes. Returns '' if no node reports a number.
+ * @typedef {{ id: string, health: { state: string, message: string } }} Instance
+ * @param {Instance[]} instances the source on each node that was queried
+ * @param {number} nodes how many nodes run the source
+ */
+function countFiles(instances, nodes) {
+  const counts = instances.flatMap(({ health }) => /^([\d,]+) files?$/.exec(health.message)?.[1] ?? []);
+  if (counts.length === 0) return '';
+  const total = counts.reduce((sum, text) => sum + Number(text.replaceAll(',', '')), 0);
+  return counts.length < nodes ? `${count(total)}+ files` : many(total, 'file');
+}
 
 /** Hosts, sources, pipelines and lanes with what flows between them. */
 export function riverOf(cluster, details, rates) {
@@ -264,13 +275,15 @@ export function riverOf(cluster, details, rates) {
     });
   }
   for (const [id, value] of sources) spread(id, value, 0);
+  const instancesOf = id => details.flatMap(node => node.components.filter(component => component.id === id));
+  const filesOf = id => countFiles(instancesOf(id), [...links.values()].filter(link => link.to === id).length);
   const placeOf = (id, note) => ({
     id, note, label: names.get(id).id.split('.').slice(-1)[0], title: id, href: href('components', id),
-    mood: healthMoods[names.get(id).health.state] ?? 'well',
+    mood: ['wrong', 'late'].find(mood => instancesOf(id).some(one => healthMoods[one.health.state] === mood)) ?? 'well',
   });
   const kind = id => names.get(id).name.replace(/^(loki|prometheus)\.(source\.)?/, '');
   const noteOf = (id, value) =>
-    [kind(id), isKnown && value >= 1 ? rate(value) : filesOf(names.get(id))].filter(Boolean).join(' · ');
+    [kind(id), isKnown && value >= 1 ? rate(value) : filesOf(id)].filter(Boolean).join(' · ');
   const stages = [];
   for (const [id, depth] of depths) (stages[depth] ??= []).push(placeOf(id, kind(id)));
   const all = [...links.values()];

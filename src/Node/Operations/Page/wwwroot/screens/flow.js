@@ -17,8 +17,8 @@ const parts = [
   ['owed', 'Waiting', row => row.waiting.lines],
   ['owed', 'With the broker', row => row.handedOver.lines],
   ['dropped', 'Dropped by your rules', row => row.dropped.reduce((all, one) => all + one.lines, 0)],
-  ['discarded', 'Discarded by hand', row => row.discarded.lines],
-  ['dead', 'Refused for good', row => row.deadLetters.lines],
+  ['discarded', 'Discarded by an operator', row => row.discarded.lines],
+  ['dead', 'Rejected', row => row.deadLetters.lines],
   ['difference', 'Unaccounted for', row => Math.abs(row.difference)],
 ];
 
@@ -41,7 +41,7 @@ function Balance({ recent, day }) {
       <dl class="legend">
         <div><dt>Read</dt><dd>${count(total.read.lines)}</dd></div>
         ${total.copies.lines > 0 && html`
-          <div><dt>For a second destination</dt><dd>+ ${count(total.copies.lines)}</dd></div>`}
+          <div><dt>Copies for other destinations</dt><dd>+ ${count(total.copies.lines)}</dd></div>`}
         ${shown.map(part => html`
           <div key=${part.text} class=${part.kind}><dt>${part.text}</dt><dd>${count(part.lines)}</dd></div>`)}
       </dl>
@@ -93,7 +93,7 @@ function Problems({ overview, lanes, refresh }) {
   const shown = isOpen ? problems : problems.slice(0, problemsShown);
   return html`
     <section aria-labelledby="problems">
-      <h2 id="problems">What to look at</h2>
+      <h2 id="problems">Problems</h2>
       <ol class="problems">${shown.map(problem => html`
         <${Problem} key=${problem.node + problem.subject} problem=${problem} own=${overview.node} lanes=${lanes}
           refresh=${refresh} />`)}</ol>
@@ -129,7 +129,7 @@ export function Flow() {
   if (!overview && !cluster) return html`<${Waiting} failure=${failure} />`;
   return html`
     <header class=${`judgement ${overview?.level}`}>
-      <h1 tabindex="-1">${overview?.sentence ?? 'Asking all nodes …'}</h1>
+      <h1 tabindex="-1">${overview?.sentence ?? 'Querying all nodes …'}</h1>
     </header>
     <${Failure} failure=${failure} />
     ${overview && html`<${Figures} ...${overview} />`}
@@ -138,7 +138,7 @@ export function Flow() {
       refreshCluster();
     }} />`}
     ${details && html`
-      <section aria-labelledby="river"><h2 id="river">What flows where</h2>
+      <section aria-labelledby="river"><h2 id="river">Data flow</h2>
         <${River} ...${riverOf(cluster, details, rates)} />
       </section>`}
     ${ledger && (ledger.total.read.lines > 0 ? html`<${Balance} recent=${overview?.lines} day=${ledger} />` : html`

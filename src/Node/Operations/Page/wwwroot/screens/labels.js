@@ -2,7 +2,7 @@
 import { useAnswer } from '../api.js';
 import { count, duration, many, share } from '../format.js';
 import { useTail } from '../lines.js';
-import { Bar, Empty, Failure, State, Table, Title, say } from '../parts.js';
+import { Bar, Empty, Failure, State, Table, Title, href, say } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
 
 const linesMax = 5000; // enough to see which label it is, and quickly counted
@@ -67,9 +67,9 @@ function Guard({ destination }) {
   const block = useRef();
   return html`
     <section aria-labelledby="guard">
-      <h2 id="guard">Guard against more</h2>
-      <p class="why">With this block, a label that takes more than ${suspicious} values becomes metadata of the line.
-        You find it as before, and it makes no more streams.</p>
+      <h2 id="guard">Limit cardinality</h2>
+      <p class="why">With this block, a label with more than ${suspicious} values becomes structured metadata.
+        ${' '}You can still filter on it, and it creates no new streams.</p>
       <pre class="block" ref=${block}>${guardOf(destination)}</pre>
       <button type="button" onClick=${() => copy(block.current)}>Copy the block</button>
     </section>`;
@@ -110,16 +110,17 @@ export function LabelCounts() {
         <span key=${value}><${Bar} part=${seen / lines} />${value} <small>${share(seen / lines)}</small></span>`)}
       </span>`, 'wide'],
     ['Streams without it', ({ without }) => html`${count(without)}
-      <small>${without < streams.size ? `instead of ${count(streams.size)}` : 'as many as with it'}</small>`, 'number'],
+      <small>${without < streams.size ? `instead of ${count(streams.size)}` : 'no change'}</small>`, 'number'],
   ];
   return html`
     <${Title} note="Each combination of label values is a stream. Few streams make queries fast and storage cheap.">
       Labels<//>
     <${Failure} failure=${failure} />
     ${lines === 0 ? html`
-      <${Empty} title="Counting on live lines">As soon as a line is read, its labels are counted here.<//>` : html`
-      <p class="why">Counted on ${many(lines, 'line')} of the last ${duration((Date.now() - began) / 1000)}:
-        ${' '}${many(streams.size, 'stream')}.${isDone && ' That is enough; open the screen again to count anew.'}</p>
+      <${Empty} title="Waiting for new lines">This screen counts only the lines that are read while it is open.
+        ${' '}For the labels of earlier lines, see <a href=${href('logs')}>Logs</a>.<//>` : html`
+      <p class="why">Sampled ${many(lines, 'line')} in the last ${duration((Date.now() - began) / 1000)}:
+        ${' '}${many(streams.size, 'stream')}.${isDone && ' Sampling is complete. Reload to sample again.'}</p>
       <${Table} label="Labels" columns=${columns} rows=${rows} keyOf=${row => row.name} />
       <${Guard} destination=${destination} />`}
     <${Guarded} />`;

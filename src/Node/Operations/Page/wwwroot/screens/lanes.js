@@ -9,8 +9,8 @@ import { html, useEffect, useRef, useState } from '../preact.js';
 const order = ['wrong', 'late', 'paused', 'plain', 'well'];
 
 const words = {
-  idle: 'Up to date', sending: 'Sending', throttled: 'Slowed by the endpoint', retrying: 'Trying again',
-  misconfigured: 'Refused: check the settings', orphaned: 'No endpoint any more', paused: 'Paused',
+  idle: 'Up to date', sending: 'Sending', throttled: 'Rate limited', retrying: 'Retrying',
+  misconfigured: 'Misconfigured', orphaned: 'No endpoint', paused: 'Paused',
 };
 
 function NextTry({ at }) {
@@ -21,7 +21,7 @@ function NextTry({ at }) {
     const timer = setInterval(() => setSeconds(left()), 1000);
     return () => clearInterval(timer);
   }, [at]);
-  return seconds > 0 ? ` Next try in ${duration(seconds)}.` : ' Trying now.';
+  return seconds > 0 ? ` Next retry in ${duration(seconds)}.` : ' Retrying now.';
 }
 
 const steer = (lane, verb, text) => async () => {
@@ -32,7 +32,7 @@ const steer = (lane, verb, text) => async () => {
 async function retry(lane) {
   const { nodes, errors } = await (await post(`/api/v1/lanes/${lane.id}/retry`)).json();
   if (errors.length > 0) throw new Error(errors.join('\n'));
-  return nodes.length > 0 ? `${nodes.join(', ')}: trying now.` : 'Nothing waited for another try.';
+  return nodes.length > 0 ? `${nodes.join(', ')}: retrying now.` : 'Nothing to retry.';
 }
 
 async function discard(lane) {
@@ -54,20 +54,20 @@ export const LaneActions = ({ lane, refresh }) => {
     return text;
   };
   return html`
-    ${!lane.is_paused && waitsToTry.has(lane.state) && html`<${Act} run=${then(() => retry(lane))}>Try now<//>`}
+    ${!lane.is_paused && waitsToTry.has(lane.state) && html`<${Act} run=${then(() => retry(lane))}>Retry now<//>`}
     ${lane.is_paused
-      ? html`<${Act} run=${then(steer(lane, 'resume', 'The lane goes on.'))}>Resume<//>`
+      ? html`<${Act} run=${then(steer(lane, 'resume', 'The lane is resumed.'))}>Resume<//>`
       : html`<${Act} run=${then(steer(lane, 'pause', 'The lane is paused. Its lines wait until you resume it.'))}>
           Pause<//>`}
     ${isLeftOver(lane) && html`
       <${Act} kind="danger" run=${then(() => discard(lane))} ask=${{
-        title: 'Discard what waits?', verb: 'Discard',
-        text: `${bytes(lane.backlog_bytes)} for ${lane.endpoint} are removed for good, on all nodes.`,
+        title: 'Discard the backlog?', verb: 'Discard',
+        text: `${bytes(lane.backlog_bytes)} for ${lane.endpoint} will be permanently deleted on all nodes.`,
       }}>Discard<//>`}`;
 };
 
 const Why = ({ lane }) => (isLeftOver(lane) ? html`
-  <p class="why">No configuration has this endpoint any more. Restore it, discard the backlog, or run
+  <p class="why">This endpoint is no longer configured. Restore it, discard the backlog, or run
     ${' '}<code>weir lanes move ${lane.id}</code>.</p>`
   : html`
   <p class=${moodOf(lane) === 'wrong' ? 'why wrong' : 'why'}>
@@ -105,7 +105,7 @@ export function Lanes({ path: [wanted] }) {
     members.size > 1 && ['Node', lane => members.get(lane.node)?.name ?? lane.node],
     ['State', lane => (moodOf(lane) === 'well' && isStarved(lane, blocking)
       ? html`<${State} mood="late">Sources blocked by another lane<//>` : html`<${State} mood=${moodOf(lane)}>
-      ${lane.is_paused ? words.paused : lane.refused_lately > 0 ? 'Refuses entries' : words[lane.state]}<//>`)],
+      ${lane.is_paused ? words.paused : lane.refused_lately > 0 ? 'Entries rejected' : words[lane.state]}<//>`)],
     ['Waiting', lane => {
       const budget = members.get(lane.node)?.spool?.bytes_max;
       const part = budget ? lane.backlog_bytes / budget : 0;
@@ -114,11 +114,11 @@ export function Lanes({ path: [wanted] }) {
           <small><${Bar} part=${part} mood=${moodOf(lane)} />${share(part)} of the disk budget</small>`}`;
     }, 'number'],
     ['Oldest', lane => (lane.backlog_bytes > 0 ? duration(lane.lag_seconds) : '–'), 'number'],
-    ['Sends', lane => (lane.bytes_per_second >= 1 ? rate(lane.bytes_per_second) : '–'), 'number'],
+    ['Rate', lane => (lane.bytes_per_second >= 1 ? rate(lane.bytes_per_second) : '–'), 'number'],
     ['Actions', lane => html`<${LaneActions} lane=${lane} refresh=${refresh} />`, 'act'],
   ];
   return html`
-    <${Title} note="A lane holds what goes to one endpoint for one tenant. Each waits for itself alone.">Lanes<//>
+    <${Title} note="A lane is the queue for one endpoint and tenant. Each lane retries independently.">Lanes<//>
     <${Failure} failure=${failure} />
     ${wanted ? html`<p class="tools"><a href=${href('lanes')}>Show all ${count(cluster.lanes.length)} lanes</a></p>`
       : cluster.lanes.length > 5 && html`

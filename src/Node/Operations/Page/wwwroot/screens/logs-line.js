@@ -15,7 +15,7 @@ const aroundMax = 1000;
 const day = 86_400; // seconds: what was written does not change
 
 const states = {
-  delivered: 'delivered', waiting: 'waits for its endpoint', refused: 'refused by its endpoint, kept as a dead letter',
+  delivered: 'delivered', waiting: 'waiting for delivery', refused: 'rejected by its endpoint, kept as a dead letter',
 };
 
 /**
@@ -66,7 +66,7 @@ export function OpenLine({ query, listed, marks, go, close }) {
         ].filter(Boolean).join(' · ')}</span>`}</p>
         ${(data?.has_more || shown.length < near.length) && index >= 0 && around < aroundMax && html`
           <button type="button" onClick=${() => go({ around: `${Math.min(around * 5, aroundMax)}` })}>
-            More around it</button>`}
+            More context</button>`}
         <button type="button" onClick=${close}>Close</button>
       </header>
       ${line && html`
@@ -77,7 +77,7 @@ export function OpenLine({ query, listed, marks, go, close }) {
             onClick=${() => go({ filter: toggleLabel(filter, name, value) })}><b>${name}</b>${value}</button>`)}</p>`}
       ${data ? data.searched.missing.map(message => html`<${Failure} key=${message} failure=${{ message }} />`)
         : html`<${Waiting} failure=${failure} />`}
-      ${data && index < 0 && html`<p class="why">Its node does not keep this line, nor those around it.</p>`}
+      ${data && index < 0 && html`<p class="why">No context: this line is not stored on its node.</p>`}
       ${shown.length > 0 && html`
         <ol class="around" ref=${list} tabindex="0" aria-label="Lines after and before it">
           ${shown.map((one, row) => html`

@@ -60,7 +60,7 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
 
 /** @param {{ searched: import('./logs-model.js').Reach, wanted: Wanted }} props */
 const NoLines = ({ searched: { nodes, stores }, wanted }) => html`
-  <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No line is kept yet'}>
+  <${Empty} title=${`${parametersOf({ ...wanted, contains: '' })}` ? 'No line matches' : 'No stored lines yet'}>
     ${wanted.filter && !wanted.contains && 'Turn off "Whole words" to also match parts of words. '}
     ${stores < nodes && html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores} of ${nodes} nodes keep`} a line only until it is
@@ -97,7 +97,7 @@ export function Logs({ query }) {
       <${Failure} failure=${found.failure ?? failure} />
       <${Failure} failure=${missing.length > 0 && { message: `The result is partial:\n${missing.join('\n')}` }} />
       ${searched?.is_host_alone && html`
-        <p class="why">Only this host was searched. The page of a writer searches the fleet.</p>`}
+        <p class="why">Only this host was searched. To search the fleet, use a writer's web UI.</p>`}
       ${counts?.lines > 0 ? html`<${Histogram} counts=${counts} choose=${(start, end) =>
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}

@@ -62,14 +62,14 @@ export function Tail({ query, cluster }) {
         onInput=${event => setDraft(event.target.value)} />
       <button>Filter</button>
       <button type="button" aria-pressed=${isFrozen} onClick=${() => setFrozen(!isFrozen)}>
-        ${isFrozen ? 'Go on' : 'Freeze'}</button>
+        ${isFrozen ? 'Resume' : 'Freeze'}</button>
     </form>
     <p class="why">Words, a phrase, labels or LogQL. Earlier lines are in${' '}
       <a href=${`${href('logs')}?${new URLSearchParams({ filter: selector })}`}>Logs</a>.</p>
     <${Failure} failure=${failure} />
     ${refused.map(reason => html`<${Failure} key=${reason} failure=${{ message: reason }} />`)}
-    ${lost > 0 && html`<p class="why">${many(lost, 'line')} came too fast to be shown here. That
-      loses nothing on the way to their destinations.</p>`}
+    ${lost > 0 && html`<p class="why">${many(lost, 'line')} arrived too fast to be shown.
+      ${' '}Delivery is not affected.</p>`}
     ${lines.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
     <div class="tail">${lines.map(line => html`<${Line} key=${line.id} line=${line} cluster=${cluster} />`)}</div>`;

@@ -57,7 +57,7 @@ function Change({ before, now }) {
   return html`
     <dl class="changes">
       ${parts.map(([name, pairs]) => html`<dt key=${name}>${name}</dt><dd><${Labels} labels=${pairs} /></dd>`)}
-      ${gone.length > 0 && html`<dt>No longer labels</dt><dd>${gone.join(', ')}</dd>`}
+      ${gone.length > 0 && html`<dt>Removed labels</dt><dd>${gone.join(', ')}</dd>`}
       ${hasTime && html`<dt>Time</dt><dd>${exactly(nanoseconds(now.timestamp))}
         <small> was ${exactly(nanoseconds(before.timestamp))}</small></dd>`}
       ${hasLine && html`<dt>Line</dt><dd><pre>${now.line}</pre></dd>`}
@@ -73,7 +73,7 @@ function Step({ step, before }) {
         <p><${State} mood="paused">Drops the line${step.reason && `: ${step.reason}`}<//></p>`
         : step.entries.map((now, index) => html`<${Change} key=${index} before=${before} now=${now} />`)}
       ${step.entries.length > 0 && step.reason && html`
-        <p><${State} mood="late">Could not work on it: ${step.reason.replaceAll('_', ' ')}<//></p>`}
+        <p><${State} mood="late">Stage failed: ${step.reason.replaceAll('_', ' ')}<//></p>`}
     </li>`;
 }
 
@@ -82,7 +82,7 @@ function Result({ component, components, result }) {
   const befores = [entry, ...steps.map(step => step.entries[0] ?? entry)];
   return html`
     <section aria-labelledby="entry">
-      <h2 id="entry">The line as it came</h2>
+      <h2 id="entry">Original line</h2>
       <pre class="block">${entry.line}</pre>
       <${Labels} labels=${entry.labels} />
     </section>
@@ -96,7 +96,7 @@ function Result({ component, components, result }) {
 
 /** For who asks why a line has its labels, and no pipeline was on its way. */
 const Direct = ({ filename }) => html`
-  <${Empty} title="No pipeline is on the way of this line">
+  <${Empty} title="This line passes through no pipeline">
     ${filename} goes straight to its destination: the labels are those of
     ${' '}<a href=${href('components')}>the source's targets</a>.<//>`;
 
@@ -132,10 +132,10 @@ export function XRay({ path: [wanted], query }) {
   };
   const retry = stages => async () => {
     setResult(await ask({ entry: result.entry, stages }));
-    return 'Tried on this line alone. The configuration stays as it is.';
+    return 'Tested on this line only. The configuration is unchanged.';
   };
   return html`
-    <${Title} note="Takes a line on its way into a pipeline of this node and shows what each stage makes of it.">
+    <${Title} note="Captures a line that enters a pipeline on this node, and shows how each stage changes it.">
       X-ray<//>
     <${Failure} failure=${failure} />
     ${pipelines.length === 0 ? html`
@@ -149,12 +149,12 @@ export function XRay({ path: [wanted], query }) {
           <select aria-label="Stages" value=${isOnDisk ? 'disk' : 'force'} onChange=${event => {
             setOnDisk(event.target.value === 'disk');
           }}>
-            <option value="force">Stages in force</option>
+            <option value="force">Running configuration</option>
             <option value="disk">Dry-run the file on disk</option>
           </select>
           <input class="text grow" value=${selector} aria-label="Which line" placeholder=${examples}
             spellcheck="false" onInput=${event => setSelector(event.target.value)} />
-          <${Act} kind="primary" run=${take} busy="Waiting for a line …">Take the next line<//>
+          <${Act} kind="primary" run=${take} busy="Waiting for a line …">Capture the next line<//>
         </div>
         ${result && html`<${Result} component=${component} components=${components} result=${result} />`}
         ${result && text !== null && html`<${Draft} key=${text} text=${text} run=${retry} />`}`}`;

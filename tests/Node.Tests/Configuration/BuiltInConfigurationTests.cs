@@ -1,0 +1,23 @@
+using Weir.Node.Configuration;
+
+namespace Weir.Node.Tests.Configuration;
+
+public sealed class BuiltInConfigurationTests
+{
+    [Theory]
+    [InlineData(null, false, false)]
+    [InlineData("", false, false)]
+    [InlineData(null, true, true)]
+    [InlineData("tcp://docker.example.com:2375", false, true)]
+    public void The_start_up_message_names_containers_only_if_they_are_collected(
+        string? dockerHost, bool hasSocket, bool expected)
+    {
+        string? Read(string name) => name == "DOCKER_HOST" ? dockerHost : null;
+
+        var message = BuiltInConfiguration.Describe(Read, _ => hasSocket);
+        var text = BuiltInConfiguration.Compose(Read, _ => hasSocket, store: null, token: null);
+
+        Assert.Equal(expected, message.Contains("container", StringComparison.Ordinal));
+        Assert.Equal(expected, text.Contains("loki.source.docker", StringComparison.Ordinal));
+    }
+}
