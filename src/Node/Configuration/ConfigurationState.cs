@@ -17,20 +17,20 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     private const string Id = "configuration";
 
     private readonly Metric _isInForce = metrics.Gauge(
-        "weir_config_last_load_successful", "1 when the newest configuration is in force.").With();
+        "weir_config_last_load_successful", "1 when the latest configuration loaded successfully.").With();
 
     private readonly Metric _inForceSince = metrics.Gauge(
-        "weir_config_last_load_success_timestamp_seconds", "When the configuration in force was taken over.").With();
+        "weir_config_last_load_success_timestamp_seconds", "When the running configuration was loaded.").With();
 
     private readonly Metric _loads =
-        metrics.Counter("weir_config_loads_total", "Configurations that were taken over.").With();
+        metrics.Counter("weir_config_loads_total", "Configurations that were loaded.").With();
 
     private readonly Metric _failures =
-        metrics.Counter("weir_config_load_failures_total", "Configurations that were not taken over.").With();
+        metrics.Counter("weir_config_load_failures_total", "Configurations that failed to load.").With();
 
     // Without a cluster's name: its agents and writers differ on purpose, which an alert of Alloy's would call drift.
     private readonly MetricFamily _digest = metrics.Gauge(
-        "alloy_config_hash", "Always 1; the label has the hash of the configuration in force.", "sha256");
+        "alloy_config_hash", "Always 1; the label has the hash of the running configuration.", "sha256");
 
     private string _digestShown = "";
     private volatile ComponentState? _shown;
@@ -75,8 +75,8 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         _isInForce.Set(0);
         _shown = StateOf(
             HealthState.Unhealthy,
-            $"{file} was not taken over at {time.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss'Z'}, the one of "
-            + $"{_since:yyyy-MM-dd'T'HH:mm:ss'Z'} stays in force: {First(errors)}", errors);
+            $"{file} failed to load at {time.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss'Z'}, so the configuration from "
+            + $"{_since:yyyy-MM-dd'T'HH:mm:ss'Z'} is still running: {First(errors)}", errors);
     }
 
     private ComponentState StateOf(HealthState state, string message, IReadOnlyList<string> errors) => new(

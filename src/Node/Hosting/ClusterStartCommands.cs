@@ -69,7 +69,7 @@ internal static class ClusterStartCommands
                 && settings.Configuration is not null)
                 problem =
                     $"the service reads {ServiceConfiguration}: put the configuration there, or give --storage.path";
-            if (flags.IsDryRun(parsed)) problem = "--dry-run belongs to `weir run`";
+            if (flags.IsDryRun(parsed)) problem = "--dry-run works only with `weir run`";
             if (settings is null || problem.Length > 0)
             {
                 await streams.Error.WriteLineAsync($"weir: {problem}");
@@ -110,7 +110,8 @@ internal static class ClusterStartCommands
             () => enrol(settings with { StoragePath = InstalledService.Storage }, cancel));
         if (starts) await InstalledService.ControlAsync("restart");
         await output.WriteLineAsync(
-            $"{said}\n" + (starts ? "The service runs as this node." : "`systemctl restart weir` puts it in force."));
+            $"{said}\n" + (starts ? "The service runs as this node." : "Run `systemctl restart weir` to "
+                + "apply the change."));
         return ExitCodes.Done;
     }
 
@@ -118,7 +119,7 @@ internal static class ClusterStartCommands
     {
         var member = Membership.Read(settings.StoragePath) ?? Membership.Create(settings.StoragePath);
         if (member is { IsEnrolled: true, IsWriter: false })
-            throw new EnrolmentException("this node is a host of a cluster: `weir cluster leave` comes first");
+            throw new EnrolmentException("this node is a host of a cluster: run `weir cluster leave` first");
         member.Change(settings.Fleet.ApplyTo);
         var address = WriterAddress.Of(member.Stored).Advertised;
         // A writer that joined a cluster whose other writers are gone stops waiting for them.
@@ -150,9 +151,9 @@ internal static class ClusterStartCommands
         if (member.IsEnrolled && (member.Stored.Authority != token.Authority || member.IsWriter != token.IsForWriters))
         {
             throw new EnrolmentException(
-                $"this node is a {(member.IsWriter ? "writer" : "host")} of "
-                + $"{(member.Stored.Authority == token.Authority ? "this" : "another")} cluster already: "
-                + "`weir cluster leave` comes first");
+                $"this node is already a {(member.IsWriter ? "writer" : "host")} of "
+                + $"{(member.Stored.Authority == token.Authority ? "this" : "another")} cluster: run `weir "
+                + "cluster leave` first");
         }
 
         // Its own key may have leaked, so it comes back with a new one.
@@ -193,5 +194,5 @@ internal static class ClusterStartCommands
     private static int SlotsOf(NodeSettings settings) => settings.Cluster.Shards is not { } text
         ? Authority.SlotsDefault
         : int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots is >= 1 and <= 1024 ? slots
-        : throw new EnrolmentException($"--cluster.shards {text} is no number from 1 to 1024");
+        : throw new EnrolmentException($"--cluster.shards {text}: expected a number from 1 to 1024");
 }

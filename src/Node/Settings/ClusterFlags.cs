@@ -13,7 +13,8 @@ internal sealed class ClusterFlags
         "--cluster.broker",
             "Comma-separated RabbitMQ URLs (amqp:// or amqps://). Use WEIR_CLUSTER_BROKER if they contain a password.");
 
-    private readonly Option<string?> _roles = Text("--cluster.roles", "agent, writer, or both, separated by a comma.");
+    private readonly Option<string?> _roles = Text("--cluster.roles",
+        "Roles in a RabbitMQ fleet: agent, writer, or both, separated by a comma.");
 
     private readonly Option<string?> _shards = Text(
         "--cluster.shards", "Number of shards per destination. Set it once, with `weir cluster create`. With RabbitMQ, "
@@ -83,7 +84,7 @@ internal sealed class ClusterFlags
             Database = Of(_database) is { } database ? new Secret(database) : null, Proxy = proxy,
             IsStandaloneWithoutToken = parsed.GetValue(_standalone),
         };
-        problem = port is null || isPort ? "" : $"--cluster.actor-port {port} is no port from 1 to 65535";
+        problem = port is null || isPort ? "" : $"--cluster.actor-port {port}: expected a port from 1 to 65535";
         if (!isProxyValid) problem = WriterProxy.Invalid;
         return problem.Length == 0;
 

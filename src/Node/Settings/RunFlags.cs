@@ -161,16 +161,16 @@ internal sealed class RunFlags
         // Alloy takes ":12345" for every address.
         if (!ListenEndpoint.TryParse(parsed.GetValue(_address)!, IPAddress.Any, out var endpoint))
         {
-            problem = $"--server.http.listen-addr {parsed.GetValue(_address)} is no address: "
-                + "write it as 127.0.0.1:12345";
+            problem =
+                $"--server.http.listen-addr {parsed.GetValue(_address)}: expected an address such as 127.0.0.1:12345";
             return false;
         }
 
         string[] hosts = [.. (parsed.GetValue(_hosts) ?? []).SelectMany(Listed)];
         if (Array.Find(hosts, host => !AllowedHosts.IsHost(host)) is { } malformed)
         {
-            problem = $"--server.http.allowed-hosts {malformed} is no host: "
-                + "write names or addresses without a port, as in weir.example.com,10.0.0.5";
+            problem = $"--server.http.allowed-hosts {malformed}: expected names or addresses without a port, "
+                + "such as weir.example.com,10.0.0.5";
             return false;
         }
 
@@ -188,8 +188,8 @@ internal sealed class RunFlags
         var dialect = parsed.GetValue(_dialect);
         if (path is null && hostFolder is null && (IsDryRun(parsed) || dialect != Dialect.Weir))
         {
-            problem = dialect == Dialect.Promtail ? "which configuration? -config.file=FILE names it"
-                : "which configuration? Give the PATH of a file or folder";
+            problem = dialect == Dialect.Promtail ? "no configuration given: pass -config.file=FILE"
+                : "no configuration given: pass the PATH of a file or folder";
             return false;
         }
 
@@ -221,14 +221,14 @@ internal sealed class RunFlags
         foreach (var url in urls)
         {
             if (HttpAddress.TryParse(url, out _, out problem)) continue;
-            problem = $"a URL of the configuration cannot be used: {problem}";
+            problem = $"invalid configuration URL: {problem}";
             return false;
         }
 
         var interval = parsed.GetValue(_pollFrequency)!;
         if (!GoDuration.TryParse(interval, out var every, out problem) || every < TimeSpan.FromSeconds(1))
         {
-            problem = $"--config.poll-frequency {interval} is no duration of 1s or more: write it as 1m";
+            problem = $"--config.poll-frequency {interval}: expected a duration of at least 1s, such as 1m";
             return false;
         }
 
@@ -248,7 +248,7 @@ internal sealed class RunFlags
         (age, problem) = (null, "");
         if (parsed.GetValue(_copy) is not { } text) return true;
         if (LogQlQuantity.TryDuration(text, out var read) && read > TimeSpan.Zero) age = read;
-        else problem = $"{_copy.Name} {text} is no duration: write it as 3d or 12h";
+        else problem = $"{_copy.Name} {text}: expected a duration such as 3d or 12h";
         return age is not null;
     }
 
@@ -258,7 +258,7 @@ internal sealed class RunFlags
         var isSize = ByteSize.TryParse(text, out var size, out problem);
         bytes = size.Bytes;
         if (isSize && bytes >= NodeSettings.SpoolBytesMin) return true;
-        if (isSize) problem = $"the smallest budget is {new ByteSize(NodeSettings.SpoolBytesMin)}";
+        if (isSize) problem = $"the minimum is {new ByteSize(NodeSettings.SpoolBytesMin)}";
         problem = $"{option.Name} {text}: {problem}";
         return false;
     }

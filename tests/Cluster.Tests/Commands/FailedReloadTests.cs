@@ -27,8 +27,8 @@ public sealed class FailedReloadTests : SinkTrial
         Assert.Equal(
             (HttpStatusCode.BadRequest, HttpStatusCode.InternalServerError), (refused.StatusCode, ill.StatusCode));
         Assert.Contains($"{path} was not taken over", await ill.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        Assert.Matches($@"(?m)^{Environment.MachineName}: configuration, for .*\n  .*was not taken over at .* stays in "
-            + @"force: .*config\.alloy:\d+:\d+: error", status.Output);
+        Assert.Matches($@"(?m)^{Environment.MachineName}: configuration, for .*\n  .*failed to load at .* is still "
+            + @"running: .*config\.alloy:\d+:\d+: error", status.Output);
         Assert.Equal(0, isInForce);
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (taken.StatusCode, well.StatusCode));
         Assert.Equal(1, await weir.MetricAsync("weir_config_last_load_successful"));

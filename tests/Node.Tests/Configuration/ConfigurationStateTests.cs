@@ -35,7 +35,7 @@ public sealed class ConfigurationStateTests
 
         Assert.Equal(("configuration", HealthState.Unhealthy), (shown.Id, shown.Health.State));
         Assert.Matches(
-            @"^a\.alloy was not taken over at \S+Z, the one of \S+Z stays in force: a\.alloy:2:3: error: first "
+            @"^a\.alloy failed to load at \S+Z, so .* from \S+Z is still running: a\.alloy:2:3: error: first "
             + @"\(and 1 more\)$", shown.Health.Message);
         Assert.Equal(2, ((ConfigurationStatus)shown.Status!).Errors.Count);
         Assert.Contains("weir_config_last_load_successful 0\n", refused, StringComparison.Ordinal);

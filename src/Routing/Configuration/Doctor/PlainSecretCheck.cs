@@ -63,5 +63,5 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         + (WithFile.Contains(argument) ? $", or from a file, {argument}_file" : "");
 
     private static void Report(string name, SourcePlace place, string hint, Findings findings) => findings.Add(
-        Code, place, $"\"{name}\" holds a credential in plain text: everybody who reads the file can use it", hint);
+        Code, place, $"\"{name}\" contains a credential in plain text: anyone who can read the file can use it", hint);
 }
