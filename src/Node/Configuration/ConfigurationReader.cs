@@ -193,7 +193,7 @@ internal sealed class ConfigurationReader
 
     private ReadConfiguration ReadPromtail(IReadOnlyList<SourceFile> files)
     {
-        if (files.Count > 1) throw new IOException("a configuration of Promtail is one file, not a folder");
+        if (files.Count > 1) throw new IOException("a Promtail configuration must be a file, not a folder");
         var diagnostics = new DiagnosticBag();
         var conversion = PromtailConverter.Convert(
             files[0], Environment.GetEnvironmentVariable, _format.ExpandEnvironment, diagnostics, _format.Flags);
@@ -218,9 +218,9 @@ internal sealed class ConfigurationReader
     {
         var diagnostics = new DiagnosticBag();
         diagnostics.Error(new SourcePlace(new SourceFile(path, ""), 0, 0),
-            $"--{flag} belongs to a file of Promtail, and this is none",
-            "loki.write \"default\" { endpoint { url = … } } says here where lines go, and --server.http.listen-addr "
-            + "where the node listens");
+            $"--{flag} applies only to Promtail configurations",
+            "set the destination with loki.write \"default\" { endpoint { url = … } }, and the listen "
+            + "address with --server.http.listen-addr");
         return ReadConfiguration.Of(null, diagnostics.Sorted());
     }
 

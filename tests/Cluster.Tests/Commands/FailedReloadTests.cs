@@ -26,7 +26,7 @@ public sealed class FailedReloadTests : SinkTrial
 
         Assert.Equal(
             (HttpStatusCode.BadRequest, HttpStatusCode.InternalServerError), (refused.StatusCode, ill.StatusCode));
-        Assert.Contains($"{path} was not taken over", await ill.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains($"{path} failed to load", await ill.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Matches($@"(?m)^{Environment.MachineName}: configuration, for .*\n  .*failed to load at .* is still "
             + @"running: .*config\.alloy:\d+:\d+: error", status.Output);
         Assert.Equal(0, isInForce);

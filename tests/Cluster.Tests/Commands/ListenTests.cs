@@ -46,7 +46,7 @@ public sealed class ListenTests : IDisposable
         var (exitCode, _, errors) = await WeirCommand.RunAsync("run", "--server.http.allowed-hosts", hosts);
 
         Assert.Equal(2, exitCode);
-        Assert.Contains("without a port, as in weir.example.com", errors, StringComparison.Ordinal);
+        Assert.Contains("without a port, such as weir.example.com", errors, StringComparison.Ordinal);
     }
 
     private static int FreePort(IPAddress address)

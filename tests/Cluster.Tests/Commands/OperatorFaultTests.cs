@@ -50,7 +50,7 @@ public sealed class OperatorFaultTests : SinkTrial
             ("Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }"),
             ("Connection refused (127.0.0.1:9)", "check that the server is running and listening"),
             ("closed.log: permission denied", "let the user that runs weir read the file"),
-            ("was not taken over at ", "fix the problems that `weir doctor"),
+            ("failed to load at ", "fix the problems that `weir doctor"),
             ("it was set back by 2 h", "check its time synchronisation"));
     }
 

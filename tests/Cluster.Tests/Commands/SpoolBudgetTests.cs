@@ -6,7 +6,7 @@ public sealed class SpoolBudgetTests
 {
     [Theory]
     [InlineData("much", "expected a size")]
-    [InlineData("1MiB", "the smallest budget is 32MiB")]
+    [InlineData("1MiB", "the minimum is 32MiB")]
     public async Task A_budget_that_is_none_is_refused_with_what_would_be_one(string budget, string expected)
     {
         var (exitCode, _, errors) = await WeirCommand.RunAsync("run", "--spool.max-bytes", budget);

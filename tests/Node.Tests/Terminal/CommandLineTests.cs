@@ -65,7 +65,7 @@ public sealed class CommandLineTests : CommandTrial
         var code = await RunAsync("run", "--dialect=promtail");
 
         Assert.Equal(ExitCodes.Misused, code);
-        Assert.Equal("weir: which configuration? -config.file=FILE names it\n", Errors.ToString());
+        Assert.Equal("weir: no configuration given: pass -config.file=FILE\n", Errors.ToString());
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public sealed class CommandLineTests : CommandTrial
         var code = await RunAsync("validate", "--client.url=http://a:hunter2@b", Write("a.alloy", Valid));
 
         Assert.Equal(1, code);
-        Assert.Contains("--client.url belongs to a file of Promtail", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("--client.url applies only to Promtail", Errors.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", Errors.ToString(), StringComparison.Ordinal);
     }
 

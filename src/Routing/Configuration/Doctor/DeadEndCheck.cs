@@ -24,7 +24,7 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
         var body = component.Body;
         var isUnused = component.FedBy.Count == 0 && component.UsedBy.Count == 0 && !component.IsMentioned;
         if (!component.IsSource && IsEmpty(body, ForwardTo) && !HasOtherUse(component))
-            findings.Add(Code, body.PlaceOf(ForwardTo), "forward_to is empty: what comes here goes nowhere",
+            findings.Add(Code, body.PlaceOf(ForwardTo), "forward_to is empty, so this component's output is dropped",
                 EmptySourceCheck.Receivers);
         // A writer's destination is fed by the agents of its cluster.
         var isFedByAgents = (component.IsDestination || component.Name.StartsWith(Exporters, StringComparison.Ordinal))
@@ -32,18 +32,18 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
         if (isUnused && Receives(component.Name) && !isFedByAgents)
             findings.Add(Code, body.Header, $"nothing sends to {component.Id}", GetRemedyForUnused(component));
         if (body.Blocks.FirstOrDefault(block => block.Name == "output") is { } output && !Signals.Any(output.Gives))
-            findings.Add(Code, output.Header, "output names nobody: what comes here is dropped",
-                "name who takes it: traces = [otelcol.exporter.otlp.NAME.input]");
+            findings.Add(Code, output.Header, "output is empty, so this component's data is dropped",
+                "add a consumer: traces = [otelcol.exporter.otlp.NAME.input]");
         if (isUnused && Finds(component.Name))
-            findings.Add(Code, body.Header, $"nothing uses what {component.Id} finds",
-                $"name it in the targets of a source: targets = {component.Id}."
+            findings.Add(Code, body.Header, $"the targets of {component.Id} are not used",
+                $"pass them to a source: targets = {component.Id}."
                 + (component.Name == "discovery.relabel" ? "output" : "targets"));
         // An agent of a cluster only names its destination: writers have the endpoints.
         if (cluster is not null || role.HasFlag(FleetRole.Host)) return;
         if (component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp"
             && body.Blocks.All(block => block.Name != "client"))
-            findings.Add(Code, body.Header, $"{component.Id} has no endpoint: its sources wait",
-                "add client { endpoint = … }; only an agent of a cluster leaves it out");
+            findings.Add(Code, body.Header, $"{component.Id} has no endpoint, so its sources are blocked",
+                "add client { endpoint = … }; only a host in a fleet can omit it");
         if (component.IsDestination && !PushPathCheck.EndpointsOf(component).Any())
             findings.Add(Code, body.Header, $"{component.Id} has no endpoint, so it delivers nothing, "
                 + "unless this node is a host of a fleet (`weir doctor --role host PATH`)",
@@ -57,7 +57,7 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
     private string GetRemedyForUnused(ComponentView component)
     {
         var connect = TakesTelemetry(component.Name)
-            ? $"name {component.Id}.input in the output of a receiver or processor"
+            ? $"add {component.Id}.input to the output of a receiver or processor"
             : $"add {component.Id}.receiver to the forward_to of a source or pipeline";
         var mayServeHosts = role == FleetRole.None && (component.IsDestination
             || component.Name is "otelcol.exporter.otlp" or "otelcol.exporter.otlphttp");

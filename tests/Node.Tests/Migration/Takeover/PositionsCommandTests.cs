@@ -75,7 +75,7 @@ public sealed class PositionsCommandTests : CommandTrial
         var code = await AskAsync(Folder.FullName);
 
         Assert.Equal(ExitCodes.Failed, code);
-        Assert.Contains($"{Folder.FullName}/spool is no spool", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"{Folder.FullName}/spool is not a spool", Errors.ToString(), StringComparison.Ordinal);
     }
 
     private Task<int> AskAsync(string storage) =>

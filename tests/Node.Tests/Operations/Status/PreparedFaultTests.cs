@@ -26,16 +26,19 @@ public sealed partial class PreparedFaultTests : OperatorTrial
 
     public static TheoryData<string, string, string> Faults => new()
     {
-        { "wrong password", "it answers status 401: unauthorized", "check user, password or token of the endpoint" },
-        { "full disk", "its disk is full, 1 MiB are free: sources wait", "free space on the disk" },
+        { "wrong password",
+            "the endpoint returns status 401: unauthorized", "check user, password or token of the endpoint" },
+        { "full disk", "its disk is full, 1 MiB are free: sources are blocked", "free space on the disk" },
         { "label explosion", "Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }" },
-        { "dead endpoint", "Connection refused (loki:3100)", "see whether the server runs and listens there" },
-        { "broken reload", "a.alloy was not taken over at", "` names every mistake in the file" },
-        { "broker down", "no connection: Connection refused (rabbit:5672)", "see whether RabbitMQ runs" },
+        { "dead endpoint", "Connection refused (loki:3100)", "check that the server is running and listening" },
+        { "broken reload", "a.alloy failed to load at", "fix the problems that `weir doctor" },
+        { "broker down", "no connection: Connection refused (rabbit:5672)", "check that RabbitMQ is running" },
         { "unreadable file", "/var/log/a.log: permission denied", "let the user that runs weir read the file" },
         { "clock set back", "it was set back by 2 h", "check its time synchronisation" },
-        { "shard without owner", "no live writer has endpoints for it", "start a writer whose configuration" },
-        { "refused tenant", "it answers status 403: tenant acme is not allowed", "they may write for this tenant" },
+        { "shard without owner",
+            "no live writer has endpoints for this destination", "start a writer that has endpoints" },
+        { "refused tenant",
+            "the endpoint returns status 403: tenant acme is not allowed", "they may write for this tenant" },
     };
 
     [Theory]

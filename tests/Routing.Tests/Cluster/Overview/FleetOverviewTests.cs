@@ -12,7 +12,7 @@ public sealed class FleetOverviewTests
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     [Theory]
-    [InlineData("agent", "upgrade it: then it delivers what waits")]
+    [InlineData("agent", "upgrade it to deliver the backlog")]
     [InlineData("agent,writer", "upgrade it, or let the newer writers take its shards: `weir drain old`")]
     [InlineData("writer", null)]
     public void A_writer_that_does_not_read_the_queues_of_newer_agents_is_named(string roles, string? remedy)
@@ -28,8 +28,8 @@ public sealed class FleetOverviewTests
     }
 
     [Theory]
-    [InlineData("a", "correct its arguments, then `weir reload`; `weir nodes a` shows what it works on")]
-    [InlineData("b", "correct its arguments, then `weir reload` (on b); `weir nodes b` shows what it works on")]
+    [InlineData("a", "correct its arguments, then `weir reload`; `weir nodes a` shows its details")]
+    [InlineData("b", "correct its arguments, then `weir reload` (on b); `weir nodes b` shows its details")]
     public void A_remedy_names_its_node(string name, string remedy)
     {
         Member[] members = [Node("a"), Node("b")];
@@ -90,7 +90,7 @@ public sealed class FleetOverviewTests
 
         var overview = Of(node);
 
-        Assert.Equal((ProblemLevel.Warning, "1 component should be looked at."), (overview.Level, overview.Sentence));
+        Assert.Equal((ProblemLevel.Warning, "1 component is degraded."), (overview.Level, overview.Sentence));
     }
 
     [Theory]
