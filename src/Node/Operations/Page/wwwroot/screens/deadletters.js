@@ -160,7 +160,7 @@ export function DeadLetters() {
     <${Failure} failure=${failure} />
     ${data.missing && html`<${Failure} failure=${{ message: `The list is incomplete. ${data.missing}` }} />`}
     ${data.letters.length >= perRequest && html`
-      <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Resend or discard them to see more.</p>`}
+      <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Resolve them to see more.</p>`}
     ${groups.length === 0 ? html`
       <${Empty} title="No dead letters">
         ${' '}<a href=${href('flow')}>Flow</a> accounts for every line, including discarded ones.<//>`

@@ -134,7 +134,7 @@ function fold(column, links, id, what) {
     if (rest.has(link.from)) link.from = id;
     if (rest.has(link.to)) link.to = id;
   }
-  return [...sorted, { id, label: `${rest.size} more ${what}`, note: 'lower volume', href: '#/components', mood: 'well' }];
+  return [...sorted, { id, label: `${rest.size} more ${what}`, note: 'smaller', href: '#/components', mood: 'well' }];
 }
 
 /** An empty lane without an endpoint is only a leftover. */
