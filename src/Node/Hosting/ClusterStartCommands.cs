@@ -110,8 +110,7 @@ internal static class ClusterStartCommands
             () => enrol(settings with { StoragePath = InstalledService.Storage }, cancel));
         if (starts) await InstalledService.ControlAsync("restart");
         await output.WriteLineAsync(
-            $"{said}\n" + (starts ? "The service runs as this node." : "Run `systemctl restart weir` to "
-                + "apply the change."));
+            $"{said}\n" + (starts ? "The service runs as this node." : "Run `systemctl restart weir` to apply it."));
         return ExitCodes.Done;
     }
 
@@ -152,8 +151,8 @@ internal static class ClusterStartCommands
         {
             throw new EnrolmentException(
                 $"this node is already a {(member.IsWriter ? "writer" : "host")} of "
-                + $"{(member.Stored.Authority == token.Authority ? "this" : "another")} cluster: run `weir "
-                + "cluster leave` first");
+                + $"{(member.Stored.Authority == token.Authority ? "this" : "another")} cluster: "
+                + "run `weir cluster leave` first");
         }
 
         // Its own key may have leaked, so it comes back with a new one.

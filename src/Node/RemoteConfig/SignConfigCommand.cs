@@ -12,14 +12,14 @@ internal static class SignConfigCommand
     {
         var files = new Argument<string[]>("FILE")
         {
-            Description = "Configurations; each gets its signature as a comment in the last line.",
+            Description = "Configuration files. The signature is appended to each as a comment.",
             Arity = ArgumentArity.OneOrMore,
         };
         var key = new Option<string>("--key-file")
         {
             Description = "The private key: ECDSA, in PEM format.", Required = true,
         };
-        var command = new Command("sign-config", "Sign configurations, so that nodes can refuse others.")
+        var command = new Command("sign-config", "Sign configurations so that nodes can verify them.")
         {
             files, key,
         };

@@ -16,7 +16,7 @@ internal static class ValidateCommand
         var path = new ConfigurationArgument.PathArgument("A configuration file or a folder of *.alloy files.");
         var output = new Option<string>("--format")
         {
-            Description = "How findings are printed: text or json.",
+            Description = "Output format: text or json.",
             DefaultValueFactory = _ => "text",
         };
         output.AcceptOnlyFromAmong("text", "json");

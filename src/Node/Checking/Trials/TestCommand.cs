@@ -10,7 +10,7 @@ internal static class TestCommand
     {
         var paths = new Argument<string[]>("PATH")
         {
-            Description = "Files of tests (NAME.test.yaml beside NAME.alloy), or folders that hold some.",
+            Description = "Test files (NAME.test.yaml next to NAME.alloy), or folders that contain them.",
             Arity = ArgumentArity.OneOrMore,
         };
         var command = new Command("test", "Run pipeline tests.") { paths };

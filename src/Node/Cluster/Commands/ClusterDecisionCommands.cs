@@ -15,7 +15,7 @@ internal static class ClusterDecisionCommands
 
     public static Command CreateHosts()
     {
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         return Asking(new Command("hosts", "List the enrolled hosts with their status and last backlog.") { json },
             async (parsed, client, cancel) =>
             {
@@ -39,7 +39,7 @@ internal static class ClusterDecisionCommands
 
     public static Command CreateHistory()
     {
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         return Asking(new Command("history", "List who paused, discarded, revoked or forgot what, and when.") { json },
             async (parsed, client, cancel) =>
             {
@@ -55,8 +55,8 @@ internal static class ClusterDecisionCommands
 
     public static Command CreateRevoke()
     {
-        var host = new Argument<string>("HOST") { Description = "Its name or id, as `weir cluster hosts` lists it." };
-        return Asking(new Command("revoke", "Let no writer take anything from a host any more, for good.") { host },
+        var host = new Argument<string>("HOST") { Description = "Name or id, from `weir cluster hosts`." };
+        return Asking(new Command("revoke", "Permanently revoke a host, so that writers reject its data.") { host },
             async (parsed, client, cancel) =>
             {
                 var revoked = await client.PostAsync<HostRevoked>(
@@ -70,13 +70,14 @@ internal static class ClusterDecisionCommands
     public static Command CreateTokens()
     {
         const string Path = "/api/v1/tokens";
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var name = new Argument<string>("NAME")
         {
             Description = "The token's name. unnamed-host, unnamed-writer or unnamed-operator revokes all unnamed "
                 + "tokens of that role, including future ones.",
         };
-        var revoke = new Command("revoke", "Revoke a token for good. Nodes that have joined with it stay.") { name };
+        var revoke = new Command("revoke",
+            "Permanently revoke a token. Nodes that joined with it stay enrolled.") { name };
         var list = new Command("tokens", "List the cluster's tokens, or revoke one.") { json, revoke };
         var options = new AdminClient.Options();
         options.AddTo(list);
@@ -113,8 +114,8 @@ internal static class ClusterDecisionCommands
 
     public static Command CreateForget()
     {
-        var node = new Argument<string>("NODE") { Description = "Its name or id." };
-        return Asking(new Command("forget", "Forget a host or writer that is gone for good.") { node },
+        var node = new Argument<string>("NODE") { Description = "Name or id of the node." };
+        return Asking(new Command("forget", "Forget a host or writer that was permanently removed.") { node },
             async (parsed, client, cancel) =>
             {
                 var forgotten = await client.PostAsync<NodeForgotten>(
@@ -133,15 +134,15 @@ internal static class ClusterDecisionCommands
 
     public static Command CreateLimit()
     {
-        var tenant = new Argument<string>("TENANT") { Description = "As the endpoints know it." };
+        var tenant = new Argument<string>("TENANT") { Description = "The tenant id." };
         var rate = new Argument<string>("RATE")
         {
-            Description = "Bytes of lines a second to each endpoint, as 4MiB; 0 for what the configuration says.",
+            Description = "Log bytes per second to each endpoint, such as 4MiB. 0 restores the configured limit.",
         };
         var burst =
-            new Option<string?>("--burst") { Description = "What may go at once after a pause; RATE by default." };
+            new Option<string?>("--burst") { Description = "Maximum burst size. Default: RATE." };
         return Asking(
-            new Command("limit", "Hold a tenant to a rate, over all writers together.") { tenant, rate, burst },
+            new Command("limit", "Set a tenant's rate limit across all writers.") { tenant, rate, burst },
             async (parsed, client, cancel) =>
             {
                 var perSecond = BytesOf(parsed.GetValue(rate)!);

@@ -26,12 +26,12 @@ internal static class ClusterLeaveCommand
         var storage = ClusterCommand.StorageOption();
         var force = new Option<bool>("--force")
         {
-            Description = "Also when lines wait for the writers. They stay in the spool, and are sent if the node "
-                + "joins this cluster again.",
+            Description =
+                "Leave even with a backlog. It stays in the spool, and is sent if the node joins this cluster again.",
         };
         var proxyUrl = new Option<string?>(WriterProxy.Flag) { Description = WriterProxy.Description };
         var command =
-            new Command("leave", "Take this node out of its cluster. Stop it first, unless it is the service.")
+            new Command("leave", "Remove this node from its cluster. Stop it first, unless it runs as the service.")
         {
             force, storage, proxyUrl,
         };

@@ -22,14 +22,14 @@ internal static class ClusterTokenCommands
     {
         var folder = new Argument<string>("FOLDER")
         {
-            Description = "Gets writers/token, writers/operator-token and hosts/token. Given again, only the hosts' "
-                + "token is new.",
+            Description = "Folder for writers/token, writers/operator-token and hosts/token. A second run "
+                + "renews only hosts/token.",
         };
         var (life, addresses) = (LifeOption(PreparedLifeDefault), AddressOption("Where nodes will reach a writer"));
         addresses.Required = true;
         var ephemeral = EphemeralOption();
         var command =
-            new Command("prepare", "Make the tokens of a cluster before any node runs, for compose and Kubernetes.")
+            new Command("prepare", "Create a cluster's tokens before any node runs, for Compose and Kubernetes.")
         {
             folder, addresses, life, ephemeral,
         };
@@ -81,7 +81,7 @@ internal static class ClusterTokenCommands
 
     public static Option<bool> EphemeralOption() => new("--ephemeral")
     {
-        Description = "For autoscaled hosts: one that goes without a backlog retires and is not reported as missing.",
+        Description = "For autoscaled hosts: a host that disappears without a backlog is not reported as missing.",
     };
 
     public static HostLifetime GetLifetime(bool isEphemeral) =>
@@ -95,7 +95,7 @@ internal static class ClusterTokenCommands
 
     private static Option<string> LifeOption(TimeSpan standard) => new("--expires")
     {
-        Description = "For how long nodes can join with it. Those that have joined stay.",
+        Description = "How long the token is valid. Nodes that have joined stay enrolled.",
         DefaultValueFactory = _ => $"{standard.TotalHours:0}h",
     };
 

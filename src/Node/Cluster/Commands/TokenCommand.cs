@@ -21,7 +21,10 @@ internal sealed class TokenCommand
         Description = "Name the token, so that it can be listed and revoked on its own. The writer must be running.",
     };
 
-    private readonly Option<bool> _writer = new("--writer") { Description = "For a further writer, not a host." };
+    private readonly Option<bool> _writer = new("--writer")
+    {
+        Description = "Create a token for a writer instead of a host.",
+    };
 
     private readonly Option<bool> _operator = new("--operator")
     {
@@ -43,8 +46,8 @@ internal sealed class TokenCommand
 
     private readonly Option<string[]> _tenants = new("--tenant")
     {
-        Description = "A tenant that the host may send for, or the reader may see; may be given several times. "
-            + "Without it: all.",
+        Description =
+            "A tenant that the host may send for, or the reader may see. Can be repeated. Default: all tenants.",
     };
 
     private readonly Option<string?> _life = new("--expires")

@@ -15,10 +15,10 @@ internal static class RolloutCommand
     public static Command Create()
     {
         var options = new AdminClient.Options(
-            AdminAddress.Option("Where `weir serve-config` listens.", "127.0.0.1:12347"));
-        var json = new Option<bool>("--json") { Description = "Print JSON, as the API answers it." };
+            AdminAddress.Option("Address of `weir serve-config`.", "127.0.0.1:12347"));
+        var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
-            "rollout", "Show how far the configurations of `weir serve-config` have come.") { json };
+            "rollout", "Show the progress of a `weir serve-config` rollout.") { json };
         options.AddTo(command, canBeWatched: true);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
@@ -78,8 +78,8 @@ internal static class RolloutCommand
 
     private static Command CreateForget(AdminClient.Options options)
     {
-        var node = new Argument<string>("NODE") { Description = "Its name or id." };
-        var command = new Command("forget", "Wait no longer for a node that is gone for good.") { node };
+        var node = new Argument<string>("NODE") { Description = "Name or id of the node." };
+        var command = new Command("forget", "Stop waiting for a node that was permanently removed.") { node };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var (isDone, text) = await client.PostTextAsync(

@@ -15,7 +15,7 @@ internal static class ServeConfigCommand
     public static Command Create()
     {
         var flags = new Flags();
-        var command = new Command("serve-config", "Give a fleet of nodes their configurations, node by node.");
+        var command = new Command("serve-config", "Serve configurations to a fleet and roll out changes gradually.");
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -35,20 +35,20 @@ internal static class ServeConfigCommand
     {
         private readonly Argument<string> _folder = new("FOLDER")
         {
-            Description = "Holds HOST.alloy, KEY=VALUE.alloy for nodes with that attribute, and default.alloy for all "
-                + "others.",
+            Description = "Folder with HOST.alloy, KEY=VALUE.alloy for nodes with that attribute, and default.alloy "
+                + "for all others.",
         };
 
         private readonly Option<string> _address = new("--server.http.listen-addr")
         {
-            Description = "Where nodes ask.",
+            Description = "Address to listen on.",
             DefaultValueFactory = _ => "127.0.0.1:12347",
         };
 
         private readonly Option<string?> _token = new("--server.http.token-file")
         {
-            Description = $"Holds the bearer token of nodes and operators; without it {AdminToken.Variable} counts. "
-                + "Needed as soon as the address is not loopback.",
+            Description = "File with the bearer token for nodes and operators. Default: the token in "
+                + $"{AdminToken.Variable}. Required unless the address is loopback.",
         };
 
         private readonly Option<string> _certificate = new("--server.http.tls-cert-file")
@@ -58,22 +58,22 @@ internal static class ServeConfigCommand
 
         private readonly Option<string> _key = new("--server.http.tls-key-file")
         {
-            Description = "Key of the certificate.", DefaultValueFactory = _ => "",
+            Description = "Private key of the certificate.", DefaultValueFactory = _ => "",
         };
 
         private readonly Option<string> _authority = new("--server.http.tls-client-ca-file")
         {
-            Description = "Nodes need a certificate of this authority.", DefaultValueFactory = _ => "",
+            Description = "Require client certificates from this CA.", DefaultValueFactory = _ => "",
         };
 
         private readonly Option<string> _storage = new("--storage.path")
         {
-            Description = "Where the state of rollouts is kept.", DefaultValueFactory = _ => "data-weir-config/",
+            Description = "Folder for the state of rollouts.", DefaultValueFactory = _ => "data-weir-config/",
         };
 
         private readonly Option<string> _settles = new("--rollout.settle-time")
         {
-            Description = "How long a node has to run a new configuration well before the next node gets it.",
+            Description = "How long a node must stay healthy with a new configuration before the rollout continues.",
             DefaultValueFactory = _ => "1m",
         };
 
@@ -84,7 +84,7 @@ internal static class ServeConfigCommand
 
         private readonly Option<bool> _skip = new("--skip-unsupported")
         {
-            Description = "Serve also files with components that only Alloy has.",
+            Description = "Also serve files with Alloy components that Weir does not support.",
         };
 
         private readonly ConfigurationArgument.StabilityOption _stability = new();

@@ -12,8 +12,8 @@ internal sealed class DeadLetterProblems : IProblemKind
         yield return new Problem(
             ProblemLevel.Warning, "", "dead letters", "deadletters",
             $"{Amount.Of(kept, "dead letter")} with entries that endpoints permanently rejected",
-            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, `weir "
-            + "deadletters discard --all` deletes them", null);
+            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
+            + "`weir deadletters discard --all` deletes them", null);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
