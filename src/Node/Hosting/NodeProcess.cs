@@ -43,7 +43,7 @@ internal sealed class NodeProcess(
     private readonly MetricRegistry _metrics = new();
     private readonly LabelSets _labels = new();
     private readonly ServiceManager _manager = new(Environment.GetEnvironmentVariable, TimeProvider.System);
-    private volatile string _unready = "the configuration is not in force yet";
+    private volatile string _unready = "the configuration is not loaded yet";
     private ConfigurationState? _state;
 
     /// <returns>The exit code: 0 after a stop by signal, 1 when the node could not start.</returns>
@@ -197,7 +197,7 @@ internal sealed class NodeProcess(
             _manager.Stopping();
         }
 
-        log.Write(LogSeverity.Info, Part, "stopping: the sources first, then the spool stores what they read");
+        log.Write(LogSeverity.Info, Part, "stopping: closing the sources and flushing to the spool");
         _unready = "it is stopping";
         await node.Fleet.LeaveAsync(); // others go on with its work meanwhile
         return 0;
@@ -267,8 +267,8 @@ internal sealed class NodeProcess(
             text, isInItsPlace ? IPAddress.Any : IPAddress.Loopback, out var endpoint);
         if (text.StartsWith(':') && !isInItsPlace)
         {
-            log.Write(LogSeverity.Warn, Part, "Promtail listened on every address, this node on loopback alone: set "
-                + "server.http_listen_address or --server.http.listen-addr for others, and --server.http.token-file",
+            log.Write(LogSeverity.Warn, Part, "unlike Promtail, this node listens only on loopback: for remote access, "
+                + "set server.http_listen_address or --server.http.listen-addr, and --server.http.token-file",
                 new LogField("address", endpoint));
         }
 

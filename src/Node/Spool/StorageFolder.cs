@@ -125,7 +125,7 @@ internal static partial class StorageFolder
     private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
         $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's files: "
         + $"give weir a folder of its own (--storage.path={Inside(path)})"
-        + (HasSpool(path) ? $", and move {Path.Combine(path, Spool)} into it: it holds what waits" : ""));
+        + (HasSpool(path) ? $", and move {Path.Combine(path, Spool)} into it: it contains the backlog" : ""));
 
     private static bool HasSpool(string path) => Directory.Exists(Path.Combine(path, Spool));
 

@@ -10,7 +10,7 @@ internal static class ClusterCommand
 {
     /// <param name="create">This and <paramref name="join"/> run a node, so whoever builds nodes makes them.</param>
     public static Command Create(Command create, Command join) => new(
-        "cluster", "Make a fleet of hosts and writers, and let nodes in and out.")
+        "cluster", "Create a fleet and manage its nodes and tokens.")
     {
         create,
         join,
@@ -46,8 +46,8 @@ internal static class ClusterCommand
     /// <summary>The option of the commands that work on a node's folder.</summary>
     public static Option<string?> StorageOption() => new("--storage.path")
     {
-        Description = "The node's folder; that of the service where it is installed, else "
-            + $"{StorageFolder.Default}.",
+        Description =
+            $"The node's storage folder. Default: the installed service's, otherwise {StorageFolder.Default}.",
     };
 
     /// <exception cref="IOException">The folder has none.</exception>

@@ -182,12 +182,12 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
         private readonly Option<bool> _watch = new("--watch", "-w")
         {
-            Description = $"Print it again every {WatchEvery.TotalSeconds} s, until Ctrl-C.",
+            Description = $"Refresh every {WatchEvery.TotalSeconds} s until Ctrl-C.",
         };
 
         private readonly Option<string?> _token = new("--token-file")
         {
-            Description = $"Holds the node's token; without it {AdminToken.Variable} counts.",
+            Description = $"File with the API token. Default: the token in {AdminToken.Variable}.",
         };
 
         /// <summary>Those of a command that asks a node.</summary>
