@@ -106,7 +106,7 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
     }
 
     private static string NamespaceOf(SpecField name) =>
-        MonitorKind.IsNamespace(name.Text) ? name.Text : throw name.Wrong("it is no name of a namespace");
+        MonitorKind.IsNamespace(name.Text) ? name.Text : throw name.Wrong("it is not a valid namespace name");
 
     private static LabelCondition ConditionOf(SpecField one) =>
         one["operator"].Text is "In" or "NotIn" or "Exists" or "DoesNotExist"

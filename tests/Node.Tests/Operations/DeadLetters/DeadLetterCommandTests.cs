@@ -101,7 +101,7 @@ public sealed class DeadLetterCommandTests : OperatorTrial
         {
             Letters = _ => new ClusterDeadLetters(
                 new MemoryBroker(TimeProvider.System, new Random(1)).Connect("a"), new ShardNames("weir"), 1,
-                () => throw new IOException("the broker is unreachable"), TimeProvider.System),
+                () => throw new IOException("the broker is away"), TimeProvider.System),
         });
 
         var code = await RunAsync(rig, "deadletters");
