@@ -175,7 +175,8 @@ internal sealed class ModuleDefinition
     private bool CheckLabel(BlockDescription description, BlockSyntax block)
     {
         if (description.NeedsLabel == block.Label is not null) return true;
-        if (block.Label is { } label) Found.Error(label.Place, $"\"{block.Name}\" does not accept a label", "remove it");
+        if (block.Label is { } label)
+            Found.Error(label.Place, $"\"{block.Name}\" does not accept a label", "remove it");
         else Found.Error(block.NamePlace, $"\"{block.Name}\" needs a label", $"{block.Name} \"default\" {{ … }}");
         return false;
     }
