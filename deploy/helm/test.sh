@@ -19,7 +19,8 @@ install_tools
 # The things that a kubelet outside its namespaces would change.
 describe_machine() {
   grep . /proc/sys/vm/{overcommit_memory,panic_on_oom} /proc/sys/kernel/{hostname,panic,panic_on_oops,keys/root_max*}
-  ls -d /var/lib/{kubelet,cni,etcd,weir-helm} /var/log/{pods,containers} /sys/class/net/cni0 /sys/fs/cgroup/*/{kubepods,weir-node.*} 2>&1 || true
+  ls -d /etc/cni /var/lib/{kubelet,cni,containers,etcd,weir-helm} /var/log/{pods,containers} \
+    /sys/class/net/cni0 /sys/fs/cgroup/*/{kubepods,weir-node.*} 2>&1 || true
 }
 
 finish() {

@@ -22,14 +22,16 @@ unpack runtime "${runtime[@]}"
 # Buildah's child processes do not inherit LD_LIBRARY_PATH.
 libraries=/usr/lib/$HOSTTYPE-linux-gnu
 mount -t overlay -o "lowerdir=$libraries:$LD_LIBRARY_PATH" libraries "$libraries"
-# Buildah keeps a cache in /var/lib, whatever its --root is.
-mount -t tmpfs scratch /var/lib
+# Buildah writes to these folders, whatever its --root is.
+for folder in /var/lib /var/tmp; do mount -t tmpfs scratch "$folder"; done
+mkdir /var/tmp/{etc,overlay}
+mount -t overlay -o lowerdir=/etc,upperdir=/var/tmp/etc,workdir=/var/tmp/overlay etc /etc
 trap 'umount -R "$work"; rm -rf "$work"' EXIT
 mount --bind "$work" "$work"
 echo '{"default": [{"type": "insecureAcceptAnything"}]}' > "$work/policy.json"
 policy=(--signature-policy "$work/policy.json")
 buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver overlay "$@"; }
-build() { buildah build "${policy[@]}" --isolation chroot --format docker --pull-never "$@"; }
+build() { buildah build "${policy[@]}" --isolation chroot --format docker --pull-never --ulimit "nofile=$(ulimit -Hn)" "$@"; }
 save() { buildah push -q "${policy[@]}" "$1" "docker-archive:$output/$1.tar:docker.io/library/$1:test"; }
 
 # base NAME FOLDER INSTRUCTION...
