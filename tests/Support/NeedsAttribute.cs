@@ -32,7 +32,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
             ?? Package("curl", "curl"),
         Need.Faketime => Package("faketime", "faketime"),
         Need.FormerRelease => Environment.GetEnvironmentVariable("WEIR_OLD") is { Length: > 0 }
-            ? null : "the former release: WEIR_OLD names its program, and WEIR_LONG=1 ./test.sh builds it",
+            ? null : "the former release: WEIR_OLD names its program, and ./test.sh builds it from the git history",
         Need.Journald => FindLacking(Need.Root) ?? Package("systemd", "/lib/systemd/systemd-journald"),
         Need.JournalRemote => Package("systemd-journal-remote", "/lib/systemd/systemd-journal-remote"),
         Need.Kcat => Package("kcat", "kcat"),

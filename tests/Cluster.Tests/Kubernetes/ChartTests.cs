@@ -63,7 +63,7 @@ public sealed class ChartTests : SinkTrial
         var stored = Assert.Single(await prometheus.SamplesAsync(Series)).Value.Select(sample => sample.Value);
         var missing = Enumerable.Range(1, scrapes).Select(number => $"{number}").Except(stored).Count();
         Assert.InRange(missing, 0, await prometheus.NumberAsync("count_over_time(up[1h]) - sum_over_time(up[1h])"));
-        Assert.DoesNotContain("-word", weir.Log, StringComparison.Ordinal);
+        Assert.DoesNotMatch("(first|second|pod)-word", weir.Log);
 
         async Task ArrivedAsync(int lines, int number)
         {

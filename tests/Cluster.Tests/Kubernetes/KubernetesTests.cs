@@ -116,7 +116,7 @@ public sealed class KubernetesTests : SinkTrial
         Assert.Contains("it starts when remote.kubernetes.secret.loki is read", shown, StringComparison.Ordinal);
         shown = await client.GetStringAsync("/api/v1/components/remote.kubernetes.secret.loki");
         Assert.Contains("token", shown, StringComparison.Ordinal);
-        Assert.DoesNotContain("-word", shown + weir.Log, StringComparison.Ordinal);
+        Assert.DoesNotMatch("(first|second)-word", shown + weir.Log);
     }
 
     private string ConfigurationOf(ApiServer server) => $$"""

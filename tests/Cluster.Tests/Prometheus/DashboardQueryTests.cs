@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
@@ -32,7 +30,7 @@ public sealed class DashboardQueryTests : IDisposable
         await File.WriteAllTextAsync(path, Configuration(broker, loki, prometheus));
         await using var weir = WeirProcess.Start(path, Path.Combine(_folder.FullName, "data"));
         await weir.AddressAsync();
-        var (port, actorPort) = FreePorts();
+        var (port, actorPort) = (LoopbackPort.Pick(), LoopbackPort.Pick());
         var expired = await PrepareAsync(port, "1ms");
         await using var writer = await StartMemberAsync(
             "writers", $"endpoint {{ url = \"{prometheus.Address}api/v1/write\" }}",
@@ -100,14 +98,6 @@ public sealed class DashboardQueryTests : IDisposable
         await promtool.WaitForExitAsync();
 
         Assert.True(promtool.ExitCode == 0, said);
-    }
-
-    private static (int, int) FreePorts()
-    {
-        using TcpListener one = new(IPAddress.Loopback, 0), other = new(IPAddress.Loopback, 0);
-        one.Start();
-        other.Start();
-        return (((IPEndPoint)one.LocalEndpoint).Port, ((IPEndPoint)other.LocalEndpoint).Port);
     }
 
     private static async Task RunAsync(params string[] arguments)

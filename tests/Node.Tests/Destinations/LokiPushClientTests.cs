@@ -8,6 +8,7 @@ using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Destinations;
 
@@ -119,10 +120,7 @@ public sealed class LokiPushClientTests
     [Fact]
     public async Task A_refused_connection_and_an_unknown_host_sent_nothing()
     {
-        using var probe = new TcpListener(IPAddress.Loopback, 0);
-        probe.Start();
-        var port = ((IPEndPoint)probe.LocalEndpoint).Port;
-        probe.Stop();
+        var port = LoopbackPort.Pick();
         using var refused = Client(new Uri($"http://user:hunter2@127.0.0.1:{port}/push"));
         using var unknown = Client(new Uri("http://nowhere.invalid/push"));
 

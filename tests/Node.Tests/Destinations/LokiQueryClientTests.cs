@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Destinations;
@@ -8,6 +6,7 @@ using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Destinations;
 
@@ -73,10 +72,7 @@ public sealed class LokiQueryClientTests
     [Fact]
     public async Task A_server_that_is_not_there_is_told_from_one_that_breaks_off()
     {
-        using var probe = new TcpListener(IPAddress.Loopback, 0);
-        probe.Start();
-        var port = ((IPEndPoint)probe.LocalEndpoint).Port;
-        probe.Stop();
+        var port = LoopbackPort.Pick();
         await using var server = await LoopbackServer.StartAsync(async context =>
         {
             context.Response.StatusCode = 200;

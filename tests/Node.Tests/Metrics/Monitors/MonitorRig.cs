@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Weir.Node.Kubernetes.Api;
@@ -53,11 +54,11 @@ internal sealed class MonitorRig : IAsyncDisposable
     public MonitorStatus Status => (MonitorStatus)_component.Status!;
 
     /// <summary>All that can be seen so far: targets, requests, samples, metrics, health and log.</summary>
-    public string Seen => string.Join('\n', [
+    public string Seen => Regex.Replace(string.Join('\n', [
         .. Status.Targets.Select(target => $"{target.Url} {target.LastError}"), .. Status.Unusable,
         .. _seen.Lines.Distinct(), .. Samples.Samples.Select(one => one[..one.LastIndexOf(' ')] + ";").Distinct(),
         Host.Metrics.Render(), _seen.HasMetadata ? "with metadata" : "", Host.LastHealth, .. Host.Log.Lines,
-    ]).Replace($"{_server.Port}", "PORT", StringComparison.Ordinal).Replace('"', '\'');
+    ]), $@"(?<![\d.]){_server.Port}(?!\d)", "PORT").Replace('"', '\'');
 
     public static async Task<MonitorRig> CreateAsync(
         string name = Services, TimeProvider? time = null, Action<HttpsConnectionAdapterOptions>? https = null)
