@@ -36,8 +36,8 @@ public sealed class MixedVersionsTests
         var address = (await fleet.StartWriter("w1").AddressAsync()).Authority;
         await DeliverAsync(); // writers of both
         await Eventually.SeeAsync(
-            "a search that names an old node", () => WeirCommand.RunAsync(["logs", "word0", "--addr", address]),
-            found => found is (2, _, var errors) && errors.Contains("node h0", StringComparison.Ordinal));
+            "a search that all nodes answer", () => WeirCommand.RunAsync(["logs", "word0", "--addr", address]),
+            found => found is (1, _, var errors) && errors.Contains("4 of 4 nodes", StringComparison.Ordinal));
 
         Assert.Equal(0, await oldWriter.StopAsync());
         await DeliverAsync(); // a new writer, agents of both
