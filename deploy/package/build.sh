@@ -72,6 +72,7 @@ if [ "$arch" = "$host" ]; then
 fi
 install -m 644 "$source"/deploy/systemd/weir.{service,socket} "$root/lib/systemd/system"
 cp -r "$source/docs/reference" "$root/usr/share/doc/weir/reference"
+rm "$root/usr/share/doc/weir/reference/generate.sh" # it needs the source tree
 install -d "$root/etc/weir"
 install -m 644 "$here/config.alloy" "$root/etc/weir/config.alloy"
 install -m 600 "$here/environment" "$root/etc/weir/environment"

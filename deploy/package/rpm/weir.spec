@@ -1,0 +1,70 @@
+# build.sh in this folder defines the weir_* macros.
+%{load:%{_sourcedir}/macros}
+Name: weir
+Version: %{weir_version}
+Release: 1
+Summary: Collects logs and metrics of a host for Loki and Prometheus
+# The project has not chosen a licence yet.
+License: NOASSERTION
+Group: System/Monitoring
+Packager: The Weir developers
+# .NET loads OpenSSL at run time, so the dependency generator does not see it.
+Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
+Requires(pre): /usr/sbin/useradd, /usr/sbin/usermod
+Recommends: ca-certificates, tzdata
+
+%description
+Weir reads the journal, containers, files, syslog and the host's metrics,
+runs the configuration files of Grafana Alloy and Promtail unchanged, and
+writes data to disk before it sends it, so that stored data survives a crash
+or an endpoint outage.
+
+%install
+cp -a "%{weir_tree}/." "%{buildroot}"
+install -d "%{buildroot}/var/lib/weir"
+
+%pre
+getent passwd weir > /dev/null \
+  || useradd --system --user-group --home-dir /var/lib/weir --no-create-home --shell /sbin/nologin weir || exit
+if [ "$1" -eq 1 ]; then
+  for group in adm systemd-journal docker; do
+    if getent group "$group" > /dev/null; then usermod --append --groups "$group" weir; fi
+  done
+fi
+
+# As usual for RPM, the first installation does not start the service.
+# An upgrade restarts it at the end of the transaction, when weir-writer has been replaced too.
+%posttrans
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || :
+  systemctl try-restart weir.service || :
+  for taken in /etc/systemd/system/*.service.d/weir.conf; do
+    if [ -e "$taken" ]; then systemctl try-restart "$(basename "$(dirname "$taken")" .d)" || :; fi
+  done
+fi
+
+%preun
+if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
+  for taken in /etc/systemd/system/*.service.d/weir.conf; do
+    if [ -e "$taken" ]; then weir giveback --force "$(basename "$(dirname "$taken")" .service.d)" || :; fi
+  done
+  systemctl disable --now weir.socket weir.service || :
+fi
+
+%postun
+if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
+
+%files -f %{weir_shell_files}
+/usr/bin/weir
+/usr/lib/weir
+/usr/lib/systemd/system/weir.service
+/usr/lib/systemd/system/weir.socket
+%doc /usr/share/doc/weir
+%dir /etc/weir
+%config(noreplace) /etc/weir/config.alloy
+%config(noreplace) %attr(0600, root, root) /etc/weir/environment
+%dir %attr(0700, weir, weir) /var/lib/weir
+
+%changelog
+* %{weir_date} %{packager} - %{version}-%{release}
+- See changelog.gz.
