@@ -2,8 +2,10 @@
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
 #   ./test.sh fast   what needs no server and no long simulation: about three minutes once it is built
+#   ./test.sh long   everything with more seeds and faults, then the Helm chart on a real kubelet
+#   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
-#   WEIR_LONG=1             adds the long runs (soak, chaos), and builds the former release to mix it with this one
+#   WEIR_LONG=1             uses the seeds and faults of a long run
 #   WEIR_LANES=1            runs the tests with real servers one at a time, not in two lanes
 #   WEIR_SKIPS_EXPECTED=RE  a skip whose reason does not match RE counts as a failure
 set -uo pipefail
@@ -11,9 +13,15 @@ cd "$(dirname "$0")" || exit
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 PATH=$PATH:/usr/sbin:/sbin
 
 which=${1:-all}
+if [[ $# -gt 1 || ! $which =~ ^[A-Za-z0-9_.]+$ ]]; then
+  echo "usage: ./test.sh [fast | long | NAME]" >&2
+  exit 2
+fi
+name=""
 case $which in
   all | fast) ;;
-  *) echo "usage: ./test.sh [fast]" >&2; exit 2 ;;
+  long) export WEIR_LONG=1 ;;
+  *) name=$which ;;
 esac
 
 results=$PWD/TestResults
@@ -45,15 +53,16 @@ finish() {
   exit
 }
 
-# run NAME PROJECT [FILTER] [CONFIGURATION]
+# run NAME PROJECT [FILTER] [CONFIGURATION] [-- RUN_SETTING…]
 run() {
   local status assembly=tests/$2.Tests/bin/${4:-Release}/net10.0/Weir.$2.Tests.dll
   say "test $1"
-  dotnet test "$assembly" --nologo ${3:+--filter "$3"} --results-directory "$results" --logger "trx;LogFileName=$1.trx" 2>&1
+  dotnet test "$assembly" --nologo ${3:+--filter "$3"} --results-directory "$results" --logger "trx;LogFileName=$1.trx" \
+    "${@:5}" 2>&1
   status=$?
   awk -f tests/outcomes.awk "$results/$1.trx" > "$results/$1.outcomes"
-  # A test host that died counts, whatever it has written. So does a filter that finds nothing.
-  if [ ! -s "$results/$1.outcomes" ]; then note failed "$1" "no test ran"
+  # A test host that died counts, whatever it has written. So does a filter that finds nothing, unless it is the user's.
+  if [ ! -s "$results/$1.outcomes" ] && [ -z "$name" ]; then note failed "$1" "no test ran"
   elif [ "$status" -ne 0 ] && ! grep -q ^failed "$results/$1.outcomes"; then note failed "$1" "the run ended with $status"
   fi
   cat "$results/$1.outcomes" >> "$results/outcomes"
@@ -61,36 +70,55 @@ run() {
   say "done with $1"
 }
 
-# Of the last release, from the history of this clone.
+# run_script SCRIPT: a test that is a script. Exit code 77 means that this machine cannot run it.
+run_script() {
+  say "test $1"
+  "$1"
+  case $? in
+    0) note passed "$1" ;;
+    77) note skipped "$1" "needs another machine: see its output above" ;;
+    *) note failed "$1" ;;
+  esac
+}
+
+# Builds the last release from the history of this clone, once, for the mixed-version tests.
 build_former_release() {
   local commit former
+  [ -z "${WEIR_OLD:-}" ] || return 0
   commit=$(cat tests/Cluster.Tests/Releases/last/commit)
   former=$cache/release-$commit
   if [ ! -x "$former/weir" ] && git cat-file -e "$commit" 2> /dev/null; then
     say "build the release $commit"
+    rm -rf "$former" "$former.part"
     mkdir "$program/former" && git archive "$commit" | tar -C "$program/former" -x \
-      && dotnet publish "$program/former/src/Node" -c Release -v q -p:RunAnalyzers=false -o "$former"
+      && dotnet publish "$program/former/src/Node" -c Release -v q -p:RunAnalyzers=false -o "$former.part" \
+      && mv "$former.part" "$former"
+    [ -x "$former/weir" ] || note failed "the build of the release $commit"
     rm -rf "$program/former"
   fi
   [ ! -x "$former/weir" ] || export WEIR_OLD=$former/weir
 }
 
-# The native build takes minutes, so the last one is kept until something that it is made of changes.
+# The native build takes minutes, so the last one is kept until one of its inputs changes.
 # shellcheck disable=SC2317 # begin calls it
 build_native() {
-  local kept
-  kept=src/Node/obj/native-$({
-    echo "${WEIR_COMMIT:-$(git rev-parse HEAD)}"
-    dotnet --version
-    gcc --version
-    find src deploy/package/publish.sh Directory.*.props global.json \( -name bin -o -name obj \) -prune \
-      -o -type f -exec sha256sum {} + | sort
-  } | sha256sum | cut -c 1-16)
-  if [ ! -d "$kept" ]; then
-    rm -rf src/Node/obj/native-*
-    nice -n 19 deploy/package/publish.sh "$kept.part" && mv "$kept.part" "$kept" || return
-  fi
-  cp -r "$kept/." "$program"
+  [ ! -d "$native" ] || return 0
+  rm -rf src/Node/obj/native-*
+  nice -n 19 deploy/package/publish.sh "$native.part" && mv "$native.part" "$native"
+}
+
+use_native() {
+  cp -r "$native/." "$program"
+  chmod -R a+rX "$program" # tests start it as other users too
+  export WEIR_BINARY=$program/weir
+}
+
+# Neither depends on the clock, so they use the CPU time that the tests with real servers leave idle.
+# shellcheck disable=SC2317 # begin calls it
+lint_and_simulate() {
+  renice -n 19 -p "$BASHPID" > /dev/null
+  tests/lint/run.sh >> "$results/outcomes"
+  run simulations Routing 'Kind=Simulation' Debug
 }
 
 tests/install.sh "$which"
@@ -101,13 +129,33 @@ case $? in
 esac
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin}
 
+# Both builds name the last commit that changed their inputs, so a commit to docs or tests rebuilds neither.
+inputs=(src deploy/package/publish.sh Directory.*.props global.json)
+export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> /dev/null)}
+
 say "build"
 export UseSharedCompilation=true # several builds follow, and the compiler's server is warm after the first
-dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true || { note failed build; finish; }
+dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"} \
+  || { note failed build; finish; }
+
+native=src/Node/obj/native-$({
+  echo "$WEIR_COMMIT"
+  dotnet --version
+  gcc --version 2> /dev/null
+  find "${inputs[@]}" \( -name bin -o -name obj \) -prune -o -type f -exec sha256sum {} + | sort
+} | sha256sum | cut -c 1-16)
+
+if [ -n "$name" ]; then
+  [ ! -d "$native" ] || [ -n "${WEIR_BINARY:-}" ] || use_native
+  build_former_release
+  for project in Protocol Routing Node Cluster; do run "${project,}" "$project" "FullyQualifiedName~$name"; done
+  [ -s "$results/outcomes" ] || note failed "$name" "no test name contains this text"
+  finish
+fi
 
 # The program as packages have it, for the tests with real servers. It takes the time that other steps leave.
 publishing=""
-if [ "$which" = all ]; then
+if [ "$which" != fast ]; then
   if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then
     begin build_native > "$results/publish.log" 2>&1
     publishing=$!
@@ -121,14 +169,12 @@ run routing Routing 'Kind!=Simulation'
 run node Node
 [ "$which" = fast ] && finish
 
-say "lint"
-tests/lint/run.sh >> "$results/outcomes"
-
 # With asserts: simulations get to states that nothing else reaches.
 say "build with asserts"
 dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q || { note failed "build with asserts"; finish; }
-run simulations Routing 'Kind=Simulation' Debug
-[ "${WEIR_LONG:-}" != 1 ] || [ -n "${WEIR_OLD:-}" ] || build_former_release
+build_former_release
+begin lint_and_simulate > "$results/simulations.log" 2>&1
+simulating=$!
 
 # These test the client of the broker, so they need not wait for the native build.
 in=FullyQualifiedName~Weir.Cluster.Tests
@@ -138,13 +184,11 @@ run broker Cluster "$in.Broker."
 if [ -n "$publishing" ]; then
   say "wait for the native build"
   wait "$publishing" || { cat "$results/publish.log"; note failed "the native build"; finish; }
-  chmod -R a+rX "$program" # tests start it as other users too
-  export WEIR_BINARY=$program/weir
+  use_native
 fi
 
 # These mostly wait, and have servers, folders and ports of their own: they get a second lane, as long as the first.
 second="$in.Fleet.|$in.Page.|$in.Prometheus."
-# Writers keep both cores busy, and exporters compare two readings of this host: they run with nothing beside them.
 others="$out.Broker.&$out.Fleet.&$out.Page.&$out.Prometheus.&$out.Writers.&$out.Exporters."
 if [ "${WEIR_LANES:-2}" = 1 ]; then
   run fleet Cluster "$second"
@@ -156,5 +200,20 @@ else
   wait "$lane"
   cat "$results/fleet.log"
 fi
-run alone Cluster "$in.Writers.|$in.Exporters."
+
+say "wait for the linters and simulations"
+wait "$simulating" || note failed "the linters and simulations" "they ended with $?"
+cat "$results/simulations.log"
+
+# Each fleet has its own network namespaces. Starting writers is CPU-bound, so nothing else runs beside two fleets.
+run writers Cluster "$in.Writers." Release -- xUnit.ParallelizeTestCollections=true "xUnit.MaxParallelThreads=${WEIR_LANES:-2}"
+# Exporters compare two readings of this host, so they run alone.
+run exporters Cluster "$in.Exporters."
+
+if PATH=$PATH:$cache/helm/bin command -v helm > /dev/null; then
+  WEIR_BINARY=${WEIR_BINARY:-$PWD/src/Node/bin/Release/net10.0/weir} run_script deploy/helm/check.sh
+else
+  note skipped deploy/helm/check.sh "needs helm: ./test.sh installs it where micromamba is"
+fi
+[ "$which" != long ] || run_script deploy/helm/test.sh
 finish

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that the tests start, where they are absent. test.sh calls it.
-#   tests/install.sh all|fast
+#   tests/install.sh MODE     the argument of test.sh: only fast needs fewer programs
 # Debian's packages go into a layer that only tests/layer.sh shows: the exit code is 3 then. Where there can be no layer,
 # as in a container without privileges, they go into the system. No service of them is started or stays enabled.
 # A user who may not install is told what is missing, and the tests that need it are skipped.
@@ -11,8 +11,18 @@ missing=()
 # need PROGRAM_OR_PATH PACKAGE
 need() { [[ $1 = /* && -e $1 ]] || command -v "$1" > /dev/null || missing+=("$2"); }
 
+# need_conda PROGRAM FOLDER PACKAGE…: for programs that Debian does not package. Does nothing without micromamba.
+need_conda() {
+  local folder=${XDG_CACHE_HOME:-$HOME/.cache}/weir/$2
+  if [ -z "${WEIR_LAYER:-}" ] && [ ! -x "$folder/bin/$1" ] && ! command -v "$1" > /dev/null \
+    && command -v micromamba > /dev/null; then
+    echo "installing from conda-forge into $folder: ${*:3}"
+    micromamba create -y -q -p "$folder" --override-channels -c conda-forge "${@:3}" > /dev/null
+  fi
+}
+
 need /usr/share/zoneinfo tzdata
-if [ "${1:-all}" = all ]; then
+if [ "${1:-all}" != fast ]; then
   need dockerd docker.io
   need busybox busybox-static
   need curl curl
@@ -33,16 +43,14 @@ if [ "${1:-all}" = all ]; then
   need chromium chromium
   need npm npm
   need shellcheck shellcheck
+  need pyflakes3 pyflakes3
   need gcc gcc
   need /usr/include/zlib.h zlib1g-dev
+  need /usr/lib/python3/dist-packages/yaml python3-yaml
 
-  # An API server of Kubernetes is in no Debian package.
-  kubernetes=${XDG_CACHE_HOME:-$HOME/.cache}/weir/kubernetes
-  if [ -z "${WEIR_LAYER:-}" ] && [ ! -x "$kubernetes/bin/kube-apiserver" ] && ! command -v kube-apiserver > /dev/null \
-    && command -v micromamba > /dev/null; then
-    echo "installing from conda-forge into $kubernetes: kubernetes-server etcd"
-    micromamba create -y -q -p "$kubernetes" --override-channels -c conda-forge kubernetes-server etcd > /dev/null
-  fi
+  need_conda kube-apiserver kubernetes kubernetes-server etcd
+  need_conda helm helm kubernetes-helm=4.2.0
+  need_conda actionlint actionlint actionlint=1.7.12
 fi
 [ "${#missing[@]}" -gt 0 ] || exit 0
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Lints shell scripts and JavaScript, but for the files in unlinted.txt. Findings go to stderr.
+# Lints shell scripts, Python, GitHub workflows and JavaScript, but for the files in unlinted.txt. Findings go to stderr.
 # Prints one line for each linter, as tests/outcomes.awk does for a test. Exit code 1: there are findings.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
 tools=artifacts/lint
 status=0
+PATH=$PATH:${XDG_CACHE_HOME:-$HOME/.cache}/weir/actionlint/bin
 
 # report OUTCOME LINTER [REASON]
 report() {
@@ -39,10 +40,19 @@ while read -r file; do
   if is_script "$file"; then scripts+=("$file"); fi
 done < <(files \( -name '*.sh' -o ! -name '*.*' \))
 mapfile -t modules < <(files \( -name '*.js' -o -name '*.mjs' \))
+mapfile -t python < <(files -name '*.py')
 mapfile -t page < <(files -path './src/*/wwwroot/*.js')
 
 if command -v shellcheck > /dev/null; then check shellcheck shellcheck "${scripts[@]}"
 else report skipped shellcheck "needs the package shellcheck"
+fi
+
+if command -v pyflakes3 > /dev/null; then check pyflakes pyflakes3 "${python[@]}"
+else report skipped pyflakes "needs the package pyflakes3"
+fi
+
+if command -v actionlint > /dev/null; then check actionlint actionlint .github/workflows/*.yml
+else report skipped actionlint "needs actionlint: ./test.sh installs it where micromamba is"
 fi
 
 if ! command -v npm > /dev/null; then

@@ -4,7 +4,6 @@ import os
 import shutil
 import subprocess
 import threading
-import time
 
 from trial import census, check, end, lines, run, wait
 
