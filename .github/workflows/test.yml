@@ -1,0 +1,50 @@
+name: test
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+    inputs:
+      mode:
+        description: The argument of test.sh
+        type: string
+        default: all
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.mode == 'long' && 360 || 90 }}
+    container:
+      # The tests install Debian's packages, create namespaces and start a Docker engine in /tmp.
+      image: buildpack-deps:bookworm
+      options: --privileged --init --volume /tmp
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the mixed-version tests build the last release
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run "$MODE"
+        env:
+          MODE: ${{ inputs.mode || 'all' }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: test-results
+          path: TestResults
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: .ci/audit
