@@ -102,12 +102,12 @@ internal sealed class ComponentPages
         {
             var section = _sections.Of(part.Type)!;
             var changed = ChangedDefaults(part.Type, part.Defaults);
-            text.Append($"It also takes what stands under [{section.Title}]({section.LinkFrom(page)})")
+            text.Append($"It also accepts everything in [{section.Title}]({section.LinkFrom(page)})")
                 .Append(changed.Length == 0 ? ".\n\n" : $", by default with {changed}.\n\n");
         }
 
         if (body.Schema.Sequence is { } sequence && ValueTypes.ListElement(sequence.Type) == typeof(IStageOptions))
-            text.Append("Any number of [stages](README.md#stages) can follow. They run in the order of the file.\n\n");
+            text.Append("Any number of [stages](README.md#stages) can follow. They run in the order written.\n\n");
     }
 
     /// <param name="prefix">The blocks between the table's own and these rows, as in <c>endpoint > </c>.</param>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Weir.Node.Tests.Tidiness;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Library;
@@ -55,26 +56,20 @@ public sealed partial class ReferenceTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void The_example_of_a_page_is_valid(string name)
-    {
-        var example = Example().Match(WrittenPartOf(name)).Groups["code"].Value;
-
-        Assert.Contains(name, example, StringComparison.Ordinal);
-        AssertValid(name.StartsWith("stage.", StringComparison.Ordinal)
-            ? $"loki.process \"example\" {{\n  forward_to = [loki.write.default.receiver]\n{example}}}\n" : example);
-    }
+    public void A_page_begins_with_an_example_of_its_subject(string name) =>
+        Assert.Contains(name, Example().Match(WrittenPartOf(name)).Groups["code"].Value, StringComparison.Ordinal);
 
     [Fact]
-    public void Examples_of_the_readme_and_the_guides_are_valid()
+    public void Every_configuration_in_the_documents_is_valid()
     {
-        var docs = Path.Combine(Repository.Root, "docs");
-        var pages = Directory.GetFiles(Path.Combine(docs, "coming-from"), "*.md")
-            .Concat(Directory.GetFiles(docs, "*.md"))
-            .Append(Path.Combine(Repository.Root, "README.md"));
-        var examples = pages.SelectMany(page => Example().Matches(File.ReadAllText(page))).ToList();
+        var examples = (
+            from document in DocumentTests.Documents()
+            from example in Example().Matches(File.ReadAllText(document))
+            select (Page: Path.GetRelativePath(Repository.Root, document), Code: example.Groups["code"].Value))
+            .ToList();
 
         Assert.NotEmpty(examples);
-        Assert.All(examples, example => AssertValid(example.Groups["code"].Value));
+        Assert.All(examples, example => AssertValid(example.Page, example.Code));
     }
 
     [Fact]
@@ -82,7 +77,7 @@ public sealed partial class ReferenceTests
     {
         var text = new StringBuilder("# Components, blocks and stages\n\n"
             + "Each page has an example, the differences from Alloy where any are known, and the arguments. "
-            + "`a > b` is `b` within the block `a`.\nThe type `blocks` may stand any number of times. "
+            + "`a > b` is `b` within the block `a`.\nThe type `blocks` means a repeatable block. "
             + $"TLS, authentication, proxies and other [shared blocks]({Sections.SharedPage}.md) have one page.\n");
         foreach (var kind in ComponentPages.Names.GroupBy(KindOf).OrderBy(kind => kind.Key, StringComparer.Ordinal))
         {
@@ -118,8 +113,10 @@ public sealed partial class ReferenceTests
     [Fact]
     public void The_command_line_is_described_as_it_is() => AssertWritten("command-line.md", CommandPage.Write());
 
-    private static void AssertValid(string example)
+    private static void AssertValid(string page, string example)
     {
+        if (example.TrimStart().StartsWith("stage.", StringComparison.Ordinal))
+            example = $"loki.process \"example\" {{\n  forward_to = [loki.write.default.receiver]\n{example}}}\n";
         var missing = Destinations.Where(one =>
             !example.Contains(one[..one.IndexOf('{', StringComparison.Ordinal)], StringComparison.Ordinal));
         var library = StandardLibrary.For(new HostFacts
@@ -129,9 +126,10 @@ public sealed partial class ReferenceTests
         var loader = new ConfigurationLoader(ComponentPages.Catalog, library, Stability.Experimental);
         var mistakes = new DiagnosticBag();
 
-        loader.Load([new SourceFile("example.alloy", example + string.Concat(missing))], mistakes);
+        loader.Load([new SourceFile($"example in {page}", example + string.Concat(missing))], mistakes);
 
-        Assert.Empty(mistakes.Items.Select(DiagnosticRenderer.Render));
+        var report = string.Join('\n', mistakes.Items.Select(DiagnosticRenderer.Render));
+        Assert.True(report.Length == 0, report);
     }
 
     /// <summary>The row has the name already.</summary>
@@ -144,12 +142,12 @@ public sealed partial class ReferenceTests
     private static string KindOf(string name) => name.Split('.') switch
     {
         ["stage", ..] => "Stages",
-        ["loki", "source", ..] or ["local", ..] or ["remote", ..] => "Sources of lines, and texts",
-        ["loki", ..] => "Pipelines and destinations for lines",
+        ["loki", "source", ..] or ["local", ..] or ["remote", ..] => "Log sources and external values",
+        ["loki", ..] => "Log processing and destinations",
         ["prometheus", ..] => "Metrics",
         ["discovery", ..] => "Discovery",
         ["otelcol", ..] => "OpenTelemetry",
-        _ => "Blocks of the node and modules",
+        _ => "Node settings and modules",
     };
 
     private static string WrittenPartOf(string name)

@@ -85,10 +85,13 @@ public sealed partial class DocumentTests
             .Where(letter => char.IsLetterOrDigit(letter) || letter is '-' or '_'));
 
     /// <summary>What describes the present; the changelog names what there was.</summary>
-    private static IEnumerable<string> Documents() =>
-        Directory.GetFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories)
-            .Concat(new[] { "ARCHITECTURE.md", "CONTRIBUTING.md", "README.md", "bench/README.md" }
-                .Select(name => Path.Combine(Root, name)));
+    internal static IEnumerable<string> Documents() =>
+    [
+        .. Directory.GetFiles(Root, "*.md").Where(file => Path.GetFileName(file) != "CHANGELOG.md"),
+        .. Directory.GetFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories),
+        .. Directory.GetFiles(Path.Combine(Root, "deploy"), "*.md", SearchOption.AllDirectories),
+        Path.Combine(Root, "bench", "README.md"),
+    ];
 
     /// <summary>Without what a build makes, and folders that a rename has left empty.</summary>
     private static IEnumerable<string> FoldersIn(string folder) =>
