@@ -19,5 +19,5 @@ volumePluginDir: /var/lib/kubelet/volume-plugins
 # Rotate logs, restart containers and update ConfigMaps often.
 containerLogMaxSize: 400Ki
 featureGates: {KubeletCrashLoopBackOffMax: true}
-crashLoopBackOff: {maxContainerRestartPeriod: 40s}
+crashLoopBackOff: {maxContainerRestartPeriod: 60s}
 syncFrequency: 5s
