@@ -125,9 +125,25 @@ public sealed class HostInventoryTests
         var writer = new Writer(_time);
         writer.Hear();
 
-        writer.Decisions.Merge(new ClusterDecision { AtMs = 1, Enrolled = new() { Id = "h", Name = "web-1" } });
+        writer.Decisions.Decide(new ClusterDecision { Enrolled = new() { Id = "h", Name = "web-1" } });
 
         Assert.Equal(HostStatus.Alive, writer.Decisions.Find("host/h")!.Enrolled.Status);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_crashed_writer_is_a_problem_until_it_is_forgotten(bool isForgottenAtOnce)
+    {
+        var writer = new Writer(_time);
+        writer.Hear(role: NodeSelf.Writer);
+        writer.Decisions.Decide(new ClusterDecision { Writer = new() { Id = "h", IsForgotten = isForgottenAtOnce } });
+
+        writer.Lose();
+
+        Assert.Equal(isForgottenAtOnce ? 0 : 1, writer.Problems.Count(one => one.Remedy.Contains("cluster forget h")));
+        writer.Decisions.Decide(new ClusterDecision { Writer = new() { Id = "h", IsForgotten = true } });
+        Assert.Empty(writer.Problems);
     }
 
     [Fact]
@@ -209,12 +225,12 @@ public sealed class HostInventoryTests
                 AbsentHosts = Inventory.FindProblems(),
             }).Problems.Where(problem => problem.Subject == "node").ToList();
 
-        public void Hear(long backlog = 0) => _members.Take(new NodeMessage
+        public void Hear(long backlog = 0, string role = NodeSelf.Agent) => _members.Take(new NodeMessage
         {
             From = "h", StartedAtMs = HostStartedAt,
             State = new NodeState
             {
-                Name = "web-1", Roles = { NodeSelf.Agent }, Ledger = Ledger,
+                Name = "web-1", Roles = { role }, Ledger = Ledger,
                 Lanes = { new Protocol.Cluster.LaneState { State = "retrying", BacklogBytes = backlog } },
             },
         }, 100);
