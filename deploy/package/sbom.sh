@@ -14,7 +14,7 @@ libraries=$(grep -v '^#' "$here/native-libraries.txt" | while read -r name versi
     exit 1
   fi
   jq -n --arg name "$name" --arg version "$version" --arg file "$file" --arg cpe "$cpe" '
-    {"bom-ref": "native:\($name)", type: "library", name: $name, description: "Part of \($file)"}
+    {"bom-ref": "native:\($name)", type: "library", name: $name, description: "Found in \($file)"}
     + if $version == "-" then {} else {version: $version, purl: "pkg:generic/\($name)@\($version)"} end
     + if $cpe == "-" then {} else {cpe: "cpe:2.3:a:\($cpe):\($version):*:*:*:*:*:*:*"} end'
 done | jq -s .)
