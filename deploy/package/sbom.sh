@@ -19,6 +19,7 @@ libraries=$(grep -v '^#' "$here/native-libraries.txt" | while read -r name versi
     + if $cpe == "-" then {} else {cpe: "cpe:2.3:a:\($cpe):\($version):*:*:*:*:*:*:*"} end'
 done | jq -s .)
 
-SYFT_CHECK_FOR_APP_UPDATE=false syft scan "dir:$build" --output cyclonedx-json --select-catalogers -file \
+export SYFT_CHECK_FOR_APP_UPDATE=false SYFT_FILE_METADATA_SELECTION=none
+syft scan "dir:$build" --output cyclonedx-json --select-catalogers -file \
   --source-name weir --source-version "$release" --override-default-catalogers dotnet-deps-binary-cataloger \
   | jq --argjson libraries "$libraries" '.components += $libraries'
