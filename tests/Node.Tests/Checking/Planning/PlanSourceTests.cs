@@ -15,8 +15,11 @@ public sealed class PlanSourceTests
     private const string KeepPriority =
         "rule {\n source_labels = [\"__journal_priority\"]\n regex = \"[0-6]\"\n action = \"keep\"\n}\n";
     private const string Container = "host = \"unix:///missing\"\ntargets = [{ __meta_docker_container_id = \"c\" }]\n";
+    private const string Pod = "client { api_server = \"http://127.0.0.1:1\" }\ntargets = [{ job = \"old\", "
+        + "__pod_namespace__ = \"n\", __pod_name__ = \"p\", __pod_container_name__ = \"c\", __pod_uid__ = \"u\" }]";
 
     [Theory]
+    [InlineData("kubernetes", Pod, "", "u/c", "{instance=\"n/p:c\", job=\"old\"}")]
     [InlineData("file", Target, "", "/a.log@0@1", FileLabels)]
     [InlineData("file", "targets = discovery.relabel.r.output", SetJob, "/a.log@0@1", FileLabels)]
     [InlineData("docker", Container + Constant, "", "c", "{job=\"old\"}")]
