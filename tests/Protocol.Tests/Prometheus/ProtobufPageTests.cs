@@ -101,7 +101,7 @@ public sealed class ProtobufPageTests
         var cut = PageSink.Read(Page.AsSpan(0, Page.Length - 1), ExpositionFormat.Protobuf);
 
         Assert.Equal("", whole.Problem);
-        Assert.StartsWith("is not a protobuf of metric families", cut.Problem, StringComparison.Ordinal);
+        Assert.StartsWith("the response is truncated", cut.Problem, StringComparison.Ordinal);
     }
 
     [Fact]

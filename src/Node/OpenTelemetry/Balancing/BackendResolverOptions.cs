@@ -87,7 +87,7 @@ public sealed record DnsBackendOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Hostname.Length > NameLengthMax || Uri.CheckHostName(Hostname) == UriHostNameType.Unknown)
-            problems.Add("hostname", "it is no name of a host", "write it without scheme and port");
+            problems.Add("hostname", "it is not a valid host name", "write it without scheme and port");
         if (Port.Length > 0
             && !(ushort.TryParse(Port, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0))
             problems.Add("port", "it must be a number from 1 to 65535");

@@ -13,7 +13,7 @@ public sealed class OlderNodeTests : OperatorTrial
     [InlineData("nodes", "web-1: spool: accepts nothing")]
     [InlineData("nodes web-1", "loki.echo.e")]
     [InlineData("status", "web-1: loki.write.a: it is so")]
-    [InlineData("drain web-1", "node web-1 drains")]
+    [InlineData("drain web-1", "node web-1 is draining")]
     public async Task What_it_can_tell_is_shown(string command, string expected)
     {
         await using var node = await AdminRig.StartAsync(new FirstVersion());
