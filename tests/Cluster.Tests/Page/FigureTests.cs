@@ -31,7 +31,7 @@ public sealed class FigureTests : SinkTrial
         Assert.Equal(lines, saved.Select(line => JsonElement.Parse(line).GetProperty("line").GetString()));
         await Expect(page.Locator(".empty h2")).ToHaveTextAsync("No dead letters");
         await page.GetByRole(AriaRole.Link, new() { Name = "Cluster" }).ClickAsync();
-        await Expect(page.Locator("td[data-name=Waiting]")).ToHaveTextAsync("–");
+        await Expect(page.Locator("td[data-name=Backlog]")).ToHaveTextAsync("–");
     }
 
     [Fact]
