@@ -113,7 +113,8 @@ internal sealed class RunFlags
 
     private readonly Option<string?> _publicKey = new("--config.public-key-file")
     {
-        Description = "Public keys in PEM format: a configuration from a URL must be signed with one of them.",
+        Description = "Public keys in PEM format: a configuration from a URL or from the cluster must be signed with "
+            + "one of them.",
     };
 
     private readonly ConfigurationArgument.StabilityOption _stability = new();

@@ -9,7 +9,9 @@ namespace Weir.Routing.Fleet;
 /// <param name="nextId">The revision that is rolled out.</param>
 /// <param name="previousId">The revision that hosts run until their wave, and after a rollback.</param>
 /// <param name="find">Reads a revision; null while this writer lacks its files.</param>
-internal sealed class ManagedRollout(string nextId, string previousId, Func<string, Revision?> find)
+/// <param name="isUnknown">See <see cref="RolloutLog.IsUnknown"/>.</param>
+internal sealed class ManagedRollout(
+    string nextId, string previousId, Func<string, Revision?> find, Func<long, bool> isUnknown)
 {
     /// <summary>5,000 hosts take seven waves.</summary>
     public const int Growth = 5;
@@ -43,7 +45,8 @@ internal sealed class ManagedRollout(string nextId, string previousId, Func<stri
     {
         foreach (var id in record.Canaries) _admittedAt.TryAdd(id, now);
         // A canary without traffic would prove little.
-        var nodes = members.Where(IsAffected).OrderByDescending(host => host.State.Traffic?.ReadLines >= 1)
+        var nodes = members.Where(host => IsAffected(host, record.Id))
+            .OrderByDescending(host => host.State.Traffic?.ReadLines >= 1)
             .ThenBy(host => host.State.Name, StringComparer.Ordinal)
             .Select(host => Track(host, record.Id, now)).OfType<FleetNode>().ToList();
         if (nodes.Find(node => node.Complaint is not null) is { } failed)
@@ -83,7 +86,7 @@ internal sealed class ManagedRollout(string nextId, string previousId, Func<stri
         var isNext = record.State == RolloutState.Complete || (record.State == RolloutState.Running
             && (_admittedAt.ContainsKey(host.Id) || state.Rollout == record.Id || HasFailed(state, record.Id)));
         var (id, revision) = isNext ? (record.Id, _next) : (record.PreviousId, _previous);
-        if (revision is null) return null;
+        if (revision is null || (!isNext && isUnknown(state.Rollout))) return null;
         var file = revision.FindFile(host) ?? "";
         if (HasFailed(state, id) || (state.Rollout == id && state.File == file && state.Failure.Length == 0))
             return null;
@@ -97,7 +100,8 @@ internal sealed class ManagedRollout(string nextId, string previousId, Func<stri
         };
     }
 
-    private bool IsAffected(Member host) => FindText(_next, host) != FindText(_previous, host);
+    private bool IsAffected(Member host, long rollout) => host.State.Managed is { } state
+        && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout) || state.Rollout == rollout);
 
     /// <returns>Null for a host that the rollout does not wait for.</returns>
     private FleetNode? Track(Member host, long rollout, DateTimeOffset now)

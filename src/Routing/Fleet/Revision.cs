@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Routing.Fleet;
 
@@ -33,6 +34,8 @@ internal sealed class Revision
 
     /// <summary>Texts by file name, in ordinal order.</summary>
     public ImmutableSortedDictionary<string, string> Files { get; }
+
+    public IEnumerable<SourceFile> Sources => Files.Select(file => new SourceFile(file.Key, file.Value));
 
     /// <summary>Formats an id for people.</summary>
     public static string Shorten(string id) => id.Length == 0 ? "local" : id[..Math.Min(id.Length, ShortIdLength)];

@@ -1,3 +1,4 @@
+using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
@@ -80,12 +81,12 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     private string? FindNewFault(HostVitals before, HostVitals now, bool isLast) => now.Components.Where(IsFaulty)
         .ExceptBy(before.Components.Where(IsFaulty).Select(one => one.Id), one => one.Id)
         .Where(one => isLast || time.GetUtcNow() - one.Health.Since >= UnhealthyMax)
-        .Select(one => $"{one.Id} became unhealthy: {one.Health.Message}").FirstOrDefault();
+        .Select(one => $"{one.Id} became unhealthy: {Advice.Of(one.Health.Message).Cause}").FirstOrDefault();
 
     /// <summary>A destination's health is that of its endpoints, unless the writers have none for it.</summary>
     private static bool IsFaulty(ComponentState component) => component.Health.State == HealthState.Unhealthy
         && (!IsDestination(component.Name)
-            || component.Health.Message.Contains("no live writer", StringComparison.Ordinal));
+            || component.Health.Message.Contains(DestinationMatch.NoWriter, StringComparison.Ordinal));
 
     private static bool IsDestination(string name) =>
         name is "loki.write" or "prometheus.remote_write"

@@ -40,6 +40,10 @@ internal sealed class RolloutLog
         _ => (latest.PreviousId, latest.PreviousRevision),
     };
 
+    /// <summary>Whether a host got this rollout from another cluster, or after the backup that the writers were
+    /// restored from.</summary>
+    public bool IsUnknown(long rollout) => rollout > GetStable(Latest).Id && !All.Exists(one => one.Id == rollout);
+
     /// <exception cref="InvalidDataException">Another rollout is running.</exception>
     public RolloutRecord DraftApply(string revision, string author, long trialMs)
     {

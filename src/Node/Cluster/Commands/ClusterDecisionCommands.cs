@@ -3,6 +3,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Configuration.Values;
+using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.Cluster.Commands;
 
@@ -160,13 +161,4 @@ internal static class ClusterDecisionCommands
     private static long BytesOf(string text) => text == "0" ? 0
         : ByteSize.TryParse(text, out var size, out var problem) ? size.Bytes
         : throw new AdminRefusalException($"{text}: {problem}");
-
-    private static Command Asking(Command command, Func<ParseResult, AdminClient, CancellationToken, Task<int>> ask)
-    {
-        var options = new AdminClient.Options();
-        options.AddTo(command);
-        command.SetAction((parsed, cancel) =>
-            options.AskAsync(parsed, (client, token) => ask(parsed, client, token), cancel));
-        return command;
-    }
 }

@@ -8,7 +8,6 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Fleet;
 
@@ -45,7 +44,7 @@ internal sealed class ConfigRoutes(
         return query["limit"] is [{ } text]
             && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit)
             ? AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "limit must be a whole number")
-            : AdminServer.JsonAsync(context, ConfigStatus.Create(log.Latest, listMembers(), $"{query["host"]}", limit));
+            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, listMembers(), $"{query["host"]}", limit));
     }
 
     private Task ShowDiffAsync(HttpContext context)
@@ -54,12 +53,9 @@ internal sealed class ConfigRoutes(
         return log.All.Find(one => $"{one.Number}" == number) is { } record
             && store.Find(record.PreviousRevision) is { } before && store.Find(record.Revision) is { } after
             ? AdminServer.TextAsync(
-                context, StatusCodes.Status200OK, ConfigurationDiff.Create(List(before), List(after)))
+                context, StatusCodes.Status200OK, ConfigurationDiff.Create(before.Sources, after.Sources))
             : AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
                 $"this writer does not have rollout {number} or its files; see `weir config history`");
-
-        static IEnumerable<SourceFile> List(Revision revision) =>
-            revision.Files.Select(file => new SourceFile(file.Key, file.Value));
     }
 
     private async Task ChangeAsync(HttpContext context, Func<ConfigChange, List<string>, ChangeRequest> validate)
@@ -98,15 +94,11 @@ internal sealed class ConfigRoutes(
     private ChangeRequest ValidateApply(ConfigChange change, List<string> warnings)
     {
         var revision = new Revision(change.Files ?? []);
-        var hosts = listMembers().Where(one => one is { IsLive: true, State.Managed: not null }).ToList();
-        var byFile = hosts.ToLookup(revision.FindFile);
+        var hosts = listMembers();
         List<string> errors =
         [
             .. RevisionCheck.FindErrors(revision, directories.Defines),
-            .. RevisionCheck.FindUnsigned(revision, hosts),
-            .. byFile[null].Where(host => host.State.Managed.File.Length > 0).Select(host =>
-                $"no file matches the host {host.State.Name}, which runs {host.State.Managed.File}; add a file for "
-                + "it, or default.alloy"),
+            .. RevisionCheck.FindHostErrors(revision, hosts),
         ];
         if (errors.Count > 0)
         {
@@ -114,7 +106,7 @@ internal sealed class ConfigRoutes(
                 errors[0].Split('\n')[0] + (errors.Count > 1 ? $" (and {errors.Count - 1} more)" : ""));
         }
 
-        warnings.AddRange(revision.Files.Keys.Where(file => !byFile.Contains(file))
+        warnings.AddRange(revision.Files.Keys.Except(hosts.Where(host => host.IsLive).Select(revision.FindFile))
             .Select(file => $"{file} matches no managed host that is online, so no canary tests it"));
         return new ChangeRequest
         {

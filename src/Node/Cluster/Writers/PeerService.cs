@@ -16,7 +16,7 @@ internal sealed class PeerService(
     public override async Task ReadDecisions(
         Hello request, IServerStreamWriter<DecisionPage> responseStream, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         var isComplete = await sync.HasDecisionsAsync().WaitAsync(context.CancellationToken);
         foreach (var page in decisions.All.Chunk(PageMax).DefaultIfEmpty([]))
         {
@@ -28,14 +28,14 @@ internal sealed class PeerService(
 
     public override Task<DecisionReceipt> MergeDecisions(ClusterDecisions request, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         foreach (var decision in request.Decisions) decisions.Merge(decision);
         return Task.FromResult(new DecisionReceipt());
     }
 
     public override async Task<DecisionReceipt> AddToken(TokenRecord request, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         await sync.Ready.WaitAsync(context.CancellationToken);
         try
         {
@@ -51,18 +51,11 @@ internal sealed class PeerService(
     {
         // Read first: a caller that is admitted under the old key must not get the new one.
         var key = keys.Authority.Key;
-        RequireWriter(context);
+        door.RequireWriter(context);
         return Task.FromResult(key);
     }
 
     public override Task<RotationAnswer> RotateKey(RotationOrder request, ServerCallContext context) =>
-        RequireWriter(context).Id == self ? rotation.RunAsync(request, context.CancellationToken)
+        door.RequireWriter(context).Id == self ? rotation.RunAsync(request, context.CancellationToken)
         : throw new RpcException(new Status(StatusCode.PermissionDenied, "this call needs the writer's own key"));
-
-    private Caller RequireWriter(ServerCallContext context)
-    {
-        var (caller, refusal) = door.Admit(context.GetHttpContext());
-        return caller is { IsWriter: true } ? caller : throw new RpcException(
-            new Status(StatusCode.PermissionDenied, refusal?.Reason ?? "this call needs a writer's certificate"));
-    }
 }

@@ -12,7 +12,7 @@ internal sealed class RevisionService(
 
     public override async Task<ChangeAnswer> Change(ChangeRequest request, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         if (request.WhatCase == ChangeRequest.WhatOneofCase.None)
             return new ChangeAnswer { Problem = "the coordinating writer does not know this change; upgrade it" };
         return await coordinator.ChangeAsync(request, context.CancellationToken)
@@ -21,7 +21,7 @@ internal sealed class RevisionService(
 
     public override async Task<RevisionName> Store(RevisionFiles request, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         var revision = new Revision(request.Files);
         if (await store.AddAsync(revision) is { } error) throw new RpcException(new Status(StatusCode.Internal, error));
         sync.Wake();
@@ -30,15 +30,9 @@ internal sealed class RevisionService(
 
     public override Task<RevisionFiles> Fetch(RevisionName request, ServerCallContext context)
     {
-        RequireWriter(context);
+        door.RequireWriter(context);
         var revision = store.Find(request.Id)
             ?? throw new RpcException(new Status(StatusCode.NotFound, "this writer does not have the revision"));
         return Task.FromResult(new RevisionFiles { Files = { revision.Files } });
-    }
-
-    private void RequireWriter(ServerCallContext context)
-    {
-        if (door.Admit(context.GetHttpContext()).Caller is not { IsWriter: true })
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "this call needs a writer's certificate"));
     }
 }

@@ -113,11 +113,12 @@ internal sealed class RolloutCoordinator(
         await _deciding.WaitAsync(cancel);
         try
         {
+            HostAhead = hosts.FirstOrDefault(one => one.IsLive && history.IsUnknown(one.State.Managed?.Rollout ?? 0))
+                ?.State.Name;
             if ((record = history.Latest) is null) return false;
             if (_current is null || _current.Value.Id != record.Id)
-                _current = (record.Id, new ManagedRollout(record.Revision, record.PreviousRevision, store.Find));
+                _current = (record.Id, new(record.Revision, record.PreviousRevision, store.Find, history.IsUnknown));
             rollout = _current.Value.Rollout;
-            HostAhead = hosts.FirstOrDefault(one => one.IsLive && one.State.Managed?.Rollout > record.Id)?.State.Name;
             if (!rollout.ReadFiles(record)) return true;
             // After a takeover, hosts that are still reconnecting would be mistaken for offline ones.
             var isSettled = record.Id == _startedHere

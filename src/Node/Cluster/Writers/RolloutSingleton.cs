@@ -9,11 +9,10 @@ internal sealed class RolloutSingleton(RolloutCoordinator coordinator) : Untyped
     /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
     public const string Role = "rollouts";
 
-    public static void Start(ActorSystem system, RolloutCoordinator coordinator) => system.ActorOf(
+    public static Props CreateManagerProps(ActorSystem system, RolloutCoordinator coordinator) =>
         ClusterSingletonManager.Props(
             Props.Create(() => new RolloutSingleton(coordinator)), PoisonPill.Instance,
-            ClusterSingletonManagerSettings.Create(system).WithRole(Role)),
-        Role);
+            ClusterSingletonManagerSettings.Create(system).WithRole(Role));
 
     protected override void PreStart() => coordinator.Activate(this);
 

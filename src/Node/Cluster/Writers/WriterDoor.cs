@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
@@ -58,6 +59,14 @@ internal sealed class WriterDoor(
             await ready.WaitAsync(context.RequestAborted);
         if (keys.IsLeftOut) context.Abort(); // callers go to another writer, as if this one were down
         else await next(context);
+    }
+
+    /// <exception cref="RpcException">The caller is not a writer.</exception>
+    public Caller RequireWriter(ServerCallContext context)
+    {
+        var (caller, refusal) = Admit(context.GetHttpContext());
+        return caller is { IsWriter: true } ? caller : throw new RpcException(
+            new Status(StatusCode.PermissionDenied, refusal?.Reason ?? "this call needs a writer's certificate"));
     }
 
     public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "";

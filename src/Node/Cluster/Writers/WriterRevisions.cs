@@ -22,6 +22,7 @@ internal sealed class WriterRevisions
     private readonly WriterCluster _cluster;
     private readonly Task _ready;
     private readonly TimeProvider _time;
+    private readonly DateTimeOffset _startedAt;
     private volatile Members? _members;
 
     /// <param name="folder">The folder of the writer's membership.</param>
@@ -29,12 +30,13 @@ internal sealed class WriterRevisions
         string folder, Decisions decisions, DecisionSync sync, KnownWriters writers, WriterCluster cluster,
         WriterCalls calls, IProcessLog log, TimeProvider time)
     {
-        (_cluster, _ready, _time) = (cluster, sync.Ready, time);
+        (_cluster, _ready, _time, _startedAt) = (cluster, sync.Ready, time, time.GetUtcNow());
         _log = new RolloutLog(decisions, time);
         _store = new RevisionStore(Path.Combine(folder, "revisions"), time);
         _sync = new RevisionSync(_store, _log, writers, calls, time);
         _coordinator = new RolloutCoordinator(_log, sync, _store, _sync, log, time);
-        cluster.Starting += system => RolloutSingleton.Start(system, _coordinator);
+        cluster.Starting += system =>
+            system.ActorOf(RolloutSingleton.CreateManagerProps(system, _coordinator), RolloutSingleton.Role);
         writers.Changed += _sync.Wake;
         _log.Changed += _sync.Wake;
         _log.Changed += _coordinator.Wake;
@@ -70,6 +72,12 @@ internal sealed class WriterRevisions
     /// <returns>The problem for <c>weir status</c>; null if there is none.</returns>
     public Health? FindProblem()
     {
+        if (_coordinator is { IsActive: true, HostAhead: { } host } && _log.Latest?.State != RolloutState.Running)
+        {
+            return new Health(HealthState.Degraded, $"the host {host} runs a revision that this writer does not know; "
+                + "start the other writers, or run `weir config apply` if the cluster is new or restored", _startedAt);
+        }
+
         if (_log.Latest is not { } latest) return null;
         var since = DateTimeOffset.FromUnixTimeMilliseconds(latest.Id);
         var needed = latest.State == RolloutState.RolledBack ? latest.PreviousRevision : latest.Revision;
@@ -80,14 +88,7 @@ internal sealed class WriterRevisions
                 + "`weir config apply` again", since);
         }
 
-        if (!_coordinator.IsActive) return null;
-        if (_coordinator.HostAhead is { } host)
-        {
-            return new Health(HealthState.Degraded, $"the host {host} runs a rollout that this writer does not know; "
-                + "start the other writers, or after a restore from a backup, run `weir config apply` again", since);
-        }
-
-        return latest is { State: RolloutState.RolledBack, IsCancelled: false }
+        return _coordinator.IsActive && latest is { State: RolloutState.RolledBack, IsCancelled: false }
             && _time.GetUtcNow() - since < RollbackShownFor
             ? new Health(HealthState.Degraded, $"rollout {latest.Number} failed and was rolled back; "
                 + "`weir config history` shows the cause: fix it, and run `weir config apply` again", since)

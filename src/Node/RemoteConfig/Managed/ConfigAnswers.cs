@@ -39,11 +39,13 @@ internal sealed record HostRevision(string Id, string Name, string State, string
     public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
 
     /// <summary>In the order in which hosts are listed.</summary>
-    public static readonly string[] States = [Failed, Trial, Pending, "offline", Current, "unmanaged", "older"];
+    public static readonly string[] States =
+        [Failed, Trial, Pending, "unknown", "offline", Current, "unmanaged", "older"];
 
-    /// <param name="target">The id of the rollout that all hosts should reach.</param>
-    public static HostRevision Create(Member host, long target)
+    public static HostRevision Create(Member host, RolloutLog log)
     {
+        var latest = log.Latest;
+        var target = latest is { State: RolloutState.Running } ? latest.Id : RolloutLog.GetStable(latest).Id;
         var managed = host.State.Managed;
         var (state, detail) = managed switch
         {
@@ -51,6 +53,7 @@ internal sealed record HostRevision(string Id, string Name, string State, string
             null => ("unmanaged", "started without --cluster.managed"),
             _ when !host.IsLive => ("offline", "catches up when it returns"),
             _ when ManagedRollout.HasFailed(managed, target) => (Failed, managed.Failure),
+            _ when log.IsUnknown(managed.Rollout) => ("unknown", "the writers have no record of this rollout"),
             _ when managed.Rollout != target || managed.Failure.Length > 0 => (Pending, managed.Failure),
             { IsOnTrial: true } => (Trial, ""),
             _ => (Current, managed is { File: "", Revision: not "" } ? "no file matches this host" : ""),
@@ -68,10 +71,10 @@ internal sealed record ConfigStatus(
     public const string Path = "/api/v1/config";
 
     /// <param name="name">Lists only the hosts whose name contains it.</param>
-    public static ConfigStatus Create(RolloutRecord? latest, IEnumerable<Member> members, string name, int limit)
+    public static ConfigStatus Create(RolloutLog log, IEnumerable<Member> members, string name, int limit)
     {
-        var target = latest is { State: RolloutState.Running } ? latest.Id : RolloutLog.GetStable(latest).Id;
-        var hosts = members.Where(one => !one.IsWriter).Select(one => HostRevision.Create(one, target))
+        var latest = log.Latest;
+        var hosts = members.Where(one => !one.IsWriter).Select(one => HostRevision.Create(one, log))
             .OrderBy(host => Array.IndexOf(HostRevision.States, host.State))
             .ThenBy(host => host.Name, StringComparer.Ordinal).ToList();
         return new ConfigStatus(

@@ -2,10 +2,10 @@ using System.CommandLine;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Expressions.Time;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Text;
+using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
@@ -37,7 +37,7 @@ internal static class ConfigCommand
         {
             folder, trial,
         };
-        return AddAction(command, async (parsed, client, cancel) =>
+        return Asking(command, async (parsed, client, cancel) =>
         {
             if (!GoDuration.TryParse(parsed.GetValue(trial)!, out var duration, out _)
                 || duration.TotalSeconds is < 0 or > ConfigChange.TrialSecondsMax)
@@ -54,8 +54,7 @@ internal static class ConfigCommand
                 return ExitCodes.Failed;
             }
 
-            foreach (var (name, text) in revision.Files)
-                foreach (var warning in LiteralSecrets.Warn(new SourceFile(name, text))) Warn(client, warning);
+            foreach (var warning in revision.Sources.SelectMany(LiteralSecrets.Warn)) Warn(client, warning);
             return await ChangeAsync(client, "apply", new(new(revision.Files), duration.TotalSeconds), cancel);
         });
     }
@@ -68,7 +67,7 @@ internal static class ConfigCommand
                 + "Default: the previous revision.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        return AddAction(
+        return Asking(
             new Command("rollback", "Cancel the running rollout, or return all hosts to an earlier revision.")
             {
                 revision,
@@ -80,7 +79,7 @@ internal static class ConfigCommand
     private static Command CreateStatus()
     {
         var json = new Option<bool>("--json") { Description = "Print JSON." };
-        return AddAction(new Command("status", "Show the latest rollout and the revision of each host.") { json },
+        return Asking(new Command("status", "Show the latest rollout and the revision of each host.") { json },
             async (parsed, client, cancel) =>
             {
                 if (parsed.GetValue(json)) return await client.PrintAsync(ConfigStatus.Path, cancel);
@@ -97,7 +96,7 @@ internal static class ConfigCommand
         {
             Description = "Print the diff of the rollout with this number.", Arity = ArgumentArity.ZeroOrOne,
         };
-        return AddAction(new Command("history", "List who applied which revision, and the outcome.") { number, json },
+        return Asking(new Command("history", "List who applied which revision, and the outcome.") { number, json },
             async (parsed, client, cancel) =>
             {
                 const string Path = $"{ConfigStatus.Path}/history";
@@ -129,13 +128,4 @@ internal static class ConfigCommand
 
     private static void Warn(AdminClient client, string warning) =>
         client.Errors.WriteLine(Readable.Line($"weir: warning: {warning}"));
-
-    private static Command AddAction(Command command, Func<ParseResult, AdminClient, CancellationToken, Task<int>> run)
-    {
-        var node = new AdminClient.Options();
-        node.AddTo(command);
-        command.SetAction(
-            (parsed, cancel) => node.AskAsync(parsed, (client, stop) => run(parsed, client, stop), cancel));
-        return command;
-    }
 }

@@ -45,12 +45,25 @@ internal static class RevisionCheck
             || Enum.GetValues<OtlpSignal>().Any(signal => isDefined(OtlpSignals.DestinationOf(id, signal)));
     }
 
-    /// <returns>An error for each unsigned file that matches a host which requires signatures.</returns>
-    public static IEnumerable<string> FindUnsigned(Revision revision, IEnumerable<Member> hosts) => hosts
-        .Where(host => host.State.Managed is { RequiresSignature: true }).GroupBy(revision.FindFile)
-        .Where(same => same.Key is not null && !SignedText.IsSigned(revision.Files[same.Key]))
-        .Select(same => $"{same.Key}: the file is not signed, and the host {same.First().State.Name} requires a "
-            + "signature; sign it with `weir sign-config --key-file=KEY FILE`");
+    /// <summary>Finds the files that the hosts need: missing ones, and those without a required signature.</summary>
+    public static IEnumerable<string> FindHostErrors(Revision revision, IEnumerable<Member> members)
+    {
+        var hosts = members.Where(host => host is { IsLive: true, State.Managed: not null });
+        foreach (var same in hosts.GroupBy(revision.FindFile, host => host.State))
+        {
+            if (same.Key is null && same.FirstOrDefault(host => host.Managed.File.Length > 0) is { } orphan)
+            {
+                yield return $"no file matches the host {orphan.Name}, which runs {orphan.Managed.File}; add a file "
+                    + "for it, or default.alloy";
+            }
+            else if (same.Key is { } file && !SignedText.IsSigned(revision.Files[file])
+                && same.FirstOrDefault(host => host.Managed.RequiresSignature) is { } strict)
+            {
+                yield return $"{file}: the file is not signed, and the host {strict.Name} requires a signature; "
+                    + "sign it with `weir sign-config --key-file=KEY FILE`";
+            }
+        }
+    }
 
     public static string? FindSizeError(Revision revision) =>
         revision.Files.Count == 0 ? "the folder has no *.alloy file; create default.alloy, which applies to all hosts"

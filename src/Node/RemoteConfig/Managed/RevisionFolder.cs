@@ -31,6 +31,7 @@ internal static class RevisionFolder
         }
 
         var revision = new Revision(files);
-        return RevisionCheck.FindSizeError(revision) is { } error ? throw new IOException($"{path}: {error}") : revision;
+        return RevisionCheck.FindSizeError(revision) is { } error
+            ? throw new IOException($"{path}: {error}") : revision;
     }
 }

@@ -99,8 +99,8 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
                         .Find(one => one.Time == started.Time);
                 if (rollout is not null) return (status, rollout);
             }
-            catch (Exception failure) when (!cancel.IsCancellationRequested
-                && failure is HttpRequestException or AdminRefusalException or TaskCanceledException)
+            catch (Exception failure) when (failure is HttpRequestException or AdminRefusalException
+                || (failure is TaskCanceledException && !cancel.IsCancellationRequested))
             {
                 problem = failure.Message;
             }

@@ -7,7 +7,6 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Fleet;
 
@@ -42,7 +41,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         string[] errors =
         [
             .. RevisionCheck.FindErrors(candidate, directories.Defines),
-            .. RevisionCheck.FindUnsigned(candidate, hosts),
+            .. RevisionCheck.FindHostErrors(candidate, hosts),
         ];
         await AdminServer.JsonAsync(context, errors.Length > 0
             ? new PlanSummary().CreateReport("", 0) with { Errors = errors }
@@ -85,7 +84,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         });
 
         var report = summary.CreateReport(
-            ConfigurationDiff.Create(ListFiles(current), ListFiles(candidate)), request.SampleSeconds);
+            ConfigurationDiff.Create(current.Sources, candidate.Sources), request.SampleSeconds);
         var unused = candidate.Files.Keys.Except(hosts.Select(host => host.Row.File ?? ""))
             .Where(file => current.Files.GetValueOrDefault(file) != candidate.Files[file])
             .Select(file => new PlanWarning(PlanWarning.NoHost, $"No managed host would use {file}.", []));
@@ -120,7 +119,4 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         }
         return new() { Failure = $"no result within {DurationMax.TotalSeconds:0} s; try a shorter --sample" };
     }
-
-    private static IEnumerable<SourceFile> ListFiles(Revision revision) =>
-        revision.Files.Select(file => new SourceFile(file.Key, file.Value));
 }

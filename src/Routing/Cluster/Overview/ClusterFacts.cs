@@ -93,7 +93,7 @@ internal sealed class ClusterFacts
             "cluster.broker" => TroubleKind.Broker,
             "clock" or "cluster.clock" => TroubleKind.Clock,
             _ => id.StartsWith("lane.", StringComparison.Ordinal) || IsHeldBack(trouble) || IsOfLane(trouble)
-                || trouble.Message.StartsWith("no live writer", StringComparison.Ordinal)
+                || trouble.Message.StartsWith(DestinationMatch.NoWriter, StringComparison.Ordinal)
                 ? TroubleKind.Consequence : TroubleKind.Other,
         };
     }

@@ -250,7 +250,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         _undefinedSince = isUndefined?.Invoke(Id) ?? false ? _undefinedSince ?? Time.GetTimestamp() : null;
         if (_undefinedSince is { } since && Time.GetElapsedTime(since) >= UndefinedMin)
         {
-            return "no live writer of the cluster has endpoints for this destination, so its fragments wait; start a "
+            return DestinationMatch.NoWriter
+                + " of the cluster has endpoints for this destination, so its fragments wait; start a "
                 + "writer whose configuration gives it some; nothing is lost";
         }
 

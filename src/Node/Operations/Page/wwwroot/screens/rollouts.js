@@ -17,7 +17,7 @@ const states = {
   running: ['Running', 'late'], complete: ['Complete', 'well'], rolled_back: ['Rolled back', 'wrong'],
   failed: ['Failed', 'wrong'], trial: ['On trial', 'late'], pending: ['Pending', 'plain'],
   offline: ['Offline', 'paused'], current: ['Current', 'well'], unmanaged: ['Unmanaged', 'plain'],
-  older: ['Older release', 'plain'],
+  unknown: ['Unknown', 'late'], older: ['Older release', 'plain'],
 };
 
 /** @param {string} revision */
@@ -39,8 +39,8 @@ function Progress({ rollout, counts }) {
     <p class="verdict"><${State} mood=${mood}>Rollout ${rollout.number}: ${text.toLowerCase()}<//></p>
     ${rollout.reason && html`<p class="why wrong">${rollout.reason}</p>`}
     <p><${Bar} part=${online > 0 ? current / online : 0} />
-      ${` ${current} of ${many(online, 'online managed host')} on `}<code>${shorten(target)}</code>
-      ${trial > 0 && `, ${trial} more on trial`}</p>`;
+      ${` ${current} of ${many(online, 'online managed host')} updated to `}<code>${shorten(target)}</code>
+      ${trial > 0 && `, ${trial} on trial`}</p>`;
 }
 
 /** @param {{ number: number }} props */
@@ -75,9 +75,8 @@ function Hosts({ total }) {
     ]} />`;
 }
 
-/** @param {{ latest: number }} props */
-function History({ latest }) {
-  const [chosen, choose] = useState(0);
+/** @param {{ choose: (number: number) => void }} props */
+function History({ choose }) {
   const { data } = useAnswer('/api/v1/config/history');
   return html`
     <h2>History</h2>
@@ -88,12 +87,11 @@ function History({ latest }) {
       ['Revision', one => html`<code>${shorten(one.revision)}</code>`],
       ['Author', one => one.author],
       ['Outcome', showState],
-      ['Reason', one => one.reason, 'wide'],
-    ]} />
-    <${Diff} number=${chosen || latest} />`;
+    ]} below=${one => one.reason && html`<p class="why">${one.reason}</p>`} />`;
 }
 
 export function Rollouts() {
+  const [chosen, choose] = useState(0);
   const { data, failure } = useAnswer('/api/v1/config?limit=0', 2);
   const title = html`<${Title} note="The configuration of managed hosts">Rollouts<//>`;
   if (failure?.status === 409) {
@@ -108,6 +106,8 @@ export function Rollouts() {
     ${data.rollout ? html`<${Progress} rollout=${data.rollout} counts=${data.counts} />` : html`
       <${Empty} title="No revision has been applied yet">
         Join hosts with <code>--cluster.managed</code>, then run <code>weir config apply FOLDER</code>.<//>`}
-    ${total > 0 && html`<${Hosts} total=${total} />`}
-    ${data.rollout && html`<${History} latest=${data.rollout.number} />`}`;
+    ${total > 0 && html`<section><${Hosts} total=${total} /></section>`}
+    ${data.rollout && html`
+      <section><${History} choose=${choose} /></section>
+      <section><${Diff} number=${chosen || data.rollout.number} /></section>`}`;
 }
