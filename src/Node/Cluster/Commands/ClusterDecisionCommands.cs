@@ -124,8 +124,8 @@ internal static class ClusterDecisionCommands
                 client.Output.WriteLine(Readable.Line($"{forgotten.Name} ({forgotten.Id}) is forgotten"));
                 if (forgotten.BacklogBytes > 0)
                 {
-                    client.Output.WriteLine(
-                        $"its backlog of {Readable.Bytes(forgotten.BacklogBytes)} is lost unless the host returns");
+                    client.Output.WriteLine("its backlog is lost unless the host returns: "
+                        + $"{Readable.Bytes(forgotten.BacklogBytes)} at its last report, and any lines read since");
                 }
 
                 if (!forgotten.IsStored) client.Errors.WriteLine(NotStored);

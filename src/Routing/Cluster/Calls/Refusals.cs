@@ -18,8 +18,8 @@ internal static class Refusals
         + "and `weir cluster join` on the host");
 
     public static Refusal RotatedKey { get; } = Of("rotated_key",
-        "the writer refuses a certificate from before the key rotation; on that node, run `weir cluster join` with a "
-        + "new token");
+        "the writer refuses a certificate from before the key rotation; stop the refused host, and run "
+        + "`weir cluster join` on it with a new token");
 
     public static Refusal RotatedToken { get; } = Of("rotated_token",
         "the token is from before the key rotation; create a new one with `weir cluster token` on a writer");

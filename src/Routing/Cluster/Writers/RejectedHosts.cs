@@ -30,7 +30,8 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
         var names = string.Join(", ", all.Select(one => FindName(one.Key)).Order(StringComparer.Ordinal).Take(NamesMax))
             + (all.Length > NamesMax ? $" and {all.Length - NamesMax} more" : "");
         return ($"the certificate of {names} has expired or predates the key rotation, so no lines are accepted; on "
-            + "each such host, run `weir cluster join` with a new token", all.Min(one => one.Value.First));
+            + "each such host, stop Weir and run `weir cluster join` with a new token",
+            all.Min(one => one.Value.First));
     }
 
     private string? FindName(string id) => decisions.Find($"host/{id}")?.Enrolled?.Name;
