@@ -22,7 +22,7 @@ internal static class WeirCommand
             RunCommand.Create(),
             ClusterCommand.Create(ClusterStartCommands.CreateCreate(), ClusterStartCommands.CreateJoin()),
             .. FeatureList.Create(new NodeTies()).SelectMany(feature => feature.CreateCommands()),
-            ConfigCommand.Create(PlanCommand.Create()),
+            ConfigCommand.Create(PlanCommand.Create(), PlanCommand.ReviewAsync),
             .. CheckingFeature.CreateCommands(),
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),

@@ -78,7 +78,10 @@ internal sealed class RolloutLog
             };
         }
 
-        var revision = wanted.Length > 0 ? FindCompleted(wanted) : FindPrevious(GetStable(latest).Revision);
+        // After a failed rollout, the operator means that change, and not the good one before it.
+        var revision = wanted.Length > 0 ? FindCompleted(wanted)
+            : latest is { State: RolloutState.RolledBack, IsCancelled: false } ? latest.PreviousRevision
+            : FindPrevious(GetStable(latest).Revision);
         return new RolloutRecord(DraftApply(revision, author, 0)) { State = RolloutState.Complete, IsRollback = true };
     }
 
@@ -102,10 +105,9 @@ internal sealed class RolloutLog
     /// </summary>
     private string FindPrevious(string current) =>
         All.Find(one => one is { State: RolloutState.Complete, IsRollback: false }
-            && one.Revision == current && one.PreviousRevision != current) is { PreviousRevision: [_, ..] previous }
-            ? previous
-            : throw new InvalidDataException("the history has no earlier revision; `weir config rollback local` "
-                + "returns the hosts to their local configurations, and hosts without one stop collecting");
+            && one.Revision == current && one.PreviousRevision != current)?.PreviousRevision
+        ?? throw new InvalidDataException($"the history has no revision before {Revision.Shorten(current)}; name one "
+            + "from `weir config history`");
 
     private string FindCompleted(string wanted) => wanted == Revision.Shorten("") ? ""
         : All.SelectMany(one => (string[])[GetStable(one).Revision, one.PreviousRevision]).Distinct()

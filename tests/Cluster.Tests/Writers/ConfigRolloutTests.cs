@@ -73,6 +73,8 @@ public sealed class ConfigRolloutTests(ITestOutputHelper output)
         Assert.Equal(1, CountLoaded(fleet));
         await Eventually.SeeAsync("the rollback", () => writer.AskAsync("status"),
             status => status.Output.Contains("rollout 1 failed", StringComparison.Ordinal));
+        (await writer.AskAsync("config", "rollback")).Expect(0, "keep their last good revision");
+        await writer.HealthyAsync();
         await fleet.ExpectVersionAsync(null, fleet.Hosts);
         await fleet.ExpectEachLineOnceAsync();
     }

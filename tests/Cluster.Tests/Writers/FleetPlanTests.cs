@@ -38,7 +38,7 @@ public sealed class FleetPlanTests(ITestOutputHelper output)
         await traffic.ReadLedgerAsync(writer.Process, readers: 2);
         Assert.Equal(2 * traffic.Lines, sink.Count);
 
-        (await traffic.WriteDuringAsync(RunAsync(token, "apply", "--trial=0s"))).Expect(0);
+        (await traffic.WriteDuringAsync(RunAsync(token, "apply", "--trial=1s"))).Expect(0, "would be dropped");
         await traffic.AssertLedgerAgreesAsync(plan, writer.Process, readers: 2);
         (await RunAsync(token, "plan", "--strict")).Expect(0, "The text is unchanged", "2 unchanged");
 

@@ -20,10 +20,20 @@ public sealed class RolloutLogTests
         Apply("failed", RolloutState.RolledBack);
         Apply("c");
 
-        Assert.Equal(("b", "a"), (RollBack(""), RollBack("")));
-        Assert.Contains("rollback local", Assert.Throws<InvalidDataException>(() => RollBack("")).Message);
+        Assert.Equal(("b", "a", ""), (RollBack(""), RollBack(""), RollBack("")));
+        Assert.Contains("before local", Assert.Throws<InvalidDataException>(() => RollBack("")).Message);
         Assert.Throws<InvalidDataException>(() => RollBack("failed"));
         Assert.Equal(("c", ""), (RollBack("c"), RollBack("local")));
+    }
+
+    [Fact]
+    public void A_rollback_after_a_failed_rollout_keeps_the_last_good_revision()
+    {
+        Apply("a");
+        Apply("b");
+        Apply("failed", RolloutState.RolledBack);
+
+        Assert.Equal(("b", "a"), (RollBack(""), RollBack("")));
     }
 
     [Fact]

@@ -16,6 +16,7 @@ namespace Weir.Node.Checking.Planning;
 internal static class PlanCommand
 {
     private const int HasWarnings = 3;
+    private const int ReviewSeconds = 2;
 
     public static Command Create()
     {
@@ -60,6 +61,26 @@ internal static class PlanCommand
             return GetExitCode(report, parsed.GetValue(strict));
         }, cancel));
         return command;
+    }
+
+    /// <summary>Hosts do not revert a loss that a plan predicts, so <c>apply</c> shows that prediction first.</summary>
+    public static async Task<bool> ReviewAsync(AdminClient client, Revision revision, CancellationToken cancel)
+    {
+        PlanReport report;
+        try
+        {
+            report = await client.PostAsync<PlanReport>(
+                FleetPlanRoutes.Route, new PlanRequest(revision.Files.ToDictionary(), ReviewSeconds), cancel);
+        }
+        catch (AdminRefusalException)
+        {
+            return true; // the apply is rejected for the same reason, and explains it
+        }
+
+        foreach (var warning in report.Warnings.Where(one => one.Code != PlanWarning.NoHost))
+            ConfigCommand.Warn(client, warning.Message);
+        return Console.IsInputRedirected || report.Warnings.All(one => one.Code != PlanWarning.StopsDelivery)
+            || await Confirmation.AskAsync("Dropped lines cannot be recovered. Apply it?", Console.In, client, cancel);
     }
 
     private static int GetExitCode(PlanReport report, bool isStrict) =>

@@ -1,6 +1,7 @@
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.RemoteConfig.Planning;
 using Weir.Routing.Cluster.Writers;
 
 namespace Weir.Node.Cluster.Writers;
@@ -21,7 +22,8 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
     /// <param name="actor">The name of the request's token; "" without one.</param>
     public async Task ServeAsync(HttpContext context, RequestDelegate next, PathString path, string actor)
     {
-        if (HttpMethods.IsPost(context.Request.Method) && OperatorProxy.IsAboutFleet(path))
+        if (HttpMethods.IsPost(context.Request.Method) && OperatorProxy.IsAboutFleet(path)
+            && path != FleetPlanRoutes.Route) // a plan changes nothing
         {
             // Before the answer leaves: who has the answer finds the entry.
             context.Response.OnStarting(() =>

@@ -82,7 +82,10 @@ internal sealed class RolloutCoordinator(
     private ChangeAnswer DraftRollback(ChangeRequest request)
     {
         var record = history.DraftRollback(request.Rollback, request.Author);
-        return record.IsCancelled || store.Find(record.Revision) is not null ? new ChangeAnswer { Rollout = record }
+        string[] warnings = record.IsRollback && record.Revision == record.PreviousRevision
+            ? ["the hosts keep their last good revision; another `weir config rollback` goes further back"] : [];
+        return record.IsCancelled || store.Find(record.Revision) is not null
+            ? new ChangeAnswer { Rollout = record, Warnings = { warnings } }
             : throw new InvalidDataException("the coordinating writer lacks the files of revision "
                 + $"{Revision.Shorten(record.Revision)}; apply its folder instead");
     }

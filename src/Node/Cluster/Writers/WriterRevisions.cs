@@ -91,7 +91,8 @@ internal sealed class WriterRevisions
         return _coordinator.IsActive && latest is { State: RolloutState.RolledBack, IsCancelled: false }
             && _time.GetUtcNow() - since < RollbackShownFor
             ? new Health(HealthState.Degraded, $"rollout {latest.Number} failed and was rolled back; "
-                + "`weir config history` shows the cause: fix it, and run `weir config apply` again", since)
+                + "`weir config history` shows the cause; apply a fix, or abandon it with `weir config rollback`",
+                since)
             : null;
     }
 }

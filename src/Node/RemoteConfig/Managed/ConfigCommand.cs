@@ -12,16 +12,18 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <summary><c>weir config</c>: changes the configuration of managed hosts.</summary>
 internal static class ConfigCommand
 {
-    /// <param name="first">Subcommands from folders that depend on this one.</param>
-    public static Command Create(params Command[] first)
-    {
-        var command = new Command("config", "Plan, apply and roll back the configuration of managed hosts.");
-        foreach (var one in (Command[])[.. first, CreateApply(), CreateStatus(), CreateHistory(), CreateRollback()])
-            command.Add(one);
-        return command;
-    }
+    /// <summary>Shows the operator the plan's warnings.</summary>
+    /// <returns>False when the operator declines the revision.</returns>
+    public delegate Task<bool> Review(AdminClient client, Revision revision, CancellationToken cancel);
 
-    private static Command CreateApply()
+    /// <param name="plan">This and <paramref name="review"/> come from a folder that depends on this one.</param>
+    public static Command Create(Command plan, Review review) =>
+        new("config", "Plan, apply and roll back the configuration of managed hosts.")
+        {
+            plan, CreateApply(review), CreateStatus(), CreateHistory(), CreateRollback(),
+        };
+
+    private static Command CreateApply(Review review)
     {
         var folder = new Argument<string>("FOLDER")
         {
@@ -30,7 +32,7 @@ internal static class ConfigCommand
         var trial = new Option<string>("--trial")
         {
             Description = "How long each host checks its health before it keeps the revision, up to 1h. "
-                + "With 0s, a host only has to load it.",
+                + "With 0s, a host only has to load it, and no plan runs first.",
             DefaultValueFactory = _ => $"{ConfigChange.TrialSecondsDefault}s",
         };
         var command = new Command("apply", "Roll out a folder in waves. Exits with 1 if it is rolled back.")
@@ -55,6 +57,8 @@ internal static class ConfigCommand
             }
 
             foreach (var warning in revision.Sources.SelectMany(LiteralSecrets.Warn)) Warn(client, warning);
+            if (duration > TimeSpan.Zero && !await review(client, revision, cancel))
+                throw new AdminRefusalException("nothing was applied");
             return await ChangeAsync(client, "apply", new(new(revision.Files), duration.TotalSeconds), cancel);
         });
     }
@@ -126,6 +130,6 @@ internal static class ConfigCommand
         return await new RolloutProgress(client, TimeProvider.System).FollowAsync(changed.Rollout, cancel);
     }
 
-    private static void Warn(AdminClient client, string warning) =>
+    public static void Warn(AdminClient client, string warning) =>
         client.Errors.WriteLine(Readable.Line($"weir: warning: {warning}"));
 }

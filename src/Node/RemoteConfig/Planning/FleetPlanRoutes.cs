@@ -54,13 +54,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         var (current, summary) = (fleet.FindCurrentRevision() ?? Revision.Empty, new PlanSummary());
         var names = fleet.Cluster.Members.Names;
         var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
-        foreach (var (member, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes))
-        {
-            var plan = new HostPlan();
-            if (row.Outcome == PlanOutcome.NoFile && member.State.Managed.File is { Length: > 0 } file)
-                plan.Warn(PlanWarning.NoFile, $"Hosts that run {file} would return to their local configuration.");
-            summary.Add(row, plan, isSampled: false);
-        }
+        foreach (var (_, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes)) summary.Add(row);
         var missing = fleet.Cluster.Members.Inventory?.FindProblems() ?? [];
         foreach (var host in missing.ExceptBy(members.Select(member => member.Id), host => host.Id))
             summary.Add(new PlannedHost(host.Name, PlanOutcome.Offline));

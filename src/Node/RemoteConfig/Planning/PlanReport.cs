@@ -71,7 +71,6 @@ internal sealed record PlanWarning(string Code, string Message, IReadOnlyList<st
     public const string HighCardinality = "high-cardinality";
     public const string LabelChanged = "label-changed";
     public const string LiteralSecret = "literal-secret";
-    public const string NoFile = "no-file";
     public const string NoHost = "no-host";
     public const string NoLongerRead = "no-longer-read";
     public const string ReadsAgain = "reads-again";
