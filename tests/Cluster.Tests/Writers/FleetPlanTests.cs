@@ -42,6 +42,11 @@ public sealed class FleetPlanTests(ITestOutputHelper output)
         await traffic.AssertLedgerAgreesAsync(plan, writer.Process, readers: 2);
         (await RunAsync(token, "plan", "--strict")).Expect(0, "The text is unchanged", "2 unchanged");
 
+        Save(traffic.Current.Replace("app.log", "mistyped.log", StringComparison.Ordinal) + Destination);
+        (await traffic.WriteDuringAsync(RunAsync(token, "apply", "--trial=1s"))).Expect(1, "no longer", "--yes");
+        Assert.Single(await writer.ListAsync("/api/v1/config/history"));
+        (await traffic.WriteDuringAsync(RunAsync(token, "apply", "--trial=1s", "--yes"))).Expect(0, "complete");
+
         void Save(string text) => File.WriteAllText(Path.Combine(folder, "default.alloy"), text);
 
         Task<CommandResult> RunAsync(string bearer, string verb, params string[] flags) =>

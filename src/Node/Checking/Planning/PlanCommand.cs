@@ -64,6 +64,7 @@ internal static class PlanCommand
     }
 
     /// <summary>Hosts do not revert a loss that a plan predicts, so <c>apply</c> shows that prediction first.</summary>
+    /// <returns>Whether the revision would stop the delivery of a host.</returns>
     public static async Task<bool> ReviewAsync(AdminClient client, Revision revision, CancellationToken cancel)
     {
         PlanReport report;
@@ -74,13 +75,12 @@ internal static class PlanCommand
         }
         catch (AdminRefusalException)
         {
-            return true; // the apply is rejected for the same reason, and explains it
+            return false; // the apply is rejected for the same reason, and explains it
         }
 
         foreach (var warning in report.Warnings.Where(one => one.Code != PlanWarning.NoHost))
             ConfigCommand.Warn(client, warning.Message);
-        return Console.IsInputRedirected || report.Warnings.All(one => one.Code != PlanWarning.StopsDelivery)
-            || await Confirmation.AskAsync("Dropped lines cannot be recovered. Apply it?", Console.In, client, cancel);
+        return report.Warnings.Any(one => one.Code == PlanWarning.StopsDelivery);
     }
 
     private static int GetExitCode(PlanReport report, bool isStrict) =>

@@ -13,7 +13,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 internal static class ConfigCommand
 {
     /// <summary>Shows the operator the plan's warnings.</summary>
-    /// <returns>False when the operator declines the revision.</returns>
+    /// <returns>Whether the revision would stop the delivery of a host.</returns>
     public delegate Task<bool> Review(AdminClient client, Revision revision, CancellationToken cancel);
 
     /// <param name="plan">This and <paramref name="review"/> come from a folder that depends on this one.</param>
@@ -35,9 +35,10 @@ internal static class ConfigCommand
                 + "With 0s, a host only has to load it, and no plan runs first.",
             DefaultValueFactory = _ => $"{ConfigChange.TrialSecondsDefault}s",
         };
+        var yes = new Option<bool>("--yes") { Description = "Apply it even if a host would stop delivering." };
         var command = new Command("apply", "Roll out a folder in waves. Exits with 1 if it is rolled back.")
         {
-            folder, trial,
+            folder, trial, yes,
         };
         return Asking(command, async (parsed, client, cancel) =>
         {
@@ -57,8 +58,8 @@ internal static class ConfigCommand
             }
 
             foreach (var warning in revision.Sources.SelectMany(LiteralSecrets.Warn)) Warn(client, warning);
-            if (duration > TimeSpan.Zero && !await review(client, revision, cancel))
-                throw new AdminRefusalException("nothing was applied");
+            if (duration > TimeSpan.Zero && await review(client, revision, cancel) && !parsed.GetValue(yes))
+                throw new AdminRefusalException("nothing was applied; if hosts should stop delivering, add --yes");
             return await ChangeAsync(client, "apply", new(new(revision.Files), duration.TotalSeconds), cancel);
         });
     }
