@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the chart and the Kustomize files on a real kubelet, in namespaces of its own. Takes about 10 minutes.
+# Tests the chart and the Kustomize files on a real kubelet, in namespaces of its own. Takes about 15 minutes.
 # Needs root, Debian 12, cgroups v1 and micromamba; exits with 77 otherwise. Other tools go into ~/.cache/weir.
 #   WEIR_BUILD         a folder from publish.sh or `dotnet build`, instead of compiling in the Dockerfile
 #   WEIR_WRITER_BUILD  a folder from `publish.sh --portable`; required if WEIR_BUILD is the native build

@@ -37,6 +37,7 @@ class ChartTests(unittest.TestCase):
             ('loki.url=', 'loki.url'), ('loki.url=loki:3100', 'url'), ('writers.replica=2', 'replica'),
             ('writers.replicas=-1', 'replicas'), ('loki.tenants.shop.username=shop', 'secretName'),
             ('fleet.existingSecrets.writers=key', 'hosts'),
+            ('loki.tenants.shop.secretName=a,loki.tenants.shop.secretKey=b', 'loki.tenantLabel'),
         ]:
             self.assertIn(name, run(f"helm template '{CHART}' {URL} --set {value}", fails=True))
 

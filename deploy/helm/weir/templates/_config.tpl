@@ -35,6 +35,10 @@ loki.source.kubernetes_events "cluster" {
 
 {{- define "weir.destination" -}}
 {{- $loki := .root.Values.loki -}}
+{{- $custom := cat .root.Values.agents.extraStages .root.Values.agents.extraConfig $loki.extraEndpointConfig -}}
+{{- if and $loki.tenants (not (or $loki.tenantLabel $loki.tenantId (contains "tenant" $custom))) -}}
+{{- fail "loki.tenants is set, but no line has a tenant: set loki.tenantLabel or loki.tenantId, or add stage.tenant to agents.extraStages" -}}
+{{- end -}}
 loki.write "default" {
   {{- if or .sources .values.extraConfig }}
   {{- with $loki.tenantLabel }}
