@@ -33,7 +33,7 @@ public sealed class SupportTests : SinkTrial
         var again = await WeirCommand.RunAsync(["support", "-o", bundle, .. ask]);
 
         Assert.Equal((1, 0, "", 1), (reload.ExitCode, code, errors, again.ExitCode));
-        Assert.StartsWith($"{bundle} holds versions.txt, overview.json, ", output, StringComparison.Ordinal);
+        Assert.StartsWith($"{bundle} contains versions.txt, overview.json, ", output, StringComparison.Ordinal);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(bundle));
         var files = await ReadAsync(bundle);
         Assert.Contains("loki.write.default", files["components.json"], StringComparison.Ordinal);
