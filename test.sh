@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
-#   ./test.sh fast   what needs no server and no long simulation: about three minutes once it is built
+#   ./test.sh fast   what needs no server and no long simulation: about six minutes on two cores once built
 #   ./test.sh long   everything with more seeds and faults, then the Helm chart on a real kubelet
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
