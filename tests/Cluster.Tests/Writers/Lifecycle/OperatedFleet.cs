@@ -117,8 +117,17 @@ internal sealed class OperatedFleet(TrialFleet trial)
         if (leavesFirst) (await host.Node.ClusterAsync("leave", "--force")).Expect(0);
         await host.Node.JoinAsync(await CreateTokenAsync(limitedTo is null ? [] : ["--tenant", limitedTo]));
         (host.LimitedTo, host.IsRevoked, host.Original) = (limitedTo, false, null);
-        await Writers[0].ShowsAsync("/api/v1/hosts", "id", host.Id, "status", "alive");
+        await WaitUntilListedAsync(host);
     }
+
+    public Task WaitUntilListedAsync(OperatedHost host) =>
+        Writers[0].ShowsAsync("/api/v1/hosts", "id", host.Id, "status", "alive");
+
+    public bool KnowsWriter(OperatedHost host) => Membership.Read(host.Node.Storage)!.Addresses
+        .Intersect(Writers.Select(writer => $"{writer.Machine.Address}:{WriterAddress.PortDefault}")).Any();
+
+    public bool HasKey(OperatedHost host) => Membership.Read(host.Node.Storage)!.SavedFingerprint
+        == Membership.Read(Writers[0].Storage)!.SavedFingerprint;
 
     public async Task<string> CreateTokenAsync(params string[] flags) =>
         (await Writers[0].ClusterAsync(["token", .. flags])).Expect(0);

@@ -87,7 +87,8 @@ internal sealed class OperatorActions(OperatedFleet fleet, Random random)
     /// tells it again.</summary>
     private bool CanRestore(FleetNode writer) => fleet.Writers.Count > 1
         || (HasCurrentBackup(writer) && fleet.DestroyedHosts.Count == 0
-            && fleet.Hosts.TrueForAll(host => host is { Node.IsRunning: true, IsRevoked: false }));
+            && fleet.Hosts.TrueForAll(host => host is { Node.IsRunning: true, IsRevoked: false }
+                && fleet.KnowsWriter(host) && fleet.HasKey(host)));
 
     private static bool HasCurrentBackup(FleetNode writer) => Membership.Read(writer.Storage)!.Stored.Key
         .Equals(Membership.Read(OperatedFleet.GetBackup(writer))!.Stored.Key);
@@ -98,6 +99,9 @@ internal sealed class OperatorActions(OperatedFleet fleet, Random random)
         await writer.Process.KillAsync();
         await OperatedFleet.CopyAsync(OperatedFleet.GetBackup(writer), writer.Storage);
         await (isCurrent ? writer.StartAsync() : writer.LaunchAsync());
+        // The manual's last step. A host that joined after the backup is known to nobody until it reconnects.
+        if (fleet.Writers.Count == 1)
+            foreach (var host in fleet.Hosts) await fleet.WaitUntilListedAsync(host);
         if (isCurrent) return;
         fleet.Writers.Remove(writer);
         fleet.OutdatedWriters.Add(writer);

@@ -91,7 +91,7 @@ internal sealed class OperatorRemedies(OperatedFleet fleet)
         var rejected = problem.Says("weir cluster token --tenant")
             ? running.Find(host => host.Node.Name == problem.Node && host.LimitedTo is not null)
             : running.Find(host => problem.Find($@"certificate of .*\b({host.Node.Name})\b") is not null
-                && !HasKey(host));
+                && !fleet.HasKey(host));
         return rejected is null ? null : _ => fleet.JoinAsync(rejected);
     }
 
@@ -102,9 +102,8 @@ internal sealed class OperatorRemedies(OperatedFleet fleet)
         var mustLeave = problem.Says("weir cluster leave --force");
         if (fleet.Hosts.Find(one => one.Node == problem.Asked) is not { } host)
             return mustLeave ? _ => RejoinWriterAsync(problem.Asked) : null;
-        var knowsWriter = Membership.Read(host.Node.Storage)!.Addresses
-            .Intersect(fleet.Writers.Select(writer => $"{writer.Machine.Address}:{WriterAddress.PortDefault}")).Any();
-        return (host.IsRevoked && mustLeave) || !knowsWriter || (host.Original is not null && !HasKey(host))
+        return (host.IsRevoked && mustLeave) || !fleet.KnowsWriter(host)
+            || (host.Original is not null && !fleet.HasKey(host))
             ? _ => fleet.JoinAsync(host, leavesFirst: host.IsRevoked || host.Original is not null) : null;
     }
 
@@ -121,9 +120,6 @@ internal sealed class OperatorRemedies(OperatedFleet fleet)
             fleet.Oracle.AcknowledgeLoss(name);
         };
     }
-
-    private bool HasKey(OperatedHost host) => Membership.Read(host.Node.Storage)!.SavedFingerprint
-        == Membership.Read(fleet.Writers[0].Storage)!.SavedFingerprint;
 
     /// <summary>A command may fail because the problem has just passed. One that keeps failing is tried too often.
     /// </summary>
