@@ -1,4 +1,4 @@
-# From the results of a test run (TRX) to one line for each test: outcome, seconds, name, and the reason for a skip.
+# From the results of a test run (TRX) to one line for each test: outcome, seconds, name, and why it was skipped or failed.
 
 function attribute(name) {
   return match($0, " " name "=\"[^\"]*\"") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
@@ -27,6 +27,12 @@ function flush() {
 outcome == "skipped" && reason == "" && match($0, /<(Message|StdOut)>[^<]*/) {
   reason = substr($0, RSTART, RLENGTH)
   sub(/^<[A-Za-z]*>/, "", reason)
+}
+
+# A failed test prints the logs of its processes after its message, so the summary repeats the start of the message.
+outcome == "failed" && (reading || (reason == "" && sub(/^ *<Message>/, ""))) {
+  reading = !sub(/<\/Message>.*/, "")
+  reason = substr(reason (reason == "" ? "" : " ") $0, 1, 600)
 }
 
 /^ *<\/Results>/ { flush() }
