@@ -53,8 +53,7 @@ internal sealed class LinkService(
 
     public override Task<Introduction> Introduce(Introduction request, ServerCallContext context)
     {
-        if (door.Admit(context.GetHttpContext()).Caller is not { IsWriter: true })
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "only writers introduce themselves"));
+        door.RequireWriter(context);
         cluster.Meet(request);
         return Task.FromResult(cluster.Self);
     }
