@@ -31,7 +31,7 @@ internal ref struct LabelParser(ReadOnlySpan<byte> text)
         }
 
         SkipSpace();
-        return Position == _text.Length ? "" : "text behind the labels";
+        return Position == _text.Length ? "" : "unexpected text after the labels";
     }
 
     private string ParseLabel(List<Label> labels)

@@ -101,7 +101,7 @@ public static class LabelText
         labels.Clear();
         if (text.Length > TextBytesMax)
         {
-            fault = $"the labels take {text.Length} bytes, more than {TextBytesMax}";
+            fault = $"the labels are {text.Length} bytes long, more than {TextBytesMax}";
             return false;
         }
 

@@ -39,7 +39,7 @@ public sealed class Bzip2Stream(Stream source) : Stream
         catch (Exception damage) when (damage is BZip2Exception or EndOfStreamException or IndexOutOfRangeException
             or NullReferenceException or ArgumentException)
         {
-            throw _input.Failure ?? (Exception)new InvalidDataException("bzip2: it is damaged or ends early", damage);
+            throw _input.Failure ?? (Exception)new InvalidDataException("bzip2: corrupt or truncated data", damage);
         }
 
         return written;

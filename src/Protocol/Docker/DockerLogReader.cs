@@ -158,7 +158,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         if (isTerminal) return DockerRawStream.TryRead(bytes, ref _raw, Origin, lineBytesMax, ends, out piece);
 
         if (DockerFrames.TryRead(bytes, FrameBytesMax, out piece, out var isFrame)) return true;
-        if (!isFrame) Fault = "the body is no multiplexed log stream";
+        if (!isFrame) Fault = "the body is not a multiplexed log stream";
         return false;
     }
 

@@ -20,7 +20,7 @@ public sealed record FragmentMessage(FragmentHeader Header, FragmentFields Field
         if (head.Count > FragmentHeader.HeaderBytesMax)
         {
             throw new ArgumentException(
-                $"node, destination, tenant and endpoint need {head.Count} bytes; a fragment's header takes "
+                $"node, destination, tenant and endpoint need {head.Count} bytes; the fragment header limit is "
                 + $"{FragmentHeader.HeaderBytesMax}", nameof(fields));
         }
 

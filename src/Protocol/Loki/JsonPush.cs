@@ -43,11 +43,11 @@ public sealed class JsonPush
         }
         catch (JsonException malformed)
         {
-            fault = $"no valid JSON: {malformed.Message}";
+            fault = $"invalid JSON: {malformed.Message}";
         }
         catch (InvalidOperationException) // a string that is no UTF-8 or holds half a surrogate pair
         {
-            fault = $"a string that is no text at byte {reader.TokenStartIndex}";
+            fault = $"invalid Unicode in a string at byte {reader.TokenStartIndex}";
         }
 
         return fault.Length == 0;
@@ -158,11 +158,11 @@ public sealed class JsonPush
             reader.Read();
             if (reader.TokenType == JsonTokenType.StartObject)
             {
-                if (!TryReadMetadata(ref reader)) return "expected metadata's values to be strings";
+                if (!TryReadMetadata(ref reader)) return "expected metadata values to be strings";
                 reader.Read();
             }
 
-            if (reader.TokenType != JsonTokenType.EndArray) return "expected a value of two or three members";
+            if (reader.TokenType != JsonTokenType.EndArray) return "expected a value with two or three elements";
 
             var bytes = PushRequestWriter.EntryBytes(timestamp, _line.WrittenCount, _metadata.WrittenCount);
             _entries.Advance(PushRequestWriter.WriteEntry(

@@ -29,7 +29,7 @@ public enum PushToken
 /// </remarks>
 public ref struct PushRequestReader
 {
-    private const string LabelsFault = "labels that are no string";
+    private const string LabelsFault = "labels that are not a string";
 
     private readonly ReadOnlySpan<byte> _request;
     private FieldReader _streams;
@@ -81,7 +81,7 @@ public ref struct PushRequestReader
                 {
                     Offset = _entriesStart + _entries.Offset;
                     if (_entries.Field == PushRequestWriter.EntriesField)
-                        return _entries.Type == WireType.Bytes ? ReadEntry() : Fail("an entry that is no message");
+                        return _entries.Type == WireType.Bytes ? ReadEntry() : Fail("an entry that is not a message");
                     if (_entries is { Field: PushRequestWriter.LabelsField, Type: not WireType.Bytes })
                         return Fail(LabelsFault);
                 }
@@ -95,7 +95,7 @@ public ref struct PushRequestReader
             Offset = _streams.BytesOffset;
             if (_streams.Field != PushRequestWriter.StreamsField) continue;
 
-            return _streams.Type == WireType.Bytes ? ReadStream() : Fail("a stream that is no message");
+            return _streams.Type == WireType.Bytes ? ReadStream() : Fail("a stream that is not a message");
         }
     }
 
@@ -137,7 +137,7 @@ public ref struct PushRequestReader
             switch (fields.Field)
             {
                 case PushRequestWriter.LineField:
-                    if (fields.Type != WireType.Bytes) return Fail("a line that is no string");
+                    if (fields.Type != WireType.Bytes) return Fail("a line that is not a string");
                     Line = fields.Bytes;
                     break;
                 case PushRequestWriter.TimestampField:

@@ -50,7 +50,7 @@ public static class ExportRequest
         /// <param name="start">Where the message begins in the request.</param>
         public bool Check(ReadOnlySpan<byte> message, MessageShape shape, int start, int depth)
         {
-            if (depth > DepthMax) return Fail($"more than {DepthMax} messages within each other", start);
+            if (depth > DepthMax) return Fail($"more than {DepthMax} levels of nested messages", start);
             var (time, otherTime) = (0UL, 0UL);
             for (var at = 0; at < message.Length;)
             {
@@ -89,7 +89,7 @@ public static class ExportRequest
         {
             if (shape is null || (shape.CanBePacked && field.Type == WireType.Bytes)) return true;
             if (field.Type != shape.WireType)
-                return Fail($"a field {shape.Name} of another type", start + field.Offset);
+                return Fail($"wrong type for field {shape.Name}", start + field.Offset);
             return field.Type != WireType.Bytes || CheckBytes(field.Bytes, shape, start + field.BytesOffset, depth);
         }
 
@@ -97,8 +97,8 @@ public static class ExportRequest
             field.Content switch
             {
                 FieldContent.Message => Check(bytes, field.Shape!, start, depth + 1),
-                FieldContent.Text => Utf8.IsValid(bytes) || Fail($"a {field.Name} that is no UTF-8", start),
-                FieldContent.Id => bytes.Length is 0 or 8 or 16 || Fail($"a {field.Name} that is no id", start),
+                FieldContent.Text => Utf8.IsValid(bytes) || Fail($"invalid UTF-8 in {field.Name}", start),
+                FieldContent.Id => bytes.Length is 0 or 8 or 16 || Fail($"invalid ID in {field.Name}", start),
                 _ => true,
             };
 

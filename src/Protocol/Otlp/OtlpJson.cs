@@ -30,11 +30,11 @@ public sealed class OtlpJson
         }
         catch (JsonException malformed)
         {
-            fault = $"no valid JSON: {malformed.Message}";
+            fault = $"invalid JSON: {malformed.Message}";
         }
         catch (InvalidOperationException) // a string that is no UTF-8 or holds half a surrogate pair
         {
-            fault = $"a string that is no text at byte {reader.TokenStartIndex}";
+            fault = $"invalid Unicode in a string at byte {reader.TokenStartIndex}";
         }
 
         return fault.Length == 0;
@@ -45,8 +45,8 @@ public sealed class OtlpJson
 
     private string ReadMessage(ref Utf8JsonReader reader, MessageShape shape, int level)
     {
-        if (reader.TokenType != JsonTokenType.StartObject) return "a value that is no object";
-        if (level >= ExportRequest.DepthMax) return $"more than {ExportRequest.DepthMax} messages within each other";
+        if (reader.TokenType != JsonTokenType.StartObject) return "expected an object";
+        if (level >= ExportRequest.DepthMax) return $"more than {ExportRequest.DepthMax} levels of nested messages";
         if (_buffers.Count == level) _buffers.Add(new FieldBuffer());
         _buffers[level].Clear();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
@@ -71,7 +71,7 @@ public sealed class OtlpJson
     private string ReadField(ref Utf8JsonReader reader, FieldShape field, int level)
     {
         if (!field.IsRepeated) return ReadValue(ref reader, field, level);
-        if (reader.TokenType != JsonTokenType.StartArray) return $"a {field.Name} that is no array";
+        if (reader.TokenType != JsonTokenType.StartArray) return $"expected an array for {field.Name}";
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             if (ReadValue(ref reader, field, level) is { Length: > 0 } fault) return fault;
         return "";
@@ -94,14 +94,14 @@ public sealed class OtlpJson
                 buffer.Bytes(field.Number, bytes);
                 return "";
             case FieldContent.Id when reader.TokenType == JsonTokenType.String:
-                return TryWriteId(reader.GetString()!, field.Number, buffer) ? "" : $"a {field.Name} that is no id";
+                return TryWriteId(reader.GetString()!, field.Number, buffer) ? "" : $"invalid ID in {field.Name}";
             case FieldContent.Boolean when reader.TokenType is JsonTokenType.True or JsonTokenType.False:
                 buffer.Number(field.Number, reader.GetBoolean() ? 1UL : 0);
                 return "";
             case FieldContent.Text or FieldContent.Bytes or FieldContent.Id or FieldContent.Boolean:
-                return $"a {field.Name} of another type";
+                return $"wrong type for field {field.Name}";
             default:
-                return TryWriteNumber(NumberText(ref reader), field, buffer) ? "" : $"a {field.Name} that is no number";
+                return TryWriteNumber(NumberText(ref reader), field, buffer) ? "" : $"invalid number in {field.Name}";
         }
     }
 

@@ -59,7 +59,7 @@ public static class OtlpValue
                 var elements = message.Add(ListField);
                 foreach (var element in list) elements.Add(ElementsField, Write(element));
                 break;
-            default: throw new ArgumentException($"{value.GetType()} is no value of OTLP", nameof(value));
+            default: throw new ArgumentException($"{value.GetType()} is not an OTLP value", nameof(value));
         }
 
         return message;

@@ -46,7 +46,7 @@ public static class OtlpValueJson
                 foreach (var element in list) Write(writer, element);
                 writer.WriteEndArray();
                 break;
-            default: throw new ArgumentException($"{value.GetType()} is no value of OTLP", nameof(value));
+            default: throw new ArgumentException($"{value.GetType()} is not an OTLP value", nameof(value));
         }
     }
 

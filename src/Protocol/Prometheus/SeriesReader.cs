@@ -105,7 +105,7 @@ public ref struct SeriesReader(ReadOnlySpan<byte> series)
         var start = ++_at;
         while (_at < _series.Length && _series[_at] != (byte)'"') _at += _series[_at] == (byte)'\\' ? 2 : 1;
         text = default;
-        if (_at >= _series.Length) return Fail("a quote does not end");
+        if (_at >= _series.Length) return Fail("a quote is not closed");
         text = _series[start.._at++];
         return true;
     }

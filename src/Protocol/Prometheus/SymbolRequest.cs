@@ -63,8 +63,8 @@ public sealed class SymbolRequest
         while (fields.TryRead())
         {
             if (fields.Field is < SamplesField or > ExemplarsField) continue;
-            if (fields.Type != WireType.Bytes) return "a sample that is no message";
-            if (_series.WrittenCount + fields.Bytes.Length > bytesMax) return "too much";
+            if (fields.Type != WireType.Bytes) return "a sample that is not a message";
+            if (_series.WrittenCount + fields.Bytes.Length > bytesMax) return "size limit exceeded";
             if (fields.Field == SamplesField) Write(_series, WriteRequestWriter.SamplesField, fields.Bytes);
             else if (fields.Field == HistogramsField) Write(_series, WriteRequestWriter.HistogramsField, fields.Bytes);
             else if (!TryWriteExemplar(request, fields.Bytes, bytesMax)) return "a malformed exemplar";

@@ -68,7 +68,7 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
         var next = Next();
         if (next is not ('\n' or '#'))
         {
-            if (!TryReadTimestamp(Word(), out timestamp)) return Fail("its timestamp is no number");
+            if (!TryReadTimestamp(Word(), out timestamp)) return Fail("its timestamp is not a number");
             hasTimestamp = _options.HonorsTimestamps;
             if (!hasTimestamp) timestamp = _options.Now;
             next = Next();
@@ -108,13 +108,13 @@ internal ref struct TextPage(ReadOnlySpan<byte> page, bool isOpenMetrics, in Pag
     {
         var rest = _page[_at..];
         var end = rest.IndexOfAny(NameEnds);
-        if (end < 0) return Fail("the response ends within it");
+        if (end < 0) return Fail("the response ends mid-line");
         var open = end;
         while (open < rest.Length && rest[open] is (byte)' ' or (byte)'\t') open++;
         if (open < rest.Length && rest[open] == (byte)'{')
         {
             end = EndOfLabels(rest, open + 1);
-            if (end < 0) return Fail("its labels do not end");
+            if (end < 0) return Fail("its labels are not closed");
         }
 
         _at += end;

@@ -77,14 +77,14 @@ public ref struct WriteRequestReader
             {
                 Offset = _samplesStart + _samples.Offset;
                 if (_samples.Field is LabelFields.LabelsField or > WriteRequestWriter.HistogramsField) continue;
-                return _samples.Type == WireType.Bytes ? ReadSample() : Fail("a sample that is no message");
+                return _samples.Type == WireType.Bytes ? ReadSample() : Fail("a sample that is not a message");
             }
 
             _inSeries = false;
             if (!_series.TryRead()) return _series.AtEnd ? WriteToken.End : Fail("a malformed request");
             Offset = _series.BytesOffset;
             if (_series.Field != WriteRequestWriter.SeriesField) continue;
-            return _series.Type == WireType.Bytes ? ReadSeries() : Fail("a series that is no message");
+            return _series.Type == WireType.Bytes ? ReadSeries() : Fail("a series that is not a message");
         }
     }
 
@@ -125,12 +125,12 @@ public ref struct WriteRequestReader
         {
             if (fields.Field == timestampField)
             {
-                if (fields.Type != WireType.Varint) return Fail("a timestamp that is no number");
+                if (fields.Type != WireType.Varint) return Fail("a timestamp that is not a number");
                 Timestamp = (long)fields.Number;
             }
             else if (token == WriteToken.Sample && fields.Field == WriteRequestWriter.ValueField)
             {
-                if (fields.Type != WireType.Fixed64) return Fail("a value that is no double");
+                if (fields.Type != WireType.Fixed64) return Fail("a value that is not a double");
                 Value = BitConverter.UInt64BitsToDouble(fields.Number);
             }
         }

@@ -35,7 +35,7 @@ public sealed class JsonPushTests
     }
 
     [Theory]
-    [InlineData("", "no valid JSON")]
+    [InlineData("", "invalid JSON")]
     [InlineData("[]", "expected an object")]
     [InlineData("""{"streams":{}}""", "expected streams to be an array")]
     [InlineData("""{"streams":[1]}""", "expected a stream to be an object")]
@@ -47,10 +47,10 @@ public sealed class JsonPushTests
     [InlineData("""{"streams":[{"values":["1"]}]}""", "expected a value to be an array")]
     [InlineData("""{"streams":[{"values":[["soon","x"]]}]}""", "expected a timestamp in nanoseconds")]
     [InlineData("""{"streams":[{"values":[["1",2]]}]}""", "expected a line, as a string")]
-    [InlineData("""{"streams":[{"values":[["1","x",{"k":1}]]}]}""", "expected metadata's values to be strings")]
-    [InlineData("""{"streams":[{"values":[["1","x",{},4]]}]}""", "expected a value of two or three members")]
-    [InlineData("""{"streams":[]} x""", "no valid JSON")]
-    [InlineData("""{"streams":[{"values":[["1","\ud800"]]}]}""", "a string that is no text")]
+    [InlineData("""{"streams":[{"values":[["1","x",{"k":1}]]}]}""", "expected metadata values to be strings")]
+    [InlineData("""{"streams":[{"values":[["1","x",{},4]]}]}""", "expected a value with two or three elements")]
+    [InlineData("""{"streams":[]} x""", "invalid JSON")]
+    [InlineData("""{"streams":[{"values":[["1","\ud800"]]}]}""", "invalid Unicode in a string")]
     public void Malformed_bodies_are_refused_with_the_reason(string json, string expected)
     {
         Assert.False(Convert(json, out _, out var fault));

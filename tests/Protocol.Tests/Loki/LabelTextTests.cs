@@ -54,7 +54,7 @@ public sealed class LabelTextTests
     [InlineData("{a=\"b\" c=\"d\"}", "expected ',' or '}' at byte 7")]
     [InlineData("{a=\"b\", a=\"c\"}", "label a occurs twice at byte 9")]
     [InlineData("{1a=\"b\"}", "expected a label name at byte 3")]
-    [InlineData("{a=\"b\"} x", "text behind the labels at byte 8")]
+    [InlineData("{a=\"b\"} x", "unexpected text after the labels at byte 8")]
     public void Malformed_labels_are_refused_with_place_and_reason(string text, string expected)
     {
         Assert.False(Parse(text, out var fault));

@@ -61,7 +61,7 @@ public sealed class ExportRequestTests
 
         Assert.False(ExportRequest.TryInspect(OtlpSignal.Logs, request, out _, out var fault));
 
-        Assert.Equal($"a severityText that is no UTF-8 at byte {request.Length - 2} of the request", fault);
+        Assert.Equal($"invalid UTF-8 in severityText at byte {request.Length - 2} of the request", fault);
     }
 
     [Theory]

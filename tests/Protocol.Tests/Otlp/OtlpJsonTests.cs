@@ -80,13 +80,13 @@ public sealed class OtlpJsonTests
     }
 
     [Theory]
-    [InlineData("", "no valid JSON")]
-    [InlineData("[]", "a value that is no object at byte 0")]
-    [InlineData("{\"resourceSpans\":{}}", "a resourceSpans that is no array at byte 17")]
-    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"spanId\":\"zz\"}]}]}]}", "a spanId that is no id")]
-    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"kind\":\"x\"}]}]}]}", "a kind that is no number")]
-    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":1}]}]}]}", "a name of another type")]
-    [InlineData("{\"resourceSpans\":[]} x", "no valid JSON")]
+    [InlineData("", "invalid JSON")]
+    [InlineData("[]", "expected an object at byte 0")]
+    [InlineData("{\"resourceSpans\":{}}", "expected an array for resourceSpans at byte 17")]
+    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"spanId\":\"zz\"}]}]}]}", "invalid ID in spanId")]
+    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"kind\":\"x\"}]}]}]}", "invalid number in kind")]
+    [InlineData("{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":1}]}]}]}", "wrong type for field name")]
+    [InlineData("{\"resourceSpans\":[]} x", "invalid JSON")]
     public void A_mistake_is_named(string json, string fault)
     {
         Assert.False(new OtlpJson().TryConvert(OtlpSignal.Traces, Encoding.UTF8.GetBytes(json), out var found));

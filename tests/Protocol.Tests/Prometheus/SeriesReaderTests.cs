@@ -25,7 +25,7 @@ public sealed class SeriesReaderTests
     [InlineData("up{a}", "a label has no value")]
     [InlineData("up{=\"b\"}", "a label has no name")]
     [InlineData("up{a=b}", "a label's value is not in quotes")]
-    [InlineData("up{a=\"b}", "a quote does not end")]
+    [InlineData("up{a=\"b}", "a quote is not closed")]
     [InlineData("up{a=\"b\"", "a label has no name")]
     [InlineData("up{a=\"b\",,c=\"d\"}", "a label has no name")]
     [InlineData("{\"up\" a=\"b\"}", "a label has no value")]

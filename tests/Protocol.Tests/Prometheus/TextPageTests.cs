@@ -121,12 +121,12 @@ public sealed class TextPageTests
 
     [Theory]
     [InlineData("a 1\nb\n", "line 2 is not a sample (it has no value after its name and labels): b")]
-    [InlineData("a", "line 1 is not a sample (the response ends within it): a")]
-    [InlineData("a{b=\"c} 1\n", "line 1 is not a sample (its labels do not end): a{b=\"c} 1")]
+    [InlineData("a", "line 1 is not a sample (the response ends mid-line): a")]
+    [InlineData("a{b=\"c} 1\n", "line 1 is not a sample (its labels are not closed): a{b=\"c} 1")]
     [InlineData("a 0x1\n", "line 1 is not a sample (it has no value after its name and labels): a 0x1")]
     [InlineData("a 1e999\n", "line 1 is not a sample (it has no value after its name and labels): a 1e999")]
-    [InlineData("a 1 2\0", "line 1 is not a sample (its timestamp is no number): a 1 2\0")]
-    [InlineData("a 1 soon\n", "line 1 is not a sample (its timestamp is no number): a 1 soon")]
+    [InlineData("a 1 2\0", "line 1 is not a sample (its timestamp is not a number): a 1 2\0")]
+    [InlineData("a 1 soon\n", "line 1 is not a sample (its timestamp is not a number): a 1 soon")]
     [InlineData("a 1 2 3\n", "line 1 is not a sample (text follows the sample): a 1 2 3")]
     [InlineData("a 1 # {x=\"y\"} 1\n", "line 1 is not a sample (text follows the sample): a 1 # {x=\"y\"} 1")]
     public void A_malformed_page_says_where_and_why(string page, string expected) =>

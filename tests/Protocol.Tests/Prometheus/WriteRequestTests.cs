@@ -185,10 +185,10 @@ public sealed class WriteRequestTests
 
     [Theory]
     [InlineData(new byte[] { 0x0a }, 0, "a malformed request")]
-    [InlineData(new byte[] { 0x08, 5 }, 2, "a series that is no message")]
+    [InlineData(new byte[] { 0x08, 5 }, 2, "a series that is not a message")]
     [InlineData(new byte[] { 0x0a, 2, 0x08, 1 }, 2, "a malformed label")]
-    [InlineData(new byte[] { 0x0a, 2, 0x10, 1 }, 4, "a sample that is no message")]
-    [InlineData(new byte[] { 0x0a, 4, 0x12, 2, 0x08, 1 }, 6, "a value that is no double")]
+    [InlineData(new byte[] { 0x0a, 2, 0x10, 1 }, 4, "a sample that is not a message")]
+    [InlineData(new byte[] { 0x0a, 4, 0x12, 2, 0x08, 1 }, 6, "a value that is not a double")]
     public void Malformed_requests_are_refused_with_place_and_reason(byte[] request, int offset, string fault)
     {
         var reader = new WriteRequestReader(request);
