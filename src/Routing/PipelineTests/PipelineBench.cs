@@ -39,7 +39,7 @@ public sealed class PipelineBench(IReadOnlyList<ComponentPlan> plans, MakeCompon
             if (await MakeAsync(Needed(test.Component), parts, cancel) is { } problem)
                 return TestOutcome.Failed(problem);
             if (ReceiverOf(parts.Hosts[test.Component].Exports) is not { } receiver)
-                return TestOutcome.Failed($"{test.Component} receives no lines");
+                return TestOutcome.Failed($"{test.Component} does not accept log lines");
             using var inlet = receiver.Open();
             await inlet.SendAsync(BatchOf(test, parts.Labels), cancel);
             await inlet.ReleaseAsync(ending: true, cancel);

@@ -33,7 +33,7 @@ public sealed class PipelineTestReader
             return diagnostics.HasErrors ? null : read;
         }
 
-        diagnostics.Error(root.Place, "this is no file of tests: it holds no fields", "it begins with tests:");
+        diagnostics.Error(root.Place, "this is not a test file: it has no fields", "start the file with tests:");
         return null;
     }
 
@@ -75,7 +75,7 @@ public sealed class PipelineTestReader
 
             if (item is not YamlMap map)
             {
-                _diagnostics.Error(item.Place, "expected a line, this is a list");
+                _diagnostics.Error(item.Place, "expected a line, found a list");
                 continue;
             }
 
@@ -116,7 +116,7 @@ public sealed class PipelineTestReader
     {
         if (node is not YamlMap map)
         {
-            _diagnostics.Error(node.Place, "expected what an entry is to be: line, labels, metadata, timestamp, "
+            _diagnostics.Error(node.Place, "expected the fields of an entry: line, labels, metadata, timestamp, "
                 + "tenant, destination", "or expect: {dropped: true}");
             return null;
         }
@@ -140,7 +140,7 @@ public sealed class PipelineTestReader
         if (section.Text(field) is not { } text) return null;
         if (Rfc3339.TryParse(Encoding.UTF8.GetBytes(text), out var time)) return time;
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out time)) return time;
-        _diagnostics.Error(section.Find(field)!.Value.Place, $"{field} is no time", ExampleTime);
+        _diagnostics.Error(section.Find(field)!.Value.Place, $"{field} is not a valid time", ExampleTime);
         return null;
     }
 

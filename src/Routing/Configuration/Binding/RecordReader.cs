@@ -85,7 +85,7 @@ public sealed class RecordReader
             var known = schema.Arguments.Keys.Concat(schema.Blocks.Keys).ToList();
             var hint = Suggestion.DidYouMean(name, known);
             if (_isSecret) Report(path[..^(name.Length + 1)], $"unknown key, expected {string.Join(", ", known)}");
-            else Report(path, "it is not known" + (hint is null ? "" : $"; {hint}"));
+            else Report(path, "unknown key" + (hint is null ? "" : $"; {hint}"));
         }
         else if (ValueTypes.ListElement(block.Type) is not { } element)
         {

@@ -7,7 +7,7 @@ internal static class AlloySubstitutes
 
     /// <returns>A hint; null for all but a component that Alloy has renamed.</returns>
     public static string? NewNameOf(string component) =>
-        component == Exporter + "agent" ? "prometheus.exporter.self is its name now" : null;
+        component == Exporter + "agent" ? "it was renamed to prometheus.exporter.self" : null;
 
     /// <returns>The beginning of a hint; "" where there is nothing to say.</returns>
     public static string Of(string component)
@@ -19,7 +19,7 @@ internal static class AlloySubstitutes
         }
 
         return component.StartsWith("discovery.", StringComparison.Ordinal)
-            ? "discovery.file and discovery.http take targets that another program lists; or " : "";
+            ? "use discovery.file or discovery.http to read targets from another program; or " : "";
     }
 
     /// <summary>The block that takes the place of an exporter. Its job is the one that Alloy gives, which dashboards

@@ -12,7 +12,7 @@ public sealed class SourceFile
     private const char ByteOrderMark = '\uFEFF';
     private const char Replacement = '\uFFFD';
     private const string NoUtf8 = "has bytes that are not UTF-8";
-    private const string SaveAsUtf8 = "save the file as UTF-8; `iconv -f latin1 -t utf-8` converts one in Latin-1";
+    private const string SaveAsUtf8 = "save the file as UTF-8; `iconv -f latin1 -t utf-8` converts from Latin-1";
 
     private readonly int[] _lineStarts;
 

@@ -20,9 +20,9 @@ internal sealed class ContainerFormatCheck : IConfigurationCheck
             foreach (var stage in process.Body.All.Where(body => Stages.Contains(body.Name)))
             {
                 findings.Add("container-format", stage.Header,
-                    $"lines of {Source} come as the containers wrote them: {stage.Name} changes only those that "
+                    $"{Source} already unwraps container logs: {stage.Name} only changes lines that "
                     + ChangedBy(stage.Name),
-                    "remove it, unless the applications write such lines; it is for log files of containers, read "
+                    "remove it, unless the applications write such lines; it is for container log files read "
                     + "with loki.source.file");
             }
         }

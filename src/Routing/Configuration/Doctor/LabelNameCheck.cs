@@ -34,6 +34,6 @@ internal sealed class LabelNameCheck : IConfigurationCheck
         if (char.IsAsciiDigit(allowed[0])) allowed = $"_{allowed}";
         findings.Add("label-name", place,
             $"Loki rejects labels named \"{name}\": lines that have it become dead letters",
-            $"name it {allowed}: letters, digits and underscores, no digit first");
+            $"rename it to {allowed}: use letters, digits and underscores, and do not start with a digit");
     }
 }

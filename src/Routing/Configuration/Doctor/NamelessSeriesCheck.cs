@@ -17,7 +17,7 @@ internal sealed class NamelessSeriesCheck : IConfigurationCheck
         {
             if (!TakesName(rule)) continue;
             findings.Add(Code, rule.PlaceOf(rule.Gives("regex") ? "regex" : "target_label"),
-                $"this rule removes {SeriesLabels.Name}, the metric's name, from all samples: endpoints refuse them",
+                $"this rule removes {SeriesLabels.Name}, the metric's name, from all samples: endpoints reject them",
                 rule.Text("action") == "labelkeep"
                     ? $"keep it: regex = \"{SeriesLabels.Name}|{rule.Text("regex")}\""
                     : "change the regex so that it does not match this label");

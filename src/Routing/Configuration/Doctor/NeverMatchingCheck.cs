@@ -30,7 +30,7 @@ internal sealed class NeverMatchingCheck : IConfigurationCheck
                 else if (isRule && body.Texts("source_labels") is [ContainerName]
                     && !PatternReach.CanMatch(pattern, isRule, '/'))
                     findings.Add(Code, body.PlaceOf(argument),
-                        "this pattern never matches: Docker's names of containers begin with a slash",
+                        "this pattern never matches: Docker container names begin with a slash",
                         $"a rule's pattern must match the whole value: regex = \"/{pattern}\"");
             }
         }

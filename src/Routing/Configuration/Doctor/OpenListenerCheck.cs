@@ -30,7 +30,7 @@ internal sealed class OpenListenerCheck : IConfigurationCheck
         if (listener.Gives("auth") || IsLoopback(endpoint[..Math.Max(endpoint.LastIndexOf(':'), 0)])
             || listener.Blocks.Any(block => block.Name == "tls" && block.Text("client_ca_file").Length > 0)) return;
         findings.Add(Code, listener.PlaceOf("endpoint"), "anyone who can reach this listener can push telemetry",
-            "give it auth = otelcol.auth.bearer.NAME.handler, or an endpoint on 127.0.0.1");
+            "set auth = otelcol.auth.bearer.NAME.handler, or use an endpoint on 127.0.0.1");
     }
 
     private static bool AsksWho(BodyView block) => block.Name == "auth"

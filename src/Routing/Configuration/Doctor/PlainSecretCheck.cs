@@ -37,7 +37,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         foreach (var field in headers.Fields)
         {
             if (ValuesOf(field.Value).Any(IsPlain) && SecretMask.IsSecretName(field.Name))
-                Report(field.Name, field.Value.Place, "take it from the environment: sys.env(\"NAME\")", findings);
+                Report(field.Name, field.Value.Place, "read it from the environment: sys.env(\"NAME\")", findings);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class PlainSecretCheck : IConfigurationCheck
         return true;
     }
 
-    private static string HintFor(string argument) => "take it from the environment, sys.env(\"NAME\")"
+    private static string HintFor(string argument) => "read it from the environment, sys.env(\"NAME\")"
         + (WithFile.Contains(argument) ? $", or from a file, {argument}_file" : "");
 
     private static void Report(string name, SourcePlace place, string hint, Findings findings) => findings.Add(

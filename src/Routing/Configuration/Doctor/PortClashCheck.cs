@@ -16,8 +16,8 @@ internal sealed class PortClashCheck : IConfigurationCheck
             if (taken.Find(listener.ClashesWith) is { } first)
             {
                 findings.Add("port-clash", listener.Body.PlaceOf(listener.Argument),
-                    $"{first.Owner.Id} listens on port {listener.Port} already: one of the two gets nothing",
-                    "give each listener a port of its own");
+                    $"{first.Owner.Id} already listens on port {listener.Port}: only one of the two can receive data",
+                    "use a different port for each listener");
             }
             else taken.Add(listener);
         }

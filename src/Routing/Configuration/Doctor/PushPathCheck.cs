@@ -24,7 +24,7 @@ internal sealed class PushPathCheck : IConfigurationCheck
                     "send samples there with prometheus.remote_write; Loki accepts "
                     + $"pushes at http://HOST:3100{PushPath}");
             else findings.Add(Code, endpoint.PlaceOf("url"),
-                $"the url's path is {url.AbsolutePath}, to which Loki answers 404",
+                $"the url's path is {url.AbsolutePath}, for which Loki returns 404",
                 $"Loki accepts pushes at {server}{PushPath}");
         }
 
@@ -41,8 +41,8 @@ internal sealed class PushPathCheck : IConfigurationCheck
                 $"Prometheus accepts samples at http://HOST:9090{WritePath}");
         else if (url.AbsolutePath == "/")
             findings.Add(Code, endpoint.PlaceOf("url"), "the url has no path, so it is not a remote write address",
-                $"Prometheus takes them at {url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)}"
-                + $"{WritePath}, Mimir at /api/v1/push");
+                $"Prometheus expects {url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)}"
+                + $"{WritePath}, and Mimir expects /api/v1/push");
     }
 
     internal static IEnumerable<BodyView> EndpointsOf(ComponentView write) =>

@@ -11,7 +11,7 @@ internal sealed class WriterRulesCheck : IConfigurationCheck
             .Where(block => block.Name == "write_relabel_config"))
         {
             findings.Add("no-effect", rule.Header,
-                "this rule changes nothing: agents apply the rules of their own configuration before a writer gets "
+                "this rule has no effect: agents apply the rules of their own configuration before a writer gets "
                 + "their samples",
                 "move it into a prometheus.relabel, or the same endpoint, in the agents' configuration");
         }

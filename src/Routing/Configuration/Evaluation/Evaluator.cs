@@ -90,7 +90,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
     }
 
     private static string? Known(ObjectValue fields) =>
-        fields.Names.Count is > 0 and <= 10 ? $"it has {string.Join(", ", fields.Names)}" : null;
+        fields.Names.Count is > 0 and <= 10 ? $"available fields: {string.Join(", ", fields.Names)}" : null;
 
     private Value? EvaluateIndex(IndexSyntax syntax)
     {
@@ -176,7 +176,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
         if (Operators.Binary(binary.Operator, left, right, out var problem) is { } result) return result;
         var mixed = binary.Operator == TokenKind.Plus && (left is StringValue or NumberValue)
             && (right is StringValue or NumberValue);
-        var hint = mixed ? "string.format(\"%s%d\", a, b) joins texts and numbers" : null;
+        var hint = mixed ? "string.format(\"%s%d\", a, b) joins strings and numbers" : null;
         return Fail(binary.OperatorPlace, problem, hint);
     }
 

@@ -3,14 +3,14 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary><c>basic_auth</c> sends a user and a password.</summary>
+/// <summary><c>basic_auth</c> sends a username and a password.</summary>
 public sealed record BasicAuthOptions : IValidated
 {
-    /// <summary>Name of the user.</summary>
+    /// <summary>The username.</summary>
     [Argument("username")]
     public string Username { get; init; } = "";
 
-    /// <summary>Password of the user.</summary>
+    /// <summary>The password.</summary>
     [Argument("password")]
     public Secret? Password { get; init; }
 
@@ -25,7 +25,7 @@ public sealed record BasicAuthOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Password is { IsEmpty: false } && PasswordFile.Length > 0)
-            problems.Add("password_file", "password and password_file exclude each other");
+            problems.Add("password_file", "password and password_file are mutually exclusive");
     }
 }
 
@@ -48,20 +48,20 @@ public sealed record AuthorizationOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Credentials is { IsEmpty: false } && CredentialsFile.Length > 0)
-            problems.Add("credentials_file", "credentials and credentials_file exclude each other");
+            problems.Add("credentials_file", "credentials and credentials_file are mutually exclusive");
         if (Type.Equals("basic", StringComparison.OrdinalIgnoreCase))
-            problems.Add("type", "\"Basic\" is not written here", "use a basic_auth block");
+            problems.Add("type", "\"Basic\" is not allowed here", "use a basic_auth block");
     }
 }
 
 /// <summary><c>oauth2</c> gets tokens with the client credentials grant.</summary>
 public sealed record OAuth2Options : IValidated
 {
-    /// <summary>Id of the client.</summary>
+    /// <summary>The client ID.</summary>
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
-    /// <summary>Secret of the client.</summary>
+    /// <summary>The client secret.</summary>
     [Argument("client_secret")]
     public Secret? ClientSecret { get; init; }
 
@@ -73,11 +73,11 @@ public sealed record OAuth2Options : IValidated
     [Argument("token_url")]
     public string TokenUrl { get; init; } = "";
 
-    /// <summary>Scopes to ask for.</summary>
+    /// <summary>Scopes to request.</summary>
     [Argument("scopes")]
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
-    /// <summary>More parameters of the token request. They may name another <c>grant_type</c>.</summary>
+    /// <summary>Additional token request parameters. They can override <c>grant_type</c>.</summary>
     [Argument("endpoint_params")]
     public IReadOnlyDictionary<string, string> EndpointParameters { get; init; } = new Dictionary<string, string>();
 
@@ -85,7 +85,7 @@ public sealed record OAuth2Options : IValidated
     [Inline]
     public ProxyOptions Proxy { get; init; } = new();
 
-    /// <summary>TLS to the server that issues tokens.</summary>
+    /// <summary>TLS settings for token requests.</summary>
     [Block("tls_config")]
     public TlsOptions? Tls { get; init; }
 
@@ -103,9 +103,9 @@ public sealed record OAuth2Options : IValidated
     {
         if (ClientId.Length == 0 && ClientIdFile.Length == 0) problems.Add("client_id", "it must not be empty");
         if (ClientSecret is null or { IsEmpty: true } && ClientSecretFile.Length == 0)
-            problems.Add("client_secret", "client_secret or client_secret_file must be given");
+            problems.Add("client_secret", "client_secret or client_secret_file is required");
         if (ClientSecret is { IsEmpty: false } && ClientSecretFile.Length > 0)
-            problems.Add("client_secret_file", "client_secret and client_secret_file exclude each other");
+            problems.Add("client_secret_file", "client_secret and client_secret_file are mutually exclusive");
         if (!HttpAddress.TryParse(TokenUrl, out _, out var problem)) problems.Add("token_url", problem);
     }
 }

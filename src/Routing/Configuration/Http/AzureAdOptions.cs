@@ -26,7 +26,7 @@ public sealed record AzureAdOptions : IValidated
     [Argument("cloud")]
     public AzureCloud Cloud { get; init; }
 
-    /// <summary>What tokens are for. When it is empty, Azure Monitor of that cloud.</summary>
+    /// <summary>The token scope. When it is empty, Azure Monitor of that cloud.</summary>
     [Argument("scope")]
     public string Scope { get; init; } = "";
 
@@ -38,11 +38,11 @@ public sealed record AzureAdOptions : IValidated
     [Block("oauth")]
     public AzureApplicationOptions? Application { get; init; }
 
-    /// <summary>Not supported. An endpoint with it is refused with an error.</summary>
+    /// <summary>Not supported. Setting it is a configuration error.</summary>
     [Block("sdk")]
     public AzureOtherOptions? Sdk { get; init; }
 
-    /// <summary>Not supported. An endpoint with it is refused with an error.</summary>
+    /// <summary>Not supported. Setting it is a configuration error.</summary>
     [Block("workload_identity")]
     public AzureOtherOptions? WorkloadIdentity { get; init; }
 
@@ -77,17 +77,17 @@ public sealed record AzureAdOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Sdk is not null || WorkloadIdentity is not null)
-            problems.Add(Sdk is not null ? "sdk" : "workload_identity", "Weir does not get tokens of Azure so yet",
+            problems.Add(Sdk is not null ? "sdk" : "workload_identity", "this authentication method is not supported",
                 "use managed_identity or oauth");
         else if (ManagedIdentity is null == Application is null)
-            problems.AddToBlock("it needs one of managed_identity and oauth");
+            problems.AddToBlock("exactly one of managed_identity and oauth is required");
     }
 }
 
-/// <summary><c>managed_identity</c> names an identity of an Azure machine.</summary>
+/// <summary><c>managed_identity</c> authenticates with an Azure managed identity.</summary>
 public sealed record AzureManagedIdentityOptions : IValidated
 {
-    /// <summary>Its client id.</summary>
+    /// <summary>The client ID of the identity.</summary>
     [Argument("client_id", Required = true)]
     public string ClientId { get; init; } = "";
 
@@ -98,34 +98,34 @@ public sealed record AzureManagedIdentityOptions : IValidated
     }
 }
 
-/// <summary><c>oauth</c> names an application that is registered in Azure.</summary>
+/// <summary><c>oauth</c> authenticates as an application that is registered in Azure.</summary>
 public sealed record AzureApplicationOptions
 {
-    /// <summary>The application's id.</summary>
+    /// <summary>The application's client ID.</summary>
     [Argument("client_id", Required = true)]
     public string ClientId { get; init; } = "";
 
-    /// <summary>A secret of the application.</summary>
+    /// <summary>The application's client secret.</summary>
     [Argument("client_secret", Required = true)]
     public Secret ClientSecret { get; init; } = new("");
 
-    /// <summary>The directory that the application is in.</summary>
+    /// <summary>The application's directory (tenant) ID.</summary>
     [Argument("tenant_id", Required = true)]
     public string TenantId { get; init; } = "";
 }
 
-/// <summary>An identity in Azure of a kind that is not supported.</summary>
+/// <summary>An Azure authentication method that is not supported.</summary>
 public sealed record AzureOtherOptions
 {
-    /// <summary>Has no effect: the block is refused.</summary>
+    /// <summary>Has no effect: the block is rejected.</summary>
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
-    /// <summary>Has no effect: the block is refused.</summary>
+    /// <summary>Has no effect: the block is rejected.</summary>
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Has no effect: the block is refused.</summary>
+    /// <summary>Has no effect: the block is rejected.</summary>
     [Argument("token_file_path")]
     public string TokenFilePath { get; init; } = "";
 }

@@ -37,7 +37,7 @@ public static class HttpAddress
 
         var unreachable = $"{text[..behindScheme]}{escaped}{Invalid(host)}{port}{behind}";
         if (Uri.TryCreate(unreachable, UriKind.Absolute, out address!)) return true;
-        problem = "it is no URL: its user, port or path cannot be understood";
+        problem = "it is not a valid URL: its user, port or path cannot be parsed";
         return false;
     }
 
@@ -48,7 +48,7 @@ public static class HttpAddress
     /// <returns>Why nothing can be sent there; null: its host has a name.</returns>
     public static string? PlaceholderOf(Uri address) =>
         address.Host.EndsWith(InvalidDomain, StringComparison.OrdinalIgnoreCase)
-            ? "the host of the url is a placeholder: put the name or address of the server in its place" : null;
+            ? "the host of the url is a placeholder: replace it with the server's name or address" : null;
 
     private static int SchemeLength(string text)
     {
@@ -67,16 +67,16 @@ public static class HttpAddress
 
     private static string ProblemOf(string host, string port)
     {
-        if (host.Length == 0) return "it names no host: write http://HOST:PORT/PATH";
+        if (host.Length == 0) return "it has no host: write http://HOST:PORT/PATH";
         foreach (var one in port.AsSpan(Math.Min(1, port.Length)))
-            if (!char.IsAsciiDigit(one)) return "its port is no number: write http://HOST:PORT/PATH";
+            if (!char.IsAsciiDigit(one)) return "its port is not a number: write http://HOST:PORT/PATH";
         if (port.Length > 1 && (port.Length > 6 || int.Parse(port.AsSpan(1), null) > PortMax))
             return "its port is above 65535";
         if (host[0] == '[') return "";
         foreach (var one in host)
         {
             if (one <= ' ' || one is '{' or '}' or '|' or '\\' or '^' or '`' or '[' or ']' or '\u007f')
-                return $"its host has a character that no host has: {(one > ' ' ? one : "a blank")}";
+                return $"its host contains an invalid character: {(one > ' ' ? one : "whitespace")}";
         }
 
         return "";

@@ -6,7 +6,7 @@ namespace Weir.Routing.Configuration.Http;
 /// <summary>Settings for requests to an HTTP server: authentication, TLS and proxy.</summary>
 public sealed record HttpClientOptions : IValidated
 {
-    /// <summary>User and password. Only one way to authenticate is allowed.</summary>
+    /// <summary>Username and password. Only one authentication method is allowed.</summary>
     [Block("basic_auth")]
     public BasicAuthOptions? BasicAuth { get; init; }
 
@@ -14,7 +14,7 @@ public sealed record HttpClientOptions : IValidated
     [Block("authorization")]
     public AuthorizationOptions? Authorization { get; init; }
 
-    /// <summary>Tokens of OAuth 2.0.</summary>
+    /// <summary>OAuth 2.0 authentication.</summary>
     [Block("oauth2")]
     public OAuth2Options? OAuth2 { get; init; }
 
@@ -38,7 +38,7 @@ public sealed record HttpClientOptions : IValidated
     [Argument("follow_redirects")]
     public bool FollowRedirects { get; init; } = true;
 
-    /// <summary>Headers of each request to the configured server.</summary>
+    /// <summary>Headers sent with each request to the configured server.</summary>
     [Argument("http_headers")]
     public IReadOnlyDictionary<string, IReadOnlyList<Secret>> HttpHeaders { get; init; } =
         new Dictionary<string, IReadOnlyList<Secret>>();
@@ -64,11 +64,11 @@ public sealed record HttpClientOptions : IValidated
     {
         var ways = WaysToAuthenticate().ToList();
         if (ways.Count > 1)
-            problems.AddToBlock($"only one way to authenticate may be given, not {string.Join(" and ", ways)}");
+            problems.AddToBlock($"only one authentication method is allowed, found {string.Join(" and ", ways)}");
         foreach (var name in HttpHeaders.Keys)
         {
             if (HeaderNames.IsReserved(name))
-                problems.Add("http_headers", $"weir sets the header {name} itself", "use the argument made for it");
+                problems.Add("http_headers", $"Weir sets the header {name} itself", "use the dedicated argument");
             else if (!HeaderNames.IsValid(name)) problems.Add("http_headers", $"\"{name}\" is not a valid header name");
         }
     }

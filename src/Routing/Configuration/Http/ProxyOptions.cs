@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary>Which proxy requests go through.</summary>
+/// <summary>Proxy settings for outgoing requests.</summary>
 public sealed record ProxyOptions : IValidated
 {
     /// <summary>URL of the proxy. It may contain a user and a password.</summary>
@@ -18,7 +18,7 @@ public sealed record ProxyOptions : IValidated
     [Argument("proxy_from_environment")]
     public bool FromEnvironment { get; init; }
 
-    /// <summary>Headers for the proxy when it opens a tunnel.</summary>
+    /// <summary>Headers sent to the proxy in CONNECT requests.</summary>
     [Argument("proxy_connect_header")]
     public IReadOnlyDictionary<string, IReadOnlyList<Secret>> ConnectHeaders { get; init; } =
         new Dictionary<string, IReadOnlyList<Secret>>();
@@ -31,9 +31,9 @@ public sealed record ProxyOptions : IValidated
         if (Url.Length > 0 && !isProxy)
             problems.Add("proxy_url", "it must be an http://, https:// or socks5:// address");
         if (FromEnvironment && Url.Length > 0)
-            problems.Add("proxy_from_environment", "proxy_from_environment and proxy_url exclude each other");
+            problems.Add("proxy_from_environment", "proxy_from_environment and proxy_url are mutually exclusive");
         if (FromEnvironment && NoProxy.Length > 0)
-            problems.Add("no_proxy", "proxy_from_environment and no_proxy exclude each other", "set NO_PROXY instead");
+            problems.Add("no_proxy", "it is mutually exclusive with proxy_from_environment", "set NO_PROXY instead");
         if (NoProxy.Length > 0 && Url.Length == 0) problems.Add("no_proxy", "no_proxy needs a proxy_url");
         if (ConnectHeaders.Count > 0 && Url.Length == 0 && !FromEnvironment)
             problems.Add("proxy_connect_header", "proxy_connect_header needs a proxy_url or proxy_from_environment");

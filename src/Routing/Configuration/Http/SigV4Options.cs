@@ -3,8 +3,8 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Http;
 
-/// <summary>Block <c>sigv4</c>: requests are signed for AWS. What it leaves out comes from where AWS' own programs look
-/// for it: the environment, a profile, the machine's role.</summary>
+/// <summary><c>sigv4</c> signs requests for AWS. Unset values come from the same sources as in the
+/// AWS SDKs: the environment, a profile or the instance role.</summary>
 public sealed record SigV4Options : IValidated
 {
     [Argument("access_key")]
@@ -13,15 +13,15 @@ public sealed record SigV4Options : IValidated
     [Argument("secret_key")]
     public Secret SecretKey { get; init; } = new("");
 
-    /// <summary>Section of the file with shared credentials.</summary>
+    /// <summary>Profile in the shared credentials file.</summary>
     [Argument("profile")]
     public string Profile { get; init; } = "";
 
-    /// <summary>Where the service runs, such as <c>eu-central-1</c>.</summary>
+    /// <summary>The AWS region, such as <c>eu-central-1</c>.</summary>
     [Argument("region")]
     public string Region { get; init; } = "";
 
-    /// <summary>A role to take on with these credentials.</summary>
+    /// <summary>A role to assume with these credentials.</summary>
     [Argument("role_arn")]
     public string RoleArn { get; init; } = "";
 
@@ -31,7 +31,7 @@ public sealed record SigV4Options : IValidated
         if (AccessKey.Length == 0 != SecretKey.IsEmpty)
         {
             problems.Add(AccessKey.Length == 0 ? "secret_key" : "access_key",
-                "access_key and secret_key belong together", "give both, or none and AWS_ACCESS_KEY_ID or a profile");
+                "access_key and secret_key must both be set", "or omit both to use AWS_ACCESS_KEY_ID or a profile");
         }
     }
 }

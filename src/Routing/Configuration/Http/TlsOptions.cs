@@ -54,11 +54,11 @@ public sealed record TlsOptions : IValidated
     [Argument("server_name")]
     public string ServerName { get; init; } = "";
 
-    /// <summary>Accepts any certificate of the server.</summary>
+    /// <summary>Disables verification of the server's certificate.</summary>
     [Argument("insecure_skip_verify")]
     public bool InsecureSkipVerify { get; init; }
 
-    /// <summary>Oldest TLS version.</summary>
+    /// <summary>Minimum TLS version.</summary>
     [Argument("min_version")]
     public TlsVersion VersionMin { get; init; }
 
@@ -75,10 +75,10 @@ public sealed record TlsOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         var keyPem = KeyPem is { IsEmpty: false };
-        if (CaPem.Length > 0 && CaFile.Length > 0) problems.Add("ca_file", "ca_pem and ca_file exclude each other");
+        if (CaPem.Length > 0 && CaFile.Length > 0) problems.Add("ca_file", "ca_pem and ca_file are mutually exclusive");
         if (CertificatePem.Length > 0 && CertificateFile.Length > 0)
-            problems.Add("cert_file", "cert_pem and cert_file exclude each other");
-        if (keyPem && KeyFile.Length > 0) problems.Add("key_file", "key_pem and key_file exclude each other");
+            problems.Add("cert_file", "cert_pem and cert_file are mutually exclusive");
+        if (keyPem && KeyFile.Length > 0) problems.Add("key_file", "key_pem and key_file are mutually exclusive");
         var hasKey = keyPem || KeyFile.Length > 0;
         if (HasCertificate && !hasKey) problems.AddToBlock("a certificate needs its key: key_file or key_pem");
         if (hasKey && !HasCertificate) problems.AddToBlock("a key needs its certificate: cert_file or cert_pem");

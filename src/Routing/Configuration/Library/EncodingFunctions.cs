@@ -43,7 +43,7 @@ internal static class EncodingFunctions
         catch (JsonException wrong)
         {
             throw new FunctionException(argument,
-                $"the text is no valid JSON (line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1})");
+                $"the text is not valid JSON (line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1})");
         }
     }
 
@@ -107,7 +107,7 @@ internal static class EncodingFunctions
         var bytes = new byte[text.Length];
         return Convert.TryFromBase64String(text, bytes, out var length)
             ? Utf8.GetString(bytes.AsSpan(0, length))
-            : throw new FunctionException(0, "the text is no valid base64 (with padding)");
+            : throw new FunctionException(0, "the text is not valid base64 (with padding)");
     }
 
     // Go's url.QueryEscape: everything but letters, digits and "-_.~" is escaped; a space becomes "+".

@@ -45,7 +45,7 @@ internal static class GoFormat
 
     private static string Format(GoVerb verb, Value value, int index) => (verb.Letter, value) switch
     {
-        (_, SecretValue) => throw Arguments.Wrong(index, "a value that is no secret", value),
+        (_, SecretValue) => throw Arguments.Wrong(index, "a non-secret value", value),
         ('v', _) => Plain(value),
         ('s', _) => verb.Cut(Plain(value)),
         ('q', StringValue text) => StringLiteral.Encode(verb.Cut(text.Text)),
@@ -55,7 +55,7 @@ internal static class GoFormat
             verb.Letter == 'c' ? Character(whole) : verb.Whole(whole),
         ('f' or 'F' or 'e' or 'g', NumberValue number) => verb.Real(number.Float, plainMax: 21),
         ('q' or 't' or 'd' or 'b' or 'o' or 'x' or 'X' or 'c' or 'f' or 'F' or 'e' or 'g', _) =>
-            throw new FunctionException(index, $"%{verb.Letter} does not take {value.TypeName}"),
+            throw new FunctionException(index, $"%{verb.Letter} does not accept {value.TypeName}"),
         _ => throw new FunctionException(0, $"unknown verb %{verb.Letter}"),
     };
 

@@ -36,7 +36,7 @@ internal sealed class JsonPathReader(string text)
 
     private char Current => _at < text.Length ? text[_at] : '\0';
 
-    private FunctionException Wrong() => new(1, $"the JSONPath is not understood at character {_at + 1}");
+    private FunctionException Wrong() => new(1, $"cannot parse the JSONPath at character {_at + 1}");
 
     private bool TryTake(string token)
     {

@@ -116,6 +116,6 @@ public static class StandardLibrary
 
         public (string Message, string? Hint) Explain(IReadOnlyList<string> path) =>
             ($"identifier \"{path[0]}\" does not exist",
-                Suggestion.DidYouMean(path[0], names.Keys) ?? $"if it is a text, put it in quotes: \"{path[0]}\"");
+                Suggestion.DidYouMean(path[0], names.Keys) ?? $"if it is a string, put it in quotes: \"{path[0]}\"");
     }
 }

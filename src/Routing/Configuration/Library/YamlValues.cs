@@ -36,14 +36,14 @@ internal static class YamlValues
         catch (InvalidOperationException)
         {
             // The scanner's own way to refuse some texts.
-            throw new FunctionException(0, "the text is no valid YAML");
+            throw new FunctionException(0, "the text is not valid YAML");
         }
         catch (YamlException wrong)
         {
             // Behind the end there is no line and column to go to, and the scanner counts them differently.
             throw new FunctionException(0, wrong.Start.Index >= text.TrimEnd().Length
-                ? "the text is no valid YAML: it ends too early"
-                : $"the text is no valid YAML (line {wrong.Start.Line}, column {wrong.Start.Column})");
+                ? "the text is not valid YAML: unexpected end of input"
+                : $"the text is not valid YAML (line {wrong.Start.Line}, column {wrong.Start.Column})");
         }
     }
 
@@ -84,7 +84,7 @@ internal static class YamlValues
             while (!events.TryConsume<MappingEnd>(out _))
             {
                 var key = events.TryConsume<Scalar>(out var scalar)
-                    ? scalar.Value : throw new FunctionException(0, "the YAML has a key that is no text");
+                    ? scalar.Value : throw new FunctionException(0, "the YAML has a key that is not a string");
                 if (keys?.Add(key) == false)
                     throw new FunctionException(0, $"the YAML has a duplicate key (line {scalar.Start.Line})");
                 var value = Read(depth + 1);

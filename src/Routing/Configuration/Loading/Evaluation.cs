@@ -40,8 +40,8 @@ internal sealed class Evaluation(Func<string, object?> exportsOf, bool isStrict,
     public Value Evaluate(Module module, ExpressionSyntax expression)
     {
         var key = (module, expression);
-        if (_values.TryGetValue(key, out var known)) return known ?? Wrong(expression, "this depends on itself");
-        if (_depth == ModulesDeep) return Wrong(expression, $"this leads through more than {ModulesDeep} modules");
+        if (_values.TryGetValue(key, out var known)) return known ?? Wrong(expression, "this value depends on itself");
+        if (_depth == ModulesDeep) return Wrong(expression, $"this value crosses more than {ModulesDeep} modules");
         _values[key] = null;
         _depth++;
         var value = new Evaluator(new ModuleScope(module, this), diagnostics).Evaluate(expression)

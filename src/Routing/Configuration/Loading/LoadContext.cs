@@ -57,7 +57,7 @@ internal sealed class LoadContext(
         var count = isCheck ? ++_checks : ++_modules;
         if (count == ModulesMax)
             found.Error(place, $"there are more than {ModulesMax} modules",
-                "does a module make several of another one?");
+                "check for modules that instantiate other modules several times");
         return count < ModulesMax;
     }
 
@@ -153,7 +153,7 @@ internal sealed class LoadContext(
             });
         else if (AlloyNames.IsComponent(name)) // by its beginning alone: it may be of another version of Alloy
             found.Error(block.NamePlace, $"unrecognized component \"{name}\"",
-                AlloySubstitutes.NewNameOf(name) ?? SimilarInFamily(name) ?? $"look at its spelling; or {Skipping}",
+                AlloySubstitutes.NewNameOf(name) ?? SimilarInFamily(name) ?? $"check the spelling; or {Skipping}",
                 UnsupportedCode);
         else
             found.Error(block.NamePlace, $"unrecognized component \"{name}\"",

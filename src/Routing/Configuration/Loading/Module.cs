@@ -18,7 +18,7 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
     public const int DepthMax = 32;
 
     /// <summary>In each message that names what makes the module that a mistake stands in.</summary>
-    public const string MadeIn = ", made in ";
+    public const string MadeIn = ", instantiated at ";
 
     private readonly Dictionary<string, Module?> _custom = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Module?> _namespaces = new(StringComparer.Ordinal);
@@ -119,7 +119,7 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
         for (var at = this; at is not null; at = at.Parent)
         {
             if (!ReferenceEquals(at.Definition, declared)) continue;
-            load.Found.Error(call.NamePlace, $"\"{call.Name}\" contains itself", "a module cannot be made of itself");
+            load.Found.Error(call.NamePlace, $"\"{call.Name}\" contains itself", "a module cannot instantiate itself");
             return null;
         }
 

@@ -69,7 +69,7 @@ internal sealed class ModuleDefinition
                 $"an argument is declared with argument \"{attribute.Name}\" {{ … }}");
         else
             Found.Error(attribute.NamePlace, $"attribute \"{attribute.Name}\" is outside of any block",
-                "at the top level of a file there are only blocks");
+                "only blocks are allowed at the top level of a file");
     }
 
     private void Add(BlockSyntax block)
@@ -93,7 +93,7 @@ internal sealed class ModuleDefinition
         if (!HasLabel(block)) return;
         var name = block.Label!.Text;
         if (_load.IsKnownName(name))
-            Found.Error(block.Label.Place, $"\"{name}\" is the name of a component already", "choose another name");
+            Found.Error(block.Label.Place, $"\"{name}\" is already the name of a component", "choose another name");
         if (IsFirstOfName(block))
         {
             var declaration = new ModuleDefinition(ModuleKind.Declaration, [block.Body], _load);
@@ -111,7 +111,7 @@ internal sealed class ModuleDefinition
     {
         if (Kind != ModuleKind.Declaration)
             Found.Error(block.NamePlace, $"block \"{block.Name}\" is outside of a declaration",
-                "it belongs into declare \"name\" { … }");
+                "move it into declare \"name\" { … }");
         else if (HasLabel(block) && IsFirst(ConfiguredBlock.IdOf(block), block)) parts.Add(block.Label!.Text, block);
     }
 
@@ -122,7 +122,7 @@ internal sealed class ModuleDefinition
         var templates = block.Body.Blocks.Where(inner => inner.Name == ModuleBlocks.Template).ToList();
         if (templates is not [var template])
         {
-            Found.Error(block.HeaderPlace, $"\"foreach\" needs one block \"template\", it has {templates.Count}",
+            Found.Error(block.HeaderPlace, $"\"foreach\" requires one \"template\" block, found {templates.Count}",
                 "put the components into template { … }");
             return;
         }
@@ -148,7 +148,7 @@ internal sealed class ModuleDefinition
         else if (Kind != ModuleKind.Configuration)
         {
             Found.Error(block.NamePlace, Kind == ModuleKind.Served
-                ? $"block \"{block.Name}\" configures the node: only the node's own files may have it"
+                ? $"block \"{block.Name}\" configures the node: it is only allowed in the node's local files"
                 : $"block \"{block.Name}\" configures the node: it is not allowed in a module");
             return;
         }
@@ -161,7 +161,7 @@ internal sealed class ModuleDefinition
     {
         if (Kind != ModuleKind.Import) return true;
         Found.Error(block.NamePlace, $"block \"{block.Name}\" is in a module outside of any declaration",
-            "an imported file has only declare and import blocks");
+            "an imported file may only contain declare and import blocks");
         return false;
     }
 
@@ -190,7 +190,7 @@ internal sealed class ModuleDefinition
     {
         if (known.TryAdd(id, block.HeaderPlace)) return true;
         var hint = block.Label is null ? "merge the two blocks" : "give it another label";
-        Found.Error(block.HeaderPlace, $"\"{id}\" is declared in {known[id]} already", hint);
+        Found.Error(block.HeaderPlace, $"\"{id}\" is already declared at {known[id]}", hint);
         return false;
     }
 }

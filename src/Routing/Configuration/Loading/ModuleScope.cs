@@ -131,14 +131,14 @@ internal sealed class ModuleScope(Module module, Evaluation evaluation) : IScope
     {
         var name = string.Join('.', path.Take(2)) + ".";
         var ids = Ids.Where(id => id.StartsWith(name, StringComparison.Ordinal)).Take(5).ToList();
-        return ids.Count == 0 ? null : $"there is {string.Join(", ", ids)}";
+        return ids.Count == 0 ? null : $"available: {string.Join(", ", ids)}";
     }
 
     private string? OutsideOf(IReadOnlyList<string> path)
     {
         for (var outer = module.Outer; outer is not null; outer = outer.Outer)
             if (new ModuleScope(outer, evaluation).FindId(path) is not null)
-                return "a declaration does not see the components around it: give it as an argument";
+                return "a declaration cannot refer to components outside it: pass the value as an argument";
         return null;
     }
 }

@@ -110,12 +110,12 @@ internal sealed class ModuleWalk(LoadContext load)
             else if (!arguments.ContainsKey(attribute.Name))
                 problems.Error(attribute.NamePlace, $"unrecognized attribute \"{attribute.Name}\" in {call.Name}",
                     Suggestion.DidYouMean(attribute.Name, arguments.Keys)
-                    ?? $"it would be declared with argument \"{attribute.Name}\" {{ }}");
+                    ?? $"declare it with argument \"{attribute.Name}\" {{ }}");
         }
 
         foreach (var block in call.Body.Blocks)
             problems.Error(block.NamePlace, $"unrecognized block \"{block.Name}\" in {call.Name}",
-                "a custom component has arguments only");
+                "a custom component accepts only arguments");
         foreach (var (name, declared) in arguments)
         {
             if (given.Contains(name)) continue;

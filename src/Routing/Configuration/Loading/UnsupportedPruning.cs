@@ -262,7 +262,7 @@ internal sealed class UnsupportedPruning(LoadContext load, DiagnosticBag diagnos
             if (Rewrite(expression, isReported) is { } kept) left.Add(kept);
             else if (isReported && expression is not ArraySyntax) // of a list, its elements have been told
                 diagnostics.Warning(expression.Place,
-                    $"this is left out: {string.Join(", ", DisabledIn(expression))} does not run", code: Code);
+                    $"this reference is ignored: {string.Join(", ", DisabledIn(expression))} does not run", code: Code);
         }
 
         return left;

@@ -20,7 +20,7 @@ internal static class AzureFields
         var method = section.Text("authentication_method") ?? "OAuth";
         if (string.Equals(method, "SDK", StringComparison.OrdinalIgnoreCase))
         {
-            section.Diagnostics.Error(section.Place, "discovery.azure has no authentication_method SDK",
+            section.Diagnostics.Error(section.Place, "discovery.azure does not support authentication_method SDK",
                 "use OAuth or ManagedIdentity");
             return;
         }

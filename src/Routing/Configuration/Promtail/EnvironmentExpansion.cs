@@ -89,7 +89,7 @@ internal sealed class EnvironmentExpansion
         var line = _source.IndexOf('\n', start);
         var end = Math.Max(start + 2, Math.Min(_at + 1, line < 0 ? _source.Length : line));
         _diagnostics.Error(new SourcePlace(_file, start, Math.Min(end, _source.Length) - start),
-            "this is no expansion of a variable", "write ${NAME} or ${NAME:-default}; for a literal ${ write $${");
+            "invalid variable expansion", "write ${NAME} or ${NAME:-default}; for a literal ${ write $${");
         _at = Math.Min(start + 2, _source.Length);
         return "${";
     }
@@ -229,7 +229,7 @@ internal sealed class EnvironmentExpansion
     private void WarnOfUnset(string name, SourcePlace place) =>
         _diagnostics.Warning(place, $"the environment variable {name} is not set, so it expands to an empty string",
             name.All(char.IsAsciiDigit)
-                ? $"if a group of a regular expression is meant, write ${name} or $${{{name}}}"
+                ? $"for a regular expression capture group, write ${name} or $${{{name}}}"
                 : $"set it, or give a default: ${{{name}:-default}}");
 
     private void WarnOfBareName()
@@ -239,6 +239,6 @@ internal sealed class EnvironmentExpansion
         var name = _source[(_at + 1)..end];
         if (_environment(name) is null) return;
         _diagnostics.Warning(new SourcePlace(_file, _at, end - _at), $"${name} is not expanded, only ${{{name}}} is",
-            $"write ${{{name}}} if the variable is meant");
+            $"write ${{{name}}} to expand the variable");
     }
 }

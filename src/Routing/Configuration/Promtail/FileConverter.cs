@@ -64,7 +64,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         root.Finish();
         foreach (var lost in diagnostics.Items.Where(item => item.Code == Section.LeftOut).Distinct()
             .Take(PromtailConverter.DiagnosticsMax))
-            _file.Header($"Left out, line {lost.Place.Line}: {lost.Message}.");
+            _file.Header($"Not converted, line {lost.Place.Line}: {lost.Message}.");
         return (_file.ToString(), address, positions);
     }
 
@@ -92,7 +92,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         var address = $"{host}:{port ?? PortDefault}";
         var everywhere = host.Length == 0 ? "0.0.0.0" : "";
         _file.Header($"Promtail listened on {everywhere}{address}: "
-            + $"weir run --server.http.listen-addr={everywhere}{address} does so.");
+            + $"use weir run --server.http.listen-addr={everywhere}{address} to do the same.");
         return address;
     }
 
@@ -105,8 +105,8 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         if (kind == UriHostNameType.IPv4) return host;
         if (kind == UriHostNameType.IPv6) return host[0] == '[' ? host : $"[{host}]";
         diagnostics.Warning(server.Find("http_listen_address")!.Value.Place,
-            $"\"{host}\" is a name: the listener takes an address, and is on 127.0.0.1 without one",
-            "write the address, or give --server.http.listen-addr");
+            $"\"{host}\" is a host name: the listener requires an IP address, and defaults to 127.0.0.1",
+            "use an IP address, or pass --server.http.listen-addr");
         return "";
     }
 
@@ -132,7 +132,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             var text = new StringBuilder();
             endpoint.WriteTo(text);
             if (!texts.Add(text.ToString()))
-                diagnostics.Error(section.Place, "this client is the same as another",
+                diagnostics.Error(section.Place, "duplicate client",
                     "remove one, or give them different names");
             if (section.Pairs("external_labels", areLabels: true) is { Count: > 0 } labels)
                 client.Set("external_labels", Literal.TextMap(labels));
@@ -142,8 +142,8 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             clients.Add(client);
         }
         if (clients.Count == 0)
-            diagnostics.Error(root.Place, "there is no client, so that nothing would be sent",
-                "add clients: with the url of a Loki, such as http://loki:3100/loki/api/v1/push, or give --client.url");
+            diagnostics.Error(root.Place, "there is no client, so nothing would be sent",
+                "add clients: with a Loki url, such as http://loki:3100/loki/api/v1/push, or pass --client.url");
         return clients;
     }
 
@@ -157,7 +157,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
                 && !url.StartsWith("https://", StringComparison.Ordinal)
                 && !url.StartsWith("${", StringComparison.Ordinal)) // that has been reported
                 diagnostics.Error(section.Find("url")!.Value.Place, "the url does not begin with http:// or https://",
-                    "write it like http://loki:3100/loki/api/v1/push");
+                    "use a URL such as http://loki:3100/loki/api/v1/push");
         }
         section.Copy(ClientFields.Endpoint, endpoint);
         if (section.Flag("drop_rate_limited_batches") == true) endpoint.Set("retry_on_http_429", "false");
@@ -214,7 +214,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             new JobConverter(job, name ?? "", surroundings).Convert();
         }
         if (jobs.Count == 0)
-            diagnostics.Warning(root.Place, "there are no scrape_configs, so that nothing is collected",
+            diagnostics.Warning(root.Place, "there are no scrape_configs, so nothing is collected",
                 "add scrape_configs:");
     }
 
@@ -222,7 +222,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
     {
         if (root.Sub("tracing") is { } tracing)
             tracing.CopyAll(
-                [new("enabled", FieldKind.Missed) { Default = "false", Hint = "weir writes no traces of its own" }],
+                [new("enabled", FieldKind.Missed) { Default = "false", Hint = "Weir does not emit its own traces" }],
                 new AlloyBlock("tracing"));
         if (root.Sub("options") is { } options)
             options.CopyAll([new("stream_lag_labels", FieldKind.Missed) { Hint = "Promtail itself no longer uses it" }],
@@ -232,7 +232,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
             [
                 new("enabled", FieldKind.Missed)
                 {
-                    Default = "false", Hint = "every line goes through the spool on disk, without asking for it",
+                    Default = "false", Hint = "all lines are always buffered in the spool on disk",
                 },
                 new("dir", FieldKind.Needless), new("cleanSegmentsOlderThan", FieldKind.Needless),
                 new("watchConfig", FieldKind.Needless), new("maxSegmentAge", FieldKind.Needless),

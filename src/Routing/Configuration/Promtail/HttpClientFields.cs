@@ -10,7 +10,7 @@ internal static class HttpClientFields
         new("ca", Text, "ca_pem"), new("ca_file", Text), new("cert", Text, "cert_pem"), new("cert_file", Text),
         new("key", Text, "key_pem"), new("key_file", Text), new("server_name", Text),
         new("insecure_skip_verify", Flag) { Default = "false" }, new("min_version", Text),
-        new("max_version", Missed) { Hint = "the highest version that both sides know is spoken" },
+        new("max_version", Missed) { Hint = "the highest version that both sides support is used" },
     ];
 
     public static readonly Field TlsConfig = new("tls_config", Block) { Fields = Tls };
@@ -32,7 +32,7 @@ internal static class HttpClientFields
             Fields =
             [
                 new("username", Text),
-                new("username_file", Refused) { Hint = "write the name into the file, or read it with local.file" },
+                new("username_file", Refused) { Hint = "set username directly, or read it with local.file" },
                 new("password", Text), new("password_file", Text),
             ],
         },

@@ -39,10 +39,10 @@ internal sealed partial class JobConverter
     {
         if (AddByFields("loki_push_api", "loki.source.api", SourceFields.Push) is not { } push) return;
         Diagnostics.Warning(push.Place,
-            "loki_push_api: raw lines are taken at /loki/api/v1/raw, not at /promtail/api/v1/raw",
-            "change the path where senders use it");
+            "loki_push_api: raw lines are accepted at /loki/api/v1/raw, not at /promtail/api/v1/raw",
+            "update the path in the senders");
         if (push.Sub("server")?.Find("http_listen_port") is null)
-            Diagnostics.Warning(push.Place, "loki_push_api names no port: as in Promtail, the system chooses one",
+            Diagnostics.Warning(push.Place, "loki_push_api specifies no port: as in Promtail, the system chooses one",
                 "add server: {http_listen_port: 3500}");
     }
 
@@ -115,7 +115,7 @@ internal sealed partial class JobConverter
     {
         if (job.Find("cloudflare") is not null && job.Find("relabel_configs") is { } rules)
             Diagnostics.Warning(rules.Key.Place,
-                "relabel_configs have no effect on cloudflare, and are left out for it: Promtail applies none there",
+                "relabel_configs are ignored for cloudflare, as they are in Promtail",
                 "set labels in cloudflare.labels, or in pipeline_stages", Section.LeftOut);
         if (Begin("cloudflare", "loki.source.cloudflare", hasRules: false) is not var (section, source)) return;
         section.CopyAll(SourceFields.Cloudflare, source);

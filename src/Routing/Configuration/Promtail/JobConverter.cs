@@ -117,7 +117,7 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
             targets.Add(Literal.TextMap(
                 [("__address__", address), .. labels.Where(label => label.Key != "__address__")]));
         if (!labels.Any(label => label is { Key: "__path__", Text.Length: > 0 }) && job.Find("relabel_configs") is null)
-            Diagnostics.Warning(section.Place, "this target has no __path__, so that nothing is read for it",
+            Diagnostics.Warning(section.Place, "this target has no __path__, so nothing is read for it",
                 "add the label __path__ with the path, or a glob, of the files");
     }
 

@@ -23,8 +23,8 @@ internal static class JobSources
         var first = given.Find(entry => read!.Contains(entry.Key.Text))!.Key.Text;
         foreach (var entry in unread)
             job.Diagnostics.Warning(entry.Key.Place,
-                $"{entry.Key.Text} is left out: beside {first}, Promtail does not read it",
-                "give it a scrape config of its own", Section.LeftOut);
+                $"{entry.Key.Text} is ignored, as in Promtail, because this scrape config also has {first}",
+                "move it to a separate scrape config", Section.LeftOut);
         return job.Without(unread);
     }
 }

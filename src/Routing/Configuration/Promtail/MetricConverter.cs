@@ -46,8 +46,8 @@ internal static class MetricConverter
             if (type is null || !Types.Contains(type))
             {
                 if (!string.IsNullOrEmpty(type))
-                    metric.Diagnostics.Error(metric.Find("type")!.Value.Place, "there is no such type of metric",
-                        Suggestion.DidYouMean(type, Types) ?? "there are: counter, gauge, histogram");
+                    metric.Diagnostics.Error(metric.Find("type")!.Value.Place, "unknown metric type",
+                        Suggestion.DidYouMean(type, Types) ?? "valid types: counter, gauge, histogram");
                 continue;
             }
             var block = stage.Add("metric." + type);

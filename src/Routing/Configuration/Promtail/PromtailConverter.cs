@@ -40,8 +40,8 @@ public static class PromtailConverter
     {
         if (YamlDocument.Read(ExpandedText.Unchanged(file), new DiagnosticBag()) is not YamlMap root
             || UnexpandedVariables.InAddress(root) is not { } place) return false;
-        found.Warning(place, "an address is made of variables: all ${…} of the file are expanded",
-            "Promtail does so with -config.expand-env=true, weir with --config.expand-env");
+        found.Warning(place, "an address contains variables, so all ${…} in the file are expanded",
+            "to make this explicit, pass --config.expand-env (-config.expand-env=true in Promtail)");
         return true;
     }
 
@@ -54,15 +54,15 @@ public static class PromtailConverter
         if (root is YamlScalar { IsNull: true }) root = new YamlMap(root.Place, []);
         if (root is not YamlMap map)
         {
-            found.Error(root.Place, "this is no file of Promtail: it holds no fields",
-                "it begins with server: or clients:");
+            found.Error(root.Place, "this is not a Promtail configuration: it has no fields",
+                "a Promtail configuration begins with server: or clients:");
             return null;
         }
 
         if (map.Entries.Count > 0 && !map.Entries.Any(entry => FileConverter.Fields.Contains(entry.Key.Text)))
         {
-            found.Error(map.Entries[0].Key.Place, "this is no file of Promtail: it has none of its fields",
-                "its own file begins with server: or clients:; those of Docker Compose and Helm only name or hold it");
+            found.Error(map.Entries[0].Key.Place, "this is not a Promtail configuration: it has no known fields",
+                "use the file with server: or clients:, not a Docker Compose or Helm file that refers to or embeds it");
             return null;
         }
 

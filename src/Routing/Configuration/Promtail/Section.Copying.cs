@@ -44,7 +44,7 @@ internal sealed partial class Section
                 when entry.Value is YamlScalar scalar && scalar.Text == field.Default:
                 break;
             case FieldKind.Missed:
-                diagnostics.Warning(entry.Key.Place, $"{path} has no equivalent and is left out", field.Hint,
+                diagnostics.Warning(entry.Key.Place, $"{path} has no equivalent and is ignored", field.Hint,
                     LeftOut);
                 break;
             case FieldKind.Refused:
@@ -106,7 +106,7 @@ internal sealed partial class Section
         if (Find(field) is not { } entry) return null;
         if (entry.Value is not YamlMap pairs)
         {
-            diagnostics.Error(entry.Value.Place, $"invalid {PathOf(field)}: expected names with values");
+            diagnostics.Error(entry.Value.Place, $"invalid {PathOf(field)}: expected a map");
             return null;
         }
         return PairsOf(pairs, PathOf(field), areLabels);
@@ -122,7 +122,7 @@ internal sealed partial class Section
             _known.Add(entry.Key.Text);
             CheckLabel(entry.Key, name);
             if (entry.Value is YamlScalar scalar) pairs.Add((entry.Key.Text, scalar.IsNull ? null : scalar.Text));
-            else diagnostics.Error(entry.Value.Place, $"invalid {PathOf(entry.Key.Text)}: expected a text");
+            else diagnostics.Error(entry.Value.Place, $"invalid {PathOf(entry.Key.Text)}: expected a string");
         }
         return pairs;
     }
@@ -145,7 +145,7 @@ internal sealed partial class Section
         {
             if (areLabels) CheckLabel(entry.Key, path);
             if (entry.Value is YamlScalar scalar) texts.Add((entry.Key.Text, scalar.IsNull ? "" : scalar.Text));
-            else diagnostics.Error(entry.Value.Place, $"invalid {path}.{entry.Key.Text}: expected a text");
+            else diagnostics.Error(entry.Value.Place, $"invalid {path}.{entry.Key.Text}: expected a string");
         }
         return texts;
     }
@@ -154,7 +154,7 @@ internal sealed partial class Section
     {
         if (LabelText.IsName(label.Text)) return;
         diagnostics.Error(label.Place, $"\"{label.Text}\" in {path} is not a valid label name",
-            "use letters, digits and underscores, and begin with no digit");
+            "use letters, digits and underscores, and do not start with a digit");
     }
 
     /// <summary>The texts of a list, or one text; null with a report when it is neither.</summary>
@@ -163,7 +163,7 @@ internal sealed partial class Section
         if (node is YamlScalar one) return [one.Text];
         if (node is YamlList list && list.Items.All(item => item is YamlScalar))
             return [.. list.Items.Cast<YamlScalar>().Select(item => item.Text)];
-        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a list of texts");
+        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a list of strings");
         return null;
     }
 
@@ -184,7 +184,7 @@ internal sealed partial class Section
     {
         if (entry.Value is not YamlMap lists)
         {
-            diagnostics.Error(entry.Value.Place, $"invalid {PathOf(field.Name)}: expected names with values");
+            diagnostics.Error(entry.Value.Place, $"invalid {PathOf(field.Name)}: expected a map");
             return null;
         }
         var fields = new List<(string, string)>();

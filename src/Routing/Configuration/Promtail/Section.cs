@@ -112,7 +112,7 @@ internal sealed partial class Section(
                     $"stage {name} has no field \"{entry.Key.Text}\"; Promtail ignores it", hint ?? "remove it");
             else
                 diagnostics.Error(entry.Key.Place, $"unknown field \"{entry.Key.Text}\" in {Title}",
-                    hint ?? "there are: " + string.Join(", ", _known.Distinct().Order(StringComparer.Ordinal)),
+                    hint ?? "valid fields: " + string.Join(", ", _known.Distinct().Order(StringComparer.Ordinal)),
                     LeftOut);
         }
     }
@@ -123,7 +123,7 @@ internal sealed partial class Section(
     private void WarnOfBareDuration(Field field, YamlNode value, string text)
     {
         if (ScalarReader.IsBareDuration(field.Kind, text))
-            diagnostics.Warning(value.Place, $"{PathOf(field.Name)} has no unit and is taken for seconds",
+            diagnostics.Warning(value.Place, $"{PathOf(field.Name)} has no unit and is interpreted as seconds",
                 $"write {ScalarReader.Integer(text)}s");
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class Section(
     private string? TextOf(YamlNode node, string field)
     {
         if (node is YamlScalar scalar) return scalar.Text;
-        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a text, this is a "
+        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a string, found a "
             + (node is YamlList ? "list" : "map"));
         return null;
     }
@@ -143,8 +143,8 @@ internal sealed partial class Section(
         if (node is YamlMap sub) return new Section(sub, PathOf(field), start, diagnostics, isLoose);
         if (node is YamlScalar { IsNull: true })
             return new Section(new YamlMap(start, []), PathOf(field), start, diagnostics, isLoose);
-        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected fields with values, this is a "
-            + (node is YamlList ? "list" : "text"));
+        diagnostics.Error(node.Place, $"invalid {PathOf(field)}: expected a map, found a "
+            + (node is YamlList ? "list" : "string"));
         return null;
     }
 }

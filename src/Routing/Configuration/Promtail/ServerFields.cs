@@ -36,7 +36,7 @@ internal static class ServerFields
         }.Select(name => new Field(name, Missed) { Hint = AdminHint }),
         new("register_instrumentation", Missed)
         {
-            Hint = "metrics are always served, under other names than Promtail's", Default = "true",
+            Hint = "metrics are always served, but their names differ from Promtail's", Default = "true",
         },
     ];
 
@@ -46,7 +46,7 @@ internal static class ServerFields
         new("disable", Missed) { Hint = AdminHint, Default = "false" },
         new("profiling_enabled", Missed)
         {
-            Hint = "the node's own server decides what it serves", Default = "false",
+            Hint = "Weir has no profiling endpoint", Default = "false",
         },
         new("http_listen_conn_limit", Missed) { Hint = AdminHint },
         new("http_server_read_timeout", Missed) { Hint = AdminHint },
@@ -58,7 +58,7 @@ internal static class ServerFields
             Hint = "/ready, /metrics and the other routes have no prefix; update their clients", Default = "",
         },
         new("external_url", Missed) { Default = "" },
-        new("health_check_target", Missed) { Hint = "/-/ready tells about components", Default = "true" },
+        new("health_check_target", Missed) { Hint = "/-/ready reports component readiness", Default = "true" },
         new("enable_runtime_reload", Missed) { Hint = "POST /-/reload and SIGHUP always reload", Default = "false" },
         .. WithoutEffect,
     ];

@@ -48,20 +48,20 @@ internal static class StageConverter
                 Convert(only.Key, only.Value, parent, diagnostics);
                 break;
             case YamlMap { Entries: [] } or YamlScalar { IsNull: true }:
-                diagnostics.Error(stage.Place, "this stage is empty", "name a stage, or remove the -");
+                diagnostics.Error(stage.Place, "this stage is empty", "specify a stage, or remove the -");
                 break;
             case YamlMap several:
                 diagnostics.Error(several.Entries[1].Key.Place,
                     $"\"{several.Entries[1].Key.Text}\" is in the same list element "
                     + $"as stage \"{several.Entries[0].Key.Text}\"",
-                    "one - holds one stage: begin another, or indent its fields");
+                    "start each stage with its own -, and indent its fields");
                 break;
             case YamlScalar name:
                 diagnostics.Error(name.Place, $"\"{name.Text}\" is not a stage: a stage ends with a colon",
                     Names.Contains(name.Text) ? $"write \"- {name.Text}: {{}}\"" : null);
                 break;
             default:
-                diagnostics.Error(stage.Place, "a stage is a name with fields, this is a list");
+                diagnostics.Error(stage.Place, "expected a stage name with fields, found a list");
                 break;
         }
     }
@@ -72,7 +72,7 @@ internal static class StageConverter
         if (!Names.Contains(name))
         {
             diagnostics.Error(key.Place, $"there is no stage \"{name}\" in Promtail",
-                Suggestion.DidYouMean(name, Names) ?? "there are: " + string.Join(", ", Names.Order()));
+                Suggestion.DidYouMean(name, Names) ?? "valid stages: " + string.Join(", ", Names.Order()));
             return;
         }
         if (name is "labeldrop" or "labelallow")
@@ -92,7 +92,7 @@ internal static class StageConverter
         }
         if (body is not YamlMap map)
         {
-            diagnostics.Error(body.Place, $"stage \"{name}\" takes fields with values");
+            diagnostics.Error(body.Place, $"stage \"{name}\" expects a map of fields");
             return;
         }
         var section = new Section(map, name, key.Place, diagnostics, isLoose: true);
@@ -154,7 +154,7 @@ internal static class StageConverter
         };
         if (names is null)
         {
-            diagnostics.Error(key.Place, $"stage \"{name}\" takes a list of labels", $"write {name}: [one, another]");
+            diagnostics.Error(key.Place, $"stage \"{name}\" expects a list of labels", $"write {name}: [one, another]");
             return;
         }
         var block = parent.Add(name == "labeldrop" ? "stage.label_drop" : "stage.label_keep");
@@ -190,7 +190,7 @@ internal static class StageConverter
         catch (LogQlException refused)
         {
             section.Diagnostics.Error(selector.Place, "invalid match.selector: " + refused.Message,
-                "write it like '{app=\"nginx\"} |= \"error\"'");
+                "use a selector such as '{app=\"nginx\"} |= \"error\"'");
         }
     }
 }

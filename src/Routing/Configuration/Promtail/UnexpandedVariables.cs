@@ -9,7 +9,7 @@ namespace Weir.Routing.Configuration.Promtail;
 internal static partial class UnexpandedVariables
 {
     private const string Hint =
-        "Promtail expands variables with -config.expand-env=true, weir with --config.expand-env";
+        "Promtail expands variables with -config.expand-env=true, Weir with --config.expand-env";
 
     // There a $ has a meaning of its own.
     private static readonly HashSet<string> Exempt = ["relabel_configs", "pipeline_stages"];
@@ -34,7 +34,7 @@ internal static partial class UnexpandedVariables
         switch (node)
         {
             case YamlScalar scalar when Variable().Match(scalar.Text) is { Success: true } found:
-                var message = $"{found.Value}}} is not expanded, but stands for itself";
+                var message = $"{found.Value}}} is not expanded and is used literally";
                 if (isClient) diagnostics.Error(scalar.Place, message, Hint);
                 else diagnostics.Warning(scalar.Place, message, Hint);
                 break;

@@ -41,7 +41,7 @@ internal sealed class YamlDocument
         if (text.Text.Length > LengthMax)
         {
             diagnostics.Error(text.PlaceOf(0, 0), $"the file is longer than {LengthMax} characters",
-                "a configuration that long is most likely another file");
+                "check that this is the right file");
             return null;
         }
         text.ReportDamage(diagnostics);
@@ -77,7 +77,7 @@ internal sealed class YamlDocument
 
     private YamlNode ReadNode(int depth)
     {
-        var next = _events.Current ?? throw new YamlException("the document ends too early");
+        var next = _events.Current ?? throw new YamlException("unexpected end of the document");
         var place = PlaceOf(next);
         if (depth > DepthMax) throw new LimitException(place, $"the file is nested more than {DepthMax} levels deep");
         Count(1, place);
@@ -88,7 +88,7 @@ internal sealed class YamlDocument
             Scalar => (((NodeEvent)next).Anchor, ReadScalar(place)),
             SequenceStart => (((NodeEvent)next).Anchor, ReadList(place, depth)),
             MappingStart => (((NodeEvent)next).Anchor, ReadMap(place, depth)),
-            _ => throw new YamlException(next.Start, next.End, "there is no value here"),
+            _ => throw new YamlException(next.Start, next.End, "expected a value"),
         };
         if (!anchor.IsEmpty) _anchors[anchor] = (node, _nodes - before);
         return node;
@@ -151,7 +151,7 @@ internal sealed class YamlDocument
                 foreach (var item in list.Items) Merge(item, entries, keys);
                 break;
             default:
-                _diagnostics.Error(value.Place, "<< merges maps, this is none", "use an anchor that refers to a map");
+                _diagnostics.Error(value.Place, "<< can only merge maps", "use an anchor that refers to a map");
                 break;
         }
     }
@@ -160,7 +160,7 @@ internal sealed class YamlDocument
     {
         _nodes += nodes;
         if (_nodes > NodesMax)
-            throw new LimitException(place, $"the file has more than {NodesMax} values, its aliases followed");
+            throw new LimitException(place, $"the file has more than {NodesMax} values after expanding aliases");
     }
 
     private void Report(YamlException wrong)
@@ -168,11 +168,11 @@ internal sealed class YamlDocument
         var place = _text.PlaceOf((int)wrong.Start.Index, (int)wrong.End.Index);
         if (TabBehind(place) is { } tab)
         {
-            _diagnostics.Error(tab, "the file is no valid YAML: a tab indents this line", "indent with spaces");
+            _diagnostics.Error(tab, "the file is not valid YAML: a tab is used for indentation", "indent with spaces");
             return;
         }
-        _diagnostics.Error(place, "the file is no valid YAML: " + wrong.Message.TrimEnd('.'),
-            "quote texts that hold any of : # { } [ ] & * % @ `, or begin with one of them");
+        _diagnostics.Error(place, "the file is not valid YAML: " + wrong.Message.TrimEnd('.'),
+            "quote strings that contain any of : # { } [ ] & * % @ `, or begin with one of them");
     }
 
     // The reader complains about a line whose successor begins with a tab.
@@ -209,7 +209,7 @@ internal sealed class YamlDocument
             catch (InvalidOperationException)
             {
                 var place = parser.Current?.End ?? Mark.Empty;
-                throw new YamlException(place, place, "what follows here cannot be understood");
+                throw new YamlException(place, place, "cannot parse the text after this point");
             }
         }
     }

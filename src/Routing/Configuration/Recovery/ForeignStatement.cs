@@ -27,13 +27,13 @@ internal sealed record ForeignStatement(
     string Block, string Name, ForeignVerdict Verdict, string Message, string Hint)
 {
     private const string Any = "*";
-    private const string Promtail = "is a section of Promtail's file";
+    private const string Promtail = "is a section of a Promtail configuration";
 
     private const string Convert =
-        "run Promtail's file as it is with --config.format=promtail, or convert it: weir convert --from promtail";
+        "run the Promtail file unchanged with --config.format=promtail, or convert it: weir convert --from promtail";
 
     private const string Positions = "has no effect: positions are stored together with the lines they cover";
-    private const string PositionsHint = "remove it; --storage.path says where the node keeps them";
+    private const string PositionsHint = "remove it; --storage.path sets where the node stores them";
     private const string InEndpoint = "belongs to an endpoint";
     private const string StagesOfMatch = "is not needed: put the stages directly in stage.match";
 
@@ -52,9 +52,9 @@ internal sealed record ForeignStatement(
         new("loki.source.docker", "positions", ForeignVerdict.Ignored, Positions, PositionsHint),
         new("loki.source.journal", "positions_path", ForeignVerdict.Ignored, Positions, PositionsHint),
         new("loki.source.file", "positions_path", ForeignVerdict.Ignored, Positions,
-            PositionsHint + "; legacy_positions_file takes over a file of Promtail"),
+            PositionsHint + "; legacy_positions_file imports a Promtail positions file"),
         new("loki.source.file", "positions_file", ForeignVerdict.Ignored, Positions,
-            PositionsHint + "; legacy_positions_file takes over a file of Promtail"),
+            PositionsHint + "; legacy_positions_file imports a Promtail positions file"),
 
         new("endpoint", "batchwait", ForeignVerdict.Renamed, "is Promtail's name for batch_wait", "batch_wait"),
         new("endpoint", "batchsize", ForeignVerdict.Renamed, "is Promtail's name for batch_size", "batch_size"),
@@ -67,10 +67,10 @@ internal sealed record ForeignStatement(
         new("loki.process", "stage.labelallow", ForeignVerdict.Renamed, "is Promtail's name for stage.label_keep",
             "stage.label_keep"),
 
-        new("endpoint", "backoff_config", ForeignVerdict.Refused, "is Promtail's",
+        new("endpoint", "backoff_config", ForeignVerdict.Refused, "is a Promtail setting",
             "write min_backoff_period, max_backoff_period and max_backoff_retries"),
         new("endpoint", "external_labels", ForeignVerdict.Refused, "belongs to loki.write, not to an endpoint",
-            "write it beside endpoint { … }: it is the same for all endpoints"),
+            "move it out of endpoint { … }: it applies to all endpoints"),
         new("loki.write", "url", ForeignVerdict.Refused, InEndpoint, "endpoint { url = … }"),
         new("loki.write", "basic_auth", ForeignVerdict.Refused, InEndpoint, "endpoint { basic_auth { … } }"),
         new("loki.write", "headers", ForeignVerdict.Refused, InEndpoint, "endpoint { headers = { … } }"),
@@ -80,11 +80,11 @@ internal sealed record ForeignStatement(
             "targets = [{__path__ = \"…\"}]"),
         new("loki.source.file", "labels", ForeignVerdict.Refused, "belong in each target",
             "targets = [{__path__ = \"…\", job = \"…\"}]"),
-        new("loki.source.docker", "relabel_configs", ForeignVerdict.Refused, "is Promtail's",
+        new("loki.source.docker", "relabel_configs", ForeignVerdict.Refused, "is a Promtail setting",
             "write the rules into a loki.relabel and refer to them: relabel_rules = loki.relabel.NAME.rules"),
-        new("discovery.docker", "filters", ForeignVerdict.Refused, "is Promtail's",
+        new("discovery.docker", "filters", ForeignVerdict.Refused, "is a Promtail setting",
             "write a block for each: filter { name = … then values = […] }"),
-        new("loki.process", "pipeline_stages", ForeignVerdict.Refused, "is Promtail's",
+        new("loki.process", "pipeline_stages", ForeignVerdict.Refused, "is a Promtail setting",
             "write each stage as a block: stage.json { … }"),
         new("loki.process", "labels", ForeignVerdict.Refused, "is not an argument of a pipeline",
             "stage.static_labels { values = { … } }"),

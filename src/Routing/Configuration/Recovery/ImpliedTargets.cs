@@ -79,7 +79,7 @@ internal static class ImpliedTargets
         }
 
         diagnostics.Warning(source.HeaderPlace,
-            "\"targets\" is missing: all containers are taken, with the labels container, container_id, "
+            "\"targets\" is missing: all containers are read, with the labels container, container_id, "
             + "compose_project, compose_service and stream",
             "add discovery.docker and discovery.relabel, and targets = discovery.relabel.NAME.output", Code);
         var name = $"{source.Label!.Text}_implied";

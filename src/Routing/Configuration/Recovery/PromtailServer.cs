@@ -10,9 +10,9 @@ internal static class PromtailServer
 {
     private const string Address = "--server.http.listen-addr";
     private const string TlsHint = "write http { tls { cert_file = … then key_file = … } }";
-    private const string NoGrpc = "remove it: weir serves nothing over gRPC";
-    private const string NoTimeouts = "remove it: weir's own server has no such limit to set";
-    private const string Others = "remove it: weir has no equivalent";
+    private const string NoGrpc = "remove it: Weir's API does not use gRPC";
+    private const string NoTimeouts = "remove it: Weir's server has no such setting";
+    private const string Others = "remove it: Weir has no equivalent";
 
     /// <summary>By the beginning of a name, the longest first. Of a log's level and format the value is
     /// kept.</summary>
@@ -20,18 +20,18 @@ internal static class PromtailServer
     [
         ("log_level", "write logging { level = VALUE }"),
         ("log_format", "write logging { format = VALUE }"),
-        ("log_source_ips", "remove it: weir logs no requests"), ("log_request", "remove it: weir logs no requests"),
+        ("log_source_ips", "remove it: Weir logs no requests"), ("log_request", "remove it: Weir logs no requests"),
         ("http_tls_config", TlsHint), ("tls", TlsHint),
         ("http_path_prefix", "remove it: /metrics, /-/ready and the other routes have no prefix"),
         ("http_server_", NoTimeouts), ("http_listen_conn_limit", NoTimeouts), ("http_listen_network", NoTimeouts),
         ("grpc", NoGrpc),
         ("graceful_shutdown_timeout", "remove it: undelivered data stays in the spool at shutdown"),
         ("register_instrumentation", "remove it: /metrics is always served"),
-        ("profiling_enabled", "remove it: weir serves no profiles"),
+        ("profiling_enabled", "remove it: Weir has no profiling endpoint"),
         ("enable_runtime_reload", "remove it: POST /-/reload and SIGHUP always reload"),
-        ("health_check_target", "remove it: /-/ready and /-/healthy tell about components"),
-        ("external_url", "remove it: weir prints no address of its own"),
-        ("disable", $"remove it: {Address}=127.0.0.1:12345 keeps the server to this host"),
+        ("health_check_target", "remove it: /-/ready and /-/healthy report component status"),
+        ("external_url", "remove it: Weir does not use an external URL"),
+        ("disable", $"remove it: {Address}=127.0.0.1:12345 restricts the server to this host"),
     ];
 
     /// <summary>One warning of the block, with the address that it names, and one of each other field.</summary>
@@ -47,9 +47,9 @@ internal static class PromtailServer
                     HintFor(name, value), code);
         }
 
-        diagnostics.Warning(server.NamePlace, "block \"server\" is Promtail's and has no effect",
+        diagnostics.Warning(server.NamePlace, "block \"server\" is a Promtail setting and has no effect",
             port.Length == 0 && address.Length == 0
-                ? $"remove it; the flag {Address} says where weir listens"
+                ? $"remove it; the flag {Address} sets the listen address"
                 : $"remove it; start weir with {Address}={(address.Length == 0 ? "0.0.0.0" : address)}"
                     + $":{(port.Length == 0 ? "80" : port)}", code);
     }

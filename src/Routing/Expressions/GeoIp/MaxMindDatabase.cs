@@ -53,7 +53,7 @@ public sealed class MaxMindDatabase
         var marker = tail.Span.LastIndexOf(Marker);
         if (marker < 0)
         {
-            error = "no MaxMind database: its metadata is missing";
+            error = "not a MaxMind database: its metadata is missing";
             return false;
         }
 
@@ -70,7 +70,7 @@ public sealed class MaxMindDatabase
 
         if (bits is not (24 or 28 or 32) || version is not (4 or 6))
         {
-            error = $"a MaxMind database of an unknown form: records of {bits} bits, IP version {version}";
+            error = $"an unsupported MaxMind database format: records of {bits} bits, IP version {version}";
             return false;
         }
 

@@ -45,7 +45,7 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
     public static JmesFunction Find(string name, int arguments)
     {
         if (!Known.TryGetValue(name, out var function))
-            throw new JmesException($"unknown function \"{name}\"; known are {string.Join(", ", Known.Keys)}");
+            throw new JmesException($"unknown function \"{name}\"; available: {string.Join(", ", Known.Keys)}");
         if (arguments >= function.Least && arguments <= function.Most) return function;
         throw new JmesException($"{name} takes {function.Least}{(function.Most > function.Least ? " or more" : "")} "
             + $"arguments, not {arguments}");
@@ -148,7 +148,7 @@ internal sealed record JmesFunction(string Name, int Least, int Most, Func<JmesA
         if (one.Kind == JmesKind.Number && other.Kind == JmesKind.Number) return one.Number.CompareTo(other.Number);
         if (one.Kind == JmesKind.String && other.Kind == JmesKind.String)
             return string.CompareOrdinal(one.Text, other.Text);
-        throw new JmesException($"{call.Name} orders numbers or strings, all of one kind");
+        throw new JmesException($"{call.Name} requires all numbers or all strings");
     }
 }
 

@@ -114,7 +114,7 @@ internal sealed class JmesLexer(string text)
         }
         catch (InvalidOperationException) // half a surrogate pair
         {
-            throw new JmesException($"not a text: {json} at offset {at}");
+            throw new JmesException($"not a valid string: {json} at offset {at}");
         }
     }
 }

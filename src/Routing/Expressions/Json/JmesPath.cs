@@ -97,7 +97,7 @@ public sealed class JmesPath
     private static void Write(JmesValue result, IBufferWriter<byte> target)
     {
         if (result.IsNull) return;
-        if (result.Kind == JmesKind.Expression) throw new JmesException("gives an expression, not a value");
+        if (result.Kind == JmesKind.Expression) throw new JmesException("returns an expression, not a value");
         new JmesBudget().Measure(result);
         result.WriteText(target);
     }

@@ -29,7 +29,7 @@ internal static class FormatFunctions
 
     /// <exception cref="TemplateException">There is none of that name.</exception>
     public static TemplateFunction Find(string name) => name is "now" or "ago" or "env" or "expandenv" or "toDateInZone"
-        ? throw new TemplateException($"function \"{name}\" is not supported: query Loki for it")
+        ? throw new TemplateException($"function \"{name}\" is not supported: query Loki directly")
         : Own.GetValueOrDefault(name) ?? TemplateFunctions.Find(name);
 
     private static object Count(TemplateCall call)

@@ -31,7 +31,7 @@ internal static class LogQlLexer
     public static List<LogQlToken> Scan(string query)
     {
         if (query.Length > LengthMax)
-            throw new LogQlException("", 0, $"the query has {query.Length} characters, at most {LengthMax}");
+            throw new LogQlException("", 0, $"the query has {query.Length} characters; the limit is {LengthMax}");
         var tokens = new List<LogQlToken>();
         for (var at = 0; at < query.Length;)
         {

@@ -56,7 +56,7 @@ public sealed class LogQlParser : LogStageParser
         if (parser.Current.Kind != LogQlTokenKind.End)
         {
             throw parser.Fault(
-                $"unexpected {parser.Current}: a match takes a selector and the line filters |= != |~ !~");
+                $"unexpected {parser.Current}: a match accepts only a selector and the line filters |= != |~ !~");
         }
 
         return new LogQuery(selector, filters);
@@ -98,11 +98,11 @@ public sealed class LogQlParser : LogStageParser
         // 2 ^ 3 ^ 2 is 2 ^ 9.
         var right = ParseBinary(sign.Is("^") ? level : level + 1);
         if (left is LogQuery || right is LogQuery)
-            throw Fault($"{sign.Text} takes numbers, not lines: put count_over_time or rate around them", sign);
+            throw Fault($"{sign.Text} requires metric queries: wrap the log query in count_over_time or rate", sign);
         if (left is NumberQuery && right is NumberQuery)
             throw Fault("both sides are plain numbers: one must be a metric query or vector()", sign);
         if (level < ComparisonLevel && (left is NumberQuery || right is NumberQuery))
-            throw Fault($"{sign.Text} takes series on both sides", sign);
+            throw Fault($"{sign.Text} requires series on both sides", sign);
         return new BinaryQuery(sign.Text, left, right, isBool);
     }
 
@@ -114,7 +114,7 @@ public sealed class LogQlParser : LogStageParser
         LogQlTokenKind.Sign when Current.Is("-") && Next.Kind == LogQlTokenKind.Number => ParseNegative(),
         LogQlTokenKind.Name when Current.IsName("label_replace") => ParseLabelReplace(),
         LogQlTokenKind.Name when LeftOut.Contains(Current.Text) =>
-            throw Fault($"{Current.Text} is not supported: query Loki for it"),
+            throw Fault($"{Current.Text} is not supported: query Loki directly"),
         LogQlTokenKind.Name when Current.IsName("vector") => ParseVector(),
         LogQlTokenKind.Name when RangeFunctions.Contains(Current.Text) => ParseRangeQuery(),
         LogQlTokenKind.Name when Aggregations.Contains(Current.Text) => ParseAggregate(),
@@ -156,7 +156,7 @@ public sealed class LogQlParser : LogStageParser
     }
 
     private LogQlQuery ParseSeries(string function) => ParseQuery() is not (LogQuery or NumberQuery) and var inner
-        ? inner : throw Fault($"{function} takes series of numbers: put count_over_time or rate around lines");
+        ? inner : throw Fault($"{function} requires a metric query: wrap the log query in count_over_time or rate");
 
     private double ParseNumber() => Current.Kind == LogQlTokenKind.Number
         ? double.Parse(Take().Text, NumberStyles.Float, CultureInfo.InvariantCulture)
@@ -174,7 +174,7 @@ public sealed class LogQlParser : LogStageParser
     {
         var query = new LogQuery(ParseSelector(), ParseStages());
         return query.Stages.Any(stage => stage is UnwrapStage)
-            ? throw Fault("unwrap gives numbers: put a function such as sum_over_time and a range around it") : query;
+            ? throw Fault("unwrap requires a range aggregation, such as sum_over_time") : query;
     }
 
     private RangeQuery ParseRangeQuery()
@@ -204,9 +204,9 @@ public sealed class LogQlParser : LogStageParser
         var lines = new LogQuery(selector, stages);
         var query = new RangeQuery(function.Text, lines, range, offset) { Quantile = quantile };
         if (query.IsUnwrapped && !NumberFunctions.Contains(function.Text))
-            throw Fault($"{function.Text} counts lines: leave out unwrap", function);
+            throw Fault($"{function.Text} counts lines: remove unwrap", function);
         if (!query.IsUnwrapped && !LineFunctions.Contains(function.Text))
-            throw Fault($"{function.Text} takes numbers: put | unwrap LABEL before the range", function);
+            throw Fault($"{function.Text} requires numeric values: put | unwrap LABEL before the range", function);
         var grouping = query.IsUnwrapped ? ParseGrouping() : null;
         return query with { By = grouping?.Names, IsWithout = grouping?.IsWithout ?? false };
     }
@@ -222,7 +222,7 @@ public sealed class LogQlParser : LogStageParser
             var number = Take();
             var isCount = int.TryParse(number.Text, NumberStyles.None, CultureInfo.InvariantCulture, out count);
             if (!isCount || count == 0)
-                throw Fault($"{function} takes the number of series first", number);
+                throw Fault($"{function} requires the number of series as its first argument", number);
             Expect(",");
         }
 

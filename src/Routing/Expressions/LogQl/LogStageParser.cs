@@ -57,7 +57,7 @@ public abstract class LogStageParser : LogQlReader
         Expect("(");
         var token = Current;
         var range = AddressRange.Parse(TakeText())
-            ?? throw Fault("ip takes an address, a network such as 10.0.0.0/8, or two addresses with a dash", token);
+            ?? throw Fault("ip requires an address, a network such as 10.0.0.0/8, or a range (FIRST-LAST)", token);
         Expect(")");
         return range;
     }

@@ -11,7 +11,7 @@ internal sealed class GrokPattern
     /// <summary>Of a pattern with all that it names put in. The largest known ones have 10 000.</summary>
     private const int CharactersMax = PatternCompiler.InstructionsMax;
 
-    private const int DepthMax = 30; // patterns within each other: one that names itself has no end
+    private const int DepthMax = 30; // patterns within each other: one that refers to itself has no end
 
     private readonly GoRegex _regex;
     private readonly List<(int Group, string Name, string Type)> _fields;
@@ -55,7 +55,7 @@ internal sealed class GrokPattern
             var (start, end) = (bounds[group * 2], bounds[group * 2 + 1]);
             if (start < 0 || start == end) continue;
             if (Convert(Encoding.UTF8.GetString(bytes.AsSpan(start..end)), type) is { } value) found[name] = value;
-            else error = $"{name} is no {type}";
+            else error = $"{name} is not a valid {type}";
         }
 
         return error.Length == 0;
@@ -124,7 +124,7 @@ internal sealed class GrokPattern
             var name = parts[0];
             if (!definitions.TryGetValue(name, out var pattern) && !GrokDefinitions.All.TryGetValue(name, out pattern))
                 Error = $"there is no pattern {name}";
-            else if (depth >= DepthMax) Error = $"the pattern {name} names itself";
+            else if (depth >= DepthMax) Error = $"the pattern {name} refers to itself";
             if (Error.Length > 0) return;
             if (parts.Length > 1) OpenGroup(parts[1], parts.Length > 2 ? parts[2] : "");
             else if (namedOnly) _text.Append("(?:");

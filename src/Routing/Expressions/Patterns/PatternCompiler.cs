@@ -43,7 +43,7 @@ internal sealed class PatternCompiler
     {
         if (_instructions.Count == InstructionsMax) throw new PatternException(
             $"expression too large: it may have about {InstructionsMax} characters, and x{{n}} counts n times; "
-            + "divide it into several");
+            + "split it into several expressions");
         _instructions.Add(new Instruction(operation, next, other));
         return _instructions.Count - 1;
     }

@@ -42,7 +42,7 @@ internal sealed class SemanticRange
             }
 
             if (bounds.Count == 0)
-                throw new TemplateException($"error calling {call.Name}: \"{text}\" is no range of versions");
+                throw new TemplateException($"error calling {call.Name}: \"{text}\" is not a version range");
             range._choices.Add(bounds);
         }
 
@@ -60,7 +60,7 @@ internal sealed class SemanticRange
         var numbers = string.Join('.', known.Length == 0 || text == "v" ? ["0"] : known);
         if (parts.Length > 3 || text.Length == 0
             || !SemanticVersion.TryParse(dash < 0 ? numbers : numbers + text[dash..], out var version))
-            throw new TemplateException($"error calling {call.Name}: \"{sign}{text}\" is no range of versions");
+            throw new TemplateException($"error calling {call.Name}: \"{sign}{text}\" is not a version range");
         return new Bound(sign, version!, known.Length);
     }
 

@@ -38,7 +38,7 @@ internal sealed record SemanticVersion(
 
     /// <exception cref="TemplateException">No version.</exception>
     public static SemanticVersion Parse(TemplateCall call, string text) => TryParse(text, out var version) ? version!
-        : throw new TemplateException($"error calling {call.Name}: \"{text}\" is no semantic version");
+        : throw new TemplateException($"error calling {call.Name}: \"{text}\" is not a semantic version");
 
     /// <summary>By the rules of SemVer: a pre-release comes before its release.</summary>
     public int CompareTo(SemanticVersion other)

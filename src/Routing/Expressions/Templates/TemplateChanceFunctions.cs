@@ -43,7 +43,7 @@ internal static class TemplateChanceFunctions
     private static object Number(TemplateCall call)
     {
         var (least, limit) = (call.Whole(0), call.Whole(1));
-        if (limit <= least) throw new TemplateException("error calling randInt: the second number must be the greater");
+        if (limit <= least) throw new TemplateException("error calling randInt: max must be greater than min");
         return (long)((ulong)least + Chance(call).Below((ulong)limit - (ulong)least));
     }
 

@@ -116,7 +116,7 @@ internal static class TemplateEncodingFunctions
         var bytes = new byte[text.Length];
         if (!Convert.TryFromBase64String(text, bytes, out var length) || length < 2 * AesBlockBytes
             || length % AesBlockBytes != 0)
-            throw new TemplateException("error calling decryptAES: the text is none that encryptAES made");
+            throw new TemplateException("error calling decryptAES: the input was not produced by encryptAES");
         using var aes = Cipher(call);
         try
         {
@@ -125,7 +125,7 @@ internal static class TemplateEncodingFunctions
         }
         catch (CryptographicException)
         {
-            throw new TemplateException("error calling decryptAES: another password, or the text was changed");
+            throw new TemplateException("error calling decryptAES: wrong password or corrupt input");
         }
     }
 

@@ -63,7 +63,7 @@ internal static class TemplateFunctions
         new("kindOf", 1, 1, call => TemplateValues.KindOf(call[0])),
         new("hello", 0, 0, _ => "Hello!"),
         new("call", 1, Any, call => throw new TemplateException(
-            $"error calling call: a {TemplateValues.KindOf(call[0])} is no function")),
+            $"error calling call: a {TemplateValues.KindOf(call[0])} is not a function")),
         new("semver", 1, 1, call => SemanticVersion.Parse(call, call.Text(0))),
         new("semverCompare", 2, 2, call =>
             SemanticRange.Parse(call, call.Text(0)).Holds(SemanticVersion.Parse(call, call.Text(1)))),
@@ -73,18 +73,18 @@ internal static class TemplateFunctions
     public static TemplateFunction Find(string name) => Known.TryGetValue(name, out var function)
         ? function
         : throw new TemplateException(RefusalOf(name) ?? $"function \"{name}\" not defined: "
-            + (Suggestion.DidYouMean(name, Known.Keys) ?? "docs/reference/templates.md lists all that there are"));
+            + (Suggestion.DidYouMean(name, Known.Keys) ?? "docs/reference/templates.md lists all functions"));
 
     /// <summary>Why a function that Sprig has is not offered; null when Sprig has none of that name.</summary>
     private static string? RefusalOf(string name) => name switch
     {
         "genPrivateKey" or "genCA" or "genCAWithKey" or "genSelfSignedCert" or "genSelfSignedCertWithKey"
             or "genSignedCert" or "genSignedCertWithKey" or "buildCustomCert" =>
-            $"function \"{name}\" would make a key or certificate for each line: make it once, outside, and write "
+            $"function \"{name}\" would generate a key or certificate for each line: generate it once and paste "
                 + "its text into the template",
         "bcrypt" or "htpasswd" or "derivePassword" =>
             $"function \"{name}\" is slow on purpose and would hold up all lines: use sha256sum, or Hash with a salt",
-        "getHostByName" => $"function \"{name}\" would ask name servers while lines wait: have discovery.dns or "
+        "getHostByName" => $"function \"{name}\" would block the pipeline on DNS lookups: have discovery.dns or "
             + "loki.enrich set a label, and read that",
         _ => null,
     };

@@ -15,7 +15,7 @@ internal static class TemplateJson
     [
         new("fromJson", 1, 1, call => TryRead(call.Text(0), out var value) ? value : null),
         new("mustFromJson", 1, 1, call => TryRead(call.Text(0), out var value) ? value
-            : throw new TemplateException("error calling mustFromJson: the text is no JSON")),
+            : throw new TemplateException("error calling mustFromJson: the text is not valid JSON")),
         new("toJson", 1, 1, call => Write(call, "", escapes: true)),
         new("mustToJson", 1, 1, call => Write(call, "", escapes: true)),
         new("toRawJson", 1, 1, call => Write(call, "", escapes: false)),
@@ -132,7 +132,7 @@ internal static class TemplateJson
 
     private static string NumberOf(object number) => number switch
     {
-        double real when !double.IsFinite(real) => throw new TemplateException("JSON has no such number"),
+        double real when !double.IsFinite(real) => throw new TemplateException("JSON cannot represent NaN or Inf"),
         double real => JsonLiteral.FormatEncoded(real),
         _ => TemplateValues.Print(number),
     };

@@ -201,7 +201,7 @@ internal abstract record TemplateExpression
         {
             run.Spend(1);
             var target = Target.Evaluate(run, NoInput) as ITemplateObject
-                ?? throw new TemplateException($"{Name} has arguments but is no method of what stands before it");
+                ?? throw new TemplateException($"{Name} has arguments but is not a method of the preceding value");
             var values = Arguments.Select(argument => argument.Evaluate(run, NoInput));
             if (!ReferenceEquals(input, NoInput)) values = values.Append(input);
             return target.Call(new TemplateCall(Name, values.ToArray(), run));
@@ -293,7 +293,7 @@ internal sealed class TemplateRun(
     public void SpendCharacters(long characters)
     {
         _characters += characters;
-        if (_characters > CharactersMax) throw new TemplateException($"makes more than {CharactersMax} characters");
+        if (_characters > CharactersMax) throw new TemplateException($"output exceeds {CharactersMax} characters");
     }
 
     public static string NotDefined(string name) => $"template \"{name}\" not defined";

@@ -281,9 +281,9 @@ internal sealed class TemplateParser
         if (isCalled && operand.TryCutMethod(out var target, out var name))
             return new TemplateExpression.Method(target, name, Arguments());
         if (isPiped && (operand is TemplateExpression.Constant || IsData(operand)))
-            throw new TemplateException("only a function can take what is piped into it");
+            throw new TemplateException("can't pipe a value into a non-function");
         var fault = operand is TemplateExpression.Constant { Value: null } ? "nil is not a command"
-            : isCalled ? "can't give an argument to what is no function" : null;
+            : isCalled ? "can't give an argument to a non-function" : null;
         if (fault == null) return operand;
         Arguments();
         _faults.Add(fault);

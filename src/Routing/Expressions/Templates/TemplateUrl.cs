@@ -65,7 +65,7 @@ internal static class TemplateUrl
         {
             null => "",
             string text => text,
-            _ => throw new TemplateException($"error calling urlJoin: {name} is no string"),
+            _ => throw new TemplateException($"error calling urlJoin: {name} is not a string"),
         };
         var (scheme, host, path, user) = (Part("scheme"), Part("host"), Part("path"), Part("userinfo"));
         var joined = new StringBuilder(scheme.Length > 0 ? scheme + ":" : "");

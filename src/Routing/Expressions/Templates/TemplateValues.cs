@@ -92,7 +92,7 @@ internal static class TemplateValues
     {
         if (depth > DepthMax) throw new TemplateException($"a value is nested more than {DepthMax} levels deep");
         if (text.Length > TemplateRun.CharactersMax)
-            throw new TemplateException($"makes more than {TemplateRun.CharactersMax} characters");
+            throw new TemplateException($"output exceeds {TemplateRun.CharactersMax} characters");
         var start = text.Length;
         switch (value)
         {

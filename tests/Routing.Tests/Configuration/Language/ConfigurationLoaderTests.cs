@@ -104,7 +104,7 @@ public sealed class ConfigurationLoaderTests
         [
             "0:1 unrecognized component \"sample.wriet\"",
             "0:2 component \"loki.source.kafka\" is known, but not supported by Weir yet",
-            "0:3 \"clients\" is a section of Promtail's file",
+            "0:3 \"clients\" is a section of a Promtail configuration",
             "0:5 component \"sample.write.y\" does not exist",
             "0:5 field \"recever\" does not exist",
             "0:6 unrecognized attribute \"other\" in sample.process",
@@ -112,7 +112,7 @@ public sealed class ConfigurationLoaderTests
             "0:9 \"sample.self\" does not accept a label",
             "0:10 \"sample.new\" is experimental",
             "0:11 attribute \"stray\" is outside of any block",
-            "1:1 \"sample.process.a\" is declared in 0.alloy:4:1 already",
+            "1:1 \"sample.process.a\" is already declared at 0.alloy:4:1",
             "1:6 illegal single-quoted string",
             "1:9 expected list(map(string)), got SampleReceiver",
             "1:10 expected list(SampleReceiver), got list(map(string))",
@@ -141,7 +141,7 @@ public sealed class ConfigurationLoaderTests
     [InlineData("sample.process \"a\" { forward_to = [sample.write.defualt.receiver] }\nsample.write \"default\" {\n"
         + "endpoint { url = \"a\" }\n}", "did you mean \"sample.write.default\"?")]
     [InlineData("sample.procss \"a\" { }", "did you mean \"sample.process\"?")]
-    [InlineData("server { }", "remove it; the flag --server.http.listen-addr says where weir listens")]
+    [InlineData("server { }", "remove it; the flag --server.http.listen-addr sets the listen address")]
     [InlineData("sample.new \"n\" { }", "allow it with --stability.level=experimental")]
     public void A_wrong_name_gets_a_remedy(string text, string hint) => Assert.Equal(hint, Hint(text));
 

@@ -75,7 +75,7 @@ public sealed class ImportAndLoopTests
             "l:9 block \"logging\" is in a module outside of any declaration",
         ], stray);
         Assert.Equal(["0:2 module \"lib\" declares no \"writer\""], use);
-        Assert.Equal(["l:4 expected string, got array (in lib.writer.v, made in 0.alloy:6:1)"], argument);
+        Assert.Equal(["l:4 expected string, got array (in lib.writer.v, instantiated at 0.alloy:6:1)"], argument);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class ImportAndLoopTests
         Assert.NotNull(loaded);
         Assert.Contains($"{message} (nothing uses declare \"other\")", found.Items.Select(item => item.Message));
         Assert.False(found.HasErrors);
-        Assert.Contains($"l:9 {message} (in lib.other.o, made in 0.alloy:6:1)", used);
+        Assert.Contains($"l:9 {message} (in lib.other.o, instantiated at 0.alloy:6:1)", used);
     }
 
     [Fact]
@@ -112,8 +112,8 @@ public sealed class ImportAndLoopTests
 
         Assert.Equal(
         [
-            "l:3 unrecognized component \"helper\" (in lib.writer.w, made in 0.alloy:2:1)",
-            "l:4 component \"sample.process.r\" does not exist (in lib.writer.w, made in 0.alloy:2:1)",
+            "l:3 unrecognized component \"helper\" (in lib.writer.w, instantiated at 0.alloy:2:1)",
+            "l:4 component \"sample.process.r\" does not exist (in lib.writer.w, instantiated at 0.alloy:2:1)",
         ], errors);
     }
 
@@ -281,7 +281,7 @@ public sealed class ImportAndLoopTests
             "0:5 identifier \"nothing\" does not exist" + Unused,
             "0:6 block \"argument\" is outside of a declaration" + Unused,
             "0:10 expected list(any), got number",
-            "0:14 \"foreach\" needs one block \"template\", it has 0",
+            "0:14 \"foreach\" requires one \"template\" block, found 0",
             "0:18 component \"sample.process.p\" does not exist",
         ], errors);
         Assert.Equal(["0:1 var: \"1x\" is not a name that expressions can use"],

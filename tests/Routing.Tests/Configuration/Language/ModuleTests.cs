@@ -176,10 +176,10 @@ public sealed class ModuleTests
             declare "sample.write" { }
             """);
 
-        const string Made = " (in m.a, made in 0.alloy:14:1)";
+        const string Made = " (in m.a, instantiated at 0.alloy:14:1)";
         Assert.Equal(
         [
-            "0:3 \"argument.n\" is declared in 0.alloy:2:3 already" + Made,
+            "0:3 \"argument.n\" is already declared at 0.alloy:2:3" + Made,
             "0:4 expected bool, got string" + Made,
             "0:5 missing required attribute \"value\" in export" + Made,
             "0:7 argument \"nn\" is not declared" + Made,
@@ -228,7 +228,7 @@ public sealed class ModuleTests
             $"{item.Place.File[0]}:{item.Place.Line} {item.Message}"));
         Assert.All(found.Items, item => Assert.Equal(DiagnosticSeverity.Warning, item.Severity));
         if (declaration == "m" && !statement.StartsWith("m ", StringComparison.Ordinal))
-            Assert.Contains(message + " (in m.a, made in 0.alloy:4:1)", Loading.Errors(text + "m \"a\" { }"));
+            Assert.Contains(message + " (in m.a, instantiated at 0.alloy:4:1)", Loading.Errors(text + "m \"a\" { }"));
     }
 
     [Theory]
@@ -290,7 +290,7 @@ public sealed class ModuleTests
             """);
 
         Assert.Contains(errors, error => error.StartsWith("0:5 \"a\" contains itself", StringComparison.Ordinal));
-        Assert.Contains("0:12 this depends on itself", errors);
+        Assert.Contains("0:12 this value depends on itself", errors);
         Assert.Contains(errors, error => error.Contains(
             "cycle: sample.process.p → pass.c/sample.process.q → sample.process.p", StringComparison.Ordinal));
     }

@@ -45,7 +45,7 @@ public sealed class ServedConfigurationTests
     public void Neither_part_sees_the_other_and_the_node_is_configured_by_its_own_files() => Assert.Equal(
     [
         "s:1 component \"sample.write.own\" does not exist",
-        "s:2 block \"logging\" configures the node: only the node's own files may have it",
+        "s:2 block \"logging\" configures the node: it is only allowed in the node's local files",
     ], Loading.Errors(Serving("""
         sample.process "p" { forward_to = [sample.write.own.receiver] }
         logging { }

@@ -46,11 +46,11 @@ public sealed class SyntaxRecoveryTests
     [InlineData("log_level = \"warn\"", "\"log_level\"", "write logging { level = \"warn\" }")]
     [InlineData("log_format = \"json\"", "\"log_format\"", "write logging { format = \"json\" }")]
     [InlineData("log_level = sys.env(\"L\")", "\"log_level\"", "write logging { level = … }")]
-    [InlineData("grpc { listen_port = 9095 }", "\"grpc\"", "remove it: weir serves nothing over gRPC")]
+    [InlineData("grpc { listen_port = 9095 }", "\"grpc\"", "remove it: Weir's API does not use gRPC")]
     [InlineData("http { tls { cert_file = \"c\" } }", "\"tls\"",
         "write http { tls { cert_file = … then key_file = … } }")]
     [InlineData("enable_runtime_reload = true", "\"enable_runtime_reload\"", "POST /-/reload and SIGHUP always reload")]
-    [InlineData("whatever = 1", "\"whatever\"", "weir has no equivalent")]
+    [InlineData("whatever = 1", "\"whatever\"", "Weir has no equivalent")]
     public void Each_field_of_a_server_block_is_named_with_what_does_its_work(string field, string name, string hint)
     {
         var (body, found) = Mend($"server {{\n  {field}\n}}\n");

@@ -38,7 +38,7 @@ public sealed class UnsupportedPruningTests
         [
             "2: loki.source.kafka.k does not run: Weir does not support it",
             "3: otelcol.receiver.loki.o does not run: Weir does not support it",
-            "5: this is left out: otelcol.receiver.loki.o does not run",
+            "5: this reference is ignored: otelcol.receiver.loki.o does not run",
         ], found.Sorted().Select(item => $"{item.Place.Line - 2}: {item.Message}"));
     }
 

@@ -57,7 +57,7 @@ public sealed class EnvironmentExpansionTests
         var expanded = EnvironmentExpansion.Expand(new SourceFile("f", "x " + text), Value, found);
 
         Assert.Equal("x " + text, expanded!.Text);
-        Assert.StartsWith("f:1:3: error: this is no expansion of a variable", Assert.Single(found.Items).ToString(),
+        Assert.StartsWith("f:1:3: error: invalid variable expansion", Assert.Single(found.Items).ToString(),
             StringComparison.Ordinal);
     }
 
@@ -72,9 +72,9 @@ public sealed class EnvironmentExpansionTests
         [
             "f:2:2: warning: the environment variable NONE is not set, so it expands to an empty string (set it, or "
             + "give a default: ${NONE:-default})",
-            "f:2:10: warning: $B is not expanded, only ${B} is (write ${B} if the variable is meant)",
+            "f:2:10: warning: $B is not expanded, only ${B} is (write ${B} to expand the variable)",
             "f:3:1: warning: the environment variable 1 is not set, so it expands to an empty string "
-                + "(if a group of a regular expression is meant, write $1 or $${1})",
+                + "(for a regular expression capture group, write $1 or $${1})",
         ], found.Items.Select(item => item.ToString()));
     }
 
@@ -96,7 +96,7 @@ public sealed class EnvironmentExpansionTests
             "1:39: error: unknown field \"urll\" in clients (did you mean \"url\"?)",
             "2:47: error: unknown field \"jornal\" in scrape_configs (did you mean \"journal\"?)",
             "2:89: error: \"b-c\" in journal.labels is not a valid label name (use letters, digits and underscores, "
-            + "and begin with no digit)",
+            + "and do not start with a digit)",
         ], found);
     }
 

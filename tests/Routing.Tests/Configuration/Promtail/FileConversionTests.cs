@@ -39,7 +39,7 @@ public sealed class FileConversionTests
 
     private const string WholeResult = """
         // Converted from p.yaml.
-        // Promtail listened on 0.0.0.0:9080: weir run --server.http.listen-addr=0.0.0.0:9080 does so.
+        // Promtail listened on 0.0.0.0:9080: use weir run --server.http.listen-addr=0.0.0.0:9080 to do the same.
 
         logging {
         	level  = "warn"
@@ -197,12 +197,12 @@ public sealed class FileConversionTests
 
         Assert.Equal(Expanded(Yaml, expands: true), meant);
         Assert.Contains("host = \"HOST!\"", meant, StringComparison.Ordinal);
-        Assert.Contains("1:17: warning: an address is made of variables: all ${…} of the file are expanded",
+        Assert.Contains("1:17: warning: an address contains variables, so all ${…} in the file are expanded",
             string.Join('\n', Converting.Problems(Yaml)), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("5", "batch_wait = \"5s\"", "warning: clients.batchwait has no unit and is taken for seconds")]
+    [InlineData("5", "batch_wait = \"5s\"", "warning: clients.batchwait has no unit and is interpreted as seconds")]
     [InlineData("2000000000", "batch_wait = \"2000000000ns\"", null)]
     [InlineData("0x10", "batch_wait = \"16s\"", "has no unit")]
     [InlineData("017", "batch_wait = \"15s\"", "has no unit")]
@@ -228,21 +228,22 @@ public sealed class FileConversionTests
     }
 
     [Theory]
-    [InlineData("", "1:1: error: there is no client, so that nothing would be sent "
-        + "(add clients: with the url of a Loki, such as http://loki:3100/loki/api/v1/push, or give --client.url)")]
-    [InlineData("- a", "1:1: error: this is no file of Promtail: it holds no fields "
-        + "(it begins with server: or clients:)")]
-    [InlineData("services:\n  promtail: {image: 'grafana/promtail'}", "1:1: error: this is no file of Promtail: it has "
-        + "none of its fields (its own file begins with server: or clients:; those of Docker Compose and Helm only "
-        + "name or hold it)")]
+    [InlineData("", "1:1: error: there is no client, so nothing would be sent "
+        + "(add clients: with a Loki url, such as http://loki:3100/loki/api/v1/push, or pass --client.url)")]
+    [InlineData("- a", "1:1: error: this is not a Promtail configuration: it has no fields "
+        + "(a Promtail configuration begins with server: or clients:)")]
+    [InlineData("services:\n  promtail: {image: 'grafana/promtail'}",
+        "1:1: error: this is not a Promtail configuration: it has "
+        + "no known fields (use the file with server: or clients:, not a Docker Compose or Helm file that "
+        + "refers to or embeds it)")]
     [InlineData(Job + "client: {urll: x}", "2:10: error: unknown field \"urll\" in client (did you mean \"url\"?)")]
     [InlineData(Job + "clients: [{url: 'http://a'}, {url: 'http://a'}]",
-        "2:30: error: this client is the same as another (remove one, or give them different names)")]
+        "2:30: error: duplicate client (remove one, or give them different names)")]
     [InlineData(Job + "clients: [{url: loki:3100}]", "2:17: error: the url does not begin with http:// or https:// "
-        + "(write it like http://loki:3100/loki/api/v1/push)")]
+        + "(use a URL such as http://loki:3100/loki/api/v1/push)")]
     [InlineData(Job + "clients: [{url: 'http://a', tenant_id: '${P}'}]",
-        "2:40: error: ${P} is not expanded, but stands for itself "
-        + "(Promtail expands variables with -config.expand-env=true, weir with --config.expand-env)")]
+        "2:40: error: ${P} is not expanded and is used literally "
+        + "(Promtail expands variables with -config.expand-env=true, Weir with --config.expand-env)")]
     [InlineData(Client + "scrape_configs: [{job_name: a, journal: {}}, {job_name: a, journal: {}}]",
         "2:57: error: job_name \"a\" is used twice (the first is on line 2; give each scrape config a unique name)")]
     [InlineData(Client + "scrape_configs: [{job_name: a}]", "2:18: error: scrape config \"a\" reads nothing "
@@ -250,36 +251,36 @@ public sealed class FileConversionTests
     [InlineData(Client + "scrape_configs: [{journal: {}}]",
         "2:18: error: scrape_configs needs the field \"job_name\" (add job_name: …)")]
     [InlineData(Client,
-        "1:1: warning: there are no scrape_configs, so that nothing is collected (add scrape_configs:)")]
+        "1:1: warning: there are no scrape_configs, so nothing is collected (add scrape_configs:)")]
     [InlineData(Client + Job + "servr: {}",
         "3:1: error: unknown field \"servr\" in the file (did you mean \"server\"?)")]
     [InlineData(Client + Job + "server: {http_path_prefix: /x}",
         "3:10: error: server.http_path_prefix has no equivalent (/ready, /metrics and the other routes have no prefix; "
         + "update their clients)")]
     [InlineData(Client + Job + "server: {profiling_enabled: true}", "3:10: warning: server.profiling_enabled has no "
-        + "equivalent and is left out (the node's own server decides what it serves)")]
+        + "equivalent and is ignored (Weir has no profiling endpoint)")]
     [InlineData(Client + Job + "server: {log_level: loud}",
         "3:21: error: invalid server.log_level: expected one of debug, info, warn, error")]
     [InlineData(Client + Job + "limits_config: {readline_rate: 5}", "3:17: warning: limits_config.readline_rate has no "
         + "effect (Promtail applies it only with readline_rate_enabled: true)")]
     [InlineData(Client + Job + "tracing: {enabled: true}", "3:11: warning: tracing.enabled has no equivalent and is "
-        + "left out (weir writes no traces of its own)")]
-    [InlineData(Client + Job + "wal: {enabled: true}", "3:7: warning: wal.enabled has no equivalent and is left out "
-        + "(every line goes through the spool on disk, without asking for it)")]
+        + "ignored (Weir does not emit its own traces)")]
+    [InlineData(Client + Job + "wal: {enabled: true}", "3:7: warning: wal.enabled has no equivalent and is ignored "
+        + "(all lines are always buffered in the spool on disk)")]
     [InlineData(Client + Job + "positions: {filename: [a]}",
-        "3:23: error: invalid positions.filename: expected a text, this is a list")]
+        "3:23: error: invalid positions.filename: expected a string, found a list")]
     [InlineData(Client + Job + "positions: text",
-        "3:12: error: invalid positions: expected fields with values, this is a text")]
+        "3:12: error: invalid positions: expected a map, found a string")]
     [InlineData(Client + Job + "wal: {dir: a, dir: b}",
         "3:15: error: \"dir\" is set twice (the first is on line 3; remove one of them)")]
     [InlineData(Client + Job + "---\na: b", "3:1: warning: only the first document of the file is read "
         + "(remove the others, and the --- before them)")]
     [InlineData(Client + Job + "a: {<<: b}",
-        "3:9: error: << merges maps, this is none (use an anchor that refers to a map)")]
-    [InlineData("a: *b", "1:4: error: the file is no valid YAML: there is no anchor &b before this alias")]
+        "3:9: error: << can only merge maps (use an anchor that refers to a map)")]
+    [InlineData("a: *b", "1:4: error: the file is not valid YAML: there is no anchor &b before this alias")]
     [InlineData("{[a]: b}", "1:2: error: a list or map cannot be the name of a field")]
     [InlineData("server:\n\tlog_level: warn",
-        "2:1: error: the file is no valid YAML: a tab indents this line (indent with spaces)")]
+        "2:1: error: the file is not valid YAML: a tab is used for indentation (indent with spaces)")]
     public void A_mistake_has_a_place_and_a_remedy(string yaml, string expected) =>
         Assert.Contains(Converting.Problems(yaml),
             problem => problem.StartsWith(expected, StringComparison.Ordinal));
@@ -369,7 +370,7 @@ public sealed class FileConversionTests
         var found = Converting.File(Job, flags: Flags("url=loki:hunter2@x")).Found;
 
         Assert.Equal("command line:1:1: error: the url does not begin with http:// or https:// "
-            + "(write it like http://loki:3100/loki/api/v1/push)", Assert.Single(found.Items).ToString());
+            + "(use a URL such as http://loki:3100/loki/api/v1/push)", Assert.Single(found.Items).ToString());
         Assert.DoesNotContain("hunter2", DiagnosticRenderer.Render(found), StringComparison.Ordinal);
     }
 

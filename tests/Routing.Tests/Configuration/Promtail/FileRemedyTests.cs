@@ -8,8 +8,8 @@ public sealed class FileRemedyTests
     [InlineData("look there", "look there")]
     [InlineData("write stage.static_labels { values = {a = \"b c\"} }; else extract it",
         "write static_labels: {a: b c}; else extract it")]
-    [InlineData("take it from the environment, sys.env(\"NAME\"), or from a file, password_file",
-        "take it from the environment, ${NAME} with --config.expand-env, or from a file, password_file")]
+    [InlineData("read it from the environment, sys.env(\"NAME\"), or from a file, password_file",
+        "read it from the environment, ${NAME} with --config.expand-env, or from a file, password_file")]
     public void A_remedy_is_in_the_words_of_the_file(string remedy, string expected)
     {
         var (result, _) = Converting.File("""

@@ -13,7 +13,7 @@ public sealed class FileSizeTests
 
         var problem = Assert.Single(Converting.Problems(yaml));
 
-        Assert.Equal("6:10: error: the file has more than 200000 values, its aliases followed", problem);
+        Assert.Equal("6:10: error: the file has more than 200000 values after expanding aliases", problem);
     }
 
     [Fact]

@@ -365,16 +365,16 @@ public sealed class JobConversionTests
 
     [Theory]
     [InlineData("loki_push_api: {server: {http_listen_port: 3500, grpc_listen_port: 3600}, labels: {a: b}}",
-        "5:3: warning: loki_push_api: raw lines are taken at /loki/api/v1/raw, not at /promtail/api/v1/raw "
-        + "(change the path where senders use it)")]
+        "5:3: warning: loki_push_api: raw lines are accepted at /loki/api/v1/raw, not at /promtail/api/v1/raw "
+        + "(update the path in the senders)")]
     [InlineData("syslog: {}", "5:3: error: syslog needs the field \"listen_address\" (add listen_address: …)")]
     [InlineData("syslog: {listen_address: a, listen_protocol: sctp}",
         "5:48: error: invalid syslog.listen_protocol: expected one of tcp, udp")]
     [InlineData("syslog: {listen_address: a, idle_timeout: 60}",
-        "5:45: warning: syslog.idle_timeout has no unit and is taken for seconds (write 60s)")]
+        "5:45: warning: syslog.idle_timeout has no unit and is interpreted as seconds (write 60s)")]
     [InlineData("journl: {}", "5:3: error: unknown field \"journl\" in scrape_configs (did you mean \"journal\"?)")]
     [InlineData("static_configs: [{labels: {job: x}}]",
-        "5:20: warning: this target has no __path__, so that nothing is read for it "
+        "5:20: warning: this target has no __path__, so nothing is read for it "
         + "(add the label __path__ with the path, or a glob, of the files)")]
     [InlineData("static_configs: [{labels: {__path__: }}]", "5:20: warning: this target has no __path__")]
     [InlineData("static_configs: [{label: {__path__: x}}]",

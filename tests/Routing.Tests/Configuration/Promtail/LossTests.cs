@@ -47,11 +47,11 @@ public sealed class LossTests
     [InlineData("foo_sd_configs: [{password: hunter2}]", "unknown field \"foo_sd_configs\" in scrape_configs")]
     [InlineData("relabel_configs: [{target_label: a, replacement: b}]", "scrape config \"j\" reads nothing")]
     [InlineData("cloudflare: {api_token: hunter2, zone_id: z}\n  relabel_configs: [{target_label: a, replacement: b}]",
-        "relabel_configs have no effect on cloudflare, and are left out for it: Promtail applies none there")]
+        "relabel_configs are ignored for cloudflare, as they are in Promtail")]
     [InlineData("journal: {}\n  cloudflare: {api_token: hunter2, zone_id: z}\n  relabel_configs: [{target_label: a}]",
-        "cloudflare is left out: beside journal, Promtail does not read it")]
+        "cloudflare is ignored, as in Promtail, because this scrape config also has journal")]
     [InlineData("docker_sd_configs: [{host: hunter2}]\n  static_configs: [{labels: {__path__: /var/log/a.log}}]",
-        "docker_sd_configs is left out: beside static_configs, Promtail does not read it")]
+        "docker_sd_configs is ignored, as in Promtail, because this scrape config also has static_configs")]
     public void What_is_left_out_stands_in_the_report_and_in_a_comment(string job, string message)
     {
         var (result, found) = Converting.File($"{Client}scrape_configs:\n- job_name: j\n  {job}\n");
@@ -60,7 +60,7 @@ public sealed class LossTests
         Assert.Equal("left-out", item.Code);
         var comments = string.Join('\n', result!.AlloyText.Split('\n')
             .Where(line => line.StartsWith("//", StringComparison.Ordinal)));
-        Assert.Contains($"// Left out, line {item.Place.Line}: {message}.", comments, StringComparison.Ordinal);
+        Assert.Contains($"// Not converted, line {item.Place.Line}: {message}.", comments, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", comments + string.Join('\n', found.Items), StringComparison.Ordinal);
     }
 

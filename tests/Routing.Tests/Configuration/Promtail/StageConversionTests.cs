@@ -126,8 +126,8 @@ public sealed class StageConversionTests
     [InlineData("- docker",
         "6:5: error: \"docker\" is not a stage: a stage ends with a colon (write \"- docker: {}\")")]
     [InlineData("- {regex: {expression: a}, output: {source: b}}",
-        "6:30: error: \"output\" is in the same list element as stage \"regex\" (one - holds one stage: begin another, "
-        + "or indent its fields)")]
+        "6:30: error: \"output\" is in the same list element as stage \"regex\" (start each stage with its own -, "
+        + "and indent its fields)")]
     [InlineData("- regex: {expression: '(a'}",
         "6:25: error: invalid regex.expression: invalid regular expression: ")]
     [InlineData("- regex: {}", "6:5: error: regex needs the field \"expression\" (add expression: …)")]
@@ -144,18 +144,18 @@ public sealed class StageConversionTests
         "6:5: error: drop has both a value and an expression (remove one of them)")]
     [InlineData("- tenant: {value: a, source: b}", "6:5: error: tenant needs exactly one of label, source and value")]
     [InlineData("- labels: {a-b: }", "6:14: error: \"a-b\" in labels is not a valid label name (use letters, digits "
-        + "and underscores, and begin with no digit)")]
+        + "and underscores, and do not start with a digit)")]
     [InlineData("- structured_metadata: {a.b: }",
         "6:27: error: \"a.b\" in structured_metadata is not a valid label name ")]
     [InlineData("- metrics: {m: {type: Summary, config: {}}}",
-        "6:25: error: there is no such type of metric (there are: counter, gauge, histogram)")]
+        "6:25: error: unknown metric type (valid types: counter, gauge, histogram)")]
     [InlineData("- metrics: {m: {type: Gauge, config: {action: sett}}}",
         "6:49: error: invalid metrics.m.config.action: expected one of inc, dec, set, add, sub")]
     [InlineData("- match: {selector: '{a=', stages: [{docker: {}}]}", "6:23: error: invalid match.selector: ")]
     [InlineData("- match: {selector: '{a=\"b\"}'}",
         "6:5: error: match has no stages (add stages: […], or action: drop)")]
     [InlineData("- labeldrop: ",
-        "6:5: error: stage \"labeldrop\" takes a list of labels (write labeldrop: [one, another])")]
+        "6:5: error: stage \"labeldrop\" expects a list of labels (write labeldrop: [one, another])")]
     public void A_mistake_has_a_place_and_a_remedy(string yaml, string expected)
     {
         var found = Converting.Complaints("pipeline_stages:\n" + yaml);

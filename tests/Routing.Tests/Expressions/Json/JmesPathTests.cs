@@ -143,7 +143,7 @@ public sealed class JmesPathTests
 
     [Theory]
     [InlineData("abs(s)", Document, "abs: argument 1 is string, not a number")]
-    [InlineData("sort([`1`, 'a'])", Document, "sort orders numbers or strings, all of one kind")]
+    [InlineData("sort([`1`, 'a'])", Document, "sort requires all numbers or all strings")]
     [InlineData("map('x', l)", Document, "map: argument 1 is string, not an &expression")]
     [InlineData("a", "{\"a\":", "malformed JSON")]
     [InlineData("a", "{} {}", "more than one JSON value")]

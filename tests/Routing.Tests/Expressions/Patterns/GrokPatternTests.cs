@@ -73,7 +73,7 @@ public sealed class GrokPatternTests
 
     [Theory]
     [InlineData("%{NOTHING}", "there is no pattern NOTHING")]
-    [InlineData("%{LOOP}", "the pattern LOOP names itself")]
+    [InlineData("%{LOOP}", "the pattern LOOP refers to itself")]
     [InlineData("%{BOMB}", "it has more than 250000 characters")]
     [InlineData("(", "missing closing )")]
     public void A_pattern_that_cannot_be_is_refused(string pattern, string message)
