@@ -18,7 +18,7 @@ internal static class ConfigurationArgument
 
         private readonly Option<string?> _file = new("--config.file")
         {
-            Description = "PATH, as Promtail takes it.",
+            Description = "Same as PATH, for compatibility with Promtail.",
             Hidden = true,
         };
 
@@ -33,7 +33,7 @@ internal static class ConfigurationArgument
             {
                 var given = parsed.GetValue(_path) is not null;
                 if (given && parsed.GetValue(_file) is not null)
-                    parsed.AddError("give the configuration once: a PATH or --config.file, not both");
+                    parsed.AddError("specify either a PATH or --config.file, not both");
                 if (isRequired && !given && parsed.GetValue(_file) is null)
                     parsed.AddError("no configuration given: pass the PATH of a file or folder");
             });
@@ -90,7 +90,7 @@ internal static class ConfigurationArgument
 
         private readonly Option<string?> _extra = new(ForeignFlags.ExtraArguments)
         {
-            Description = "Of Promtail's file: its flags, as Alloy passes them on; -config.expand-env counts.",
+            Description = "Flags for a Promtail configuration, as in Alloy. Only -config.expand-env has an effect.",
             Hidden = true,
         };
 

@@ -67,8 +67,8 @@ internal static class FormatCommand
             if (formatted is null)
             {
                 await Console.Error.WriteLineAsync(PromtailFile.IsLikely(file)
-                    ? $"weir: {file.Name}: this is YAML, and `weir fmt` formats Alloy's language: "
-                        + "`weir convert` writes a file of Promtail in it"
+                    ? $"weir: {file.Name}: this is YAML, and `weir fmt` only formats Alloy syntax: "
+                        + "use `weir convert` to convert a Promtail configuration"
                     : DiagnosticRenderer.Render(diagnostics));
                 return false;
             }

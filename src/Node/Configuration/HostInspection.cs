@@ -11,7 +11,7 @@ internal sealed class HostInspection : IHostInspection
 {
     public string? SocketProblem(string path)
     {
-        if (!Path.Exists(path)) return $"there is no {path}";
+        if (!Path.Exists(path)) return $"{path} does not exist";
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
@@ -20,7 +20,7 @@ internal sealed class HostInspection : IHostInspection
         }
         catch (SocketException refused) when (refused.SocketErrorCode == SocketError.AccessDenied)
         {
-            return $"user {Environment.UserName} may not open {path}";
+            return $"user {Environment.UserName} has no permission to open {path}";
         }
         catch (SocketException refused)
         {

@@ -6,7 +6,7 @@ namespace Weir.Node.Configuration;
 /// <summary>Flags of Promtail that say what its file may leave out, such as <c>--client.url</c>.</summary>
 internal sealed class PromtailFlagOptions
 {
-    private const string Description = "Of Promtail's file: as Promtail's flag of this name.";
+    private const string Description = "Same as the Promtail flag. Applies only to a Promtail configuration.";
 
     private readonly Option<string?>[] _options =
     [

@@ -40,8 +40,8 @@ internal sealed class HttpSetting(IComponentHost host, AdminAccess access) : Com
         access.Apply(options);
         if (access.NeedsRestartFor(options))
         {
-            Log.Write(LogSeverity.Warn, Id, "the listener does not use this block tls, which is read at the start: "
-                + "restart weir; give certificates as files, not as exports of components");
+            Log.Write(LogSeverity.Warn, Id, "this tls block is not in effect, because it is only read at startup: "
+                + "restart Weir, and specify certificates as files, not as component exports");
         }
 
         return ValueTask.CompletedTask;

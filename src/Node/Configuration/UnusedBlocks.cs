@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration;
 
-/// <summary><c>livedebugging</c> has no effect: the page of a node always shows live data.</summary>
+/// <summary><c>livedebugging</c> has no effect: the web UI always shows live data.</summary>
 [ConfigurationBlock("livedebugging")]
 public sealed record LiveDebuggingBlockOptions
 {
@@ -14,7 +14,7 @@ public sealed record LiveDebuggingBlockOptions
     public bool Enabled { get; init; }
 }
 
-/// <summary><c>tracing</c> has no effect: Weir sends no traces of itself.</summary>
+/// <summary><c>tracing</c> has no effect: Weir does not emit its own traces.</summary>
 [ConfigurationBlock("tracing")]
 public sealed record TracingBlockOptions
 {

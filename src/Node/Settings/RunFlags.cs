@@ -182,7 +182,7 @@ internal sealed class RunFlags
         var (path, hostFolder) = (_path.Value(parsed), parsed.GetValue(_hostFolder));
         if (path is not null && hostFolder is not null)
         {
-            problem = "give a PATH or --config.host-dir, not both";
+            problem = "specify a PATH or --config.host-dir, not both";
             return false;
         }
 

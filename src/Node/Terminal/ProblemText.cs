@@ -23,7 +23,7 @@ internal static class ProblemText
         if (overview.Problems.Count > problemsMax)
         {
             screen.WriteLine();
-            screen.WriteLine($"and {overview.Problems.Count - problemsMax} more: /api/v1/overview has all");
+            screen.WriteLine($"and {overview.Problems.Count - problemsMax} more: /api/v1/overview lists them all");
         }
     }
 

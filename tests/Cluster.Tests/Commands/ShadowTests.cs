@@ -7,11 +7,11 @@ namespace Weir.Cluster.Tests.Commands;
 /// configuration that differs in known ways.</summary>
 public sealed class ShadowTests : SinkTrial
 {
-    private const string Labels = "with other labels there";
-    private const string Text = "with another text there";
-    private const string Time = "at another time there";
-    private const string Lacking = "that are not there";
-    private const string Surplus = "there that Weir would not send";
+    private const string Labels = "with different labels in Loki";
+    private const string Text = "with different text in Loki";
+    private const string Time = "with a different timestamp in Loki";
+    private const string Lacking = "missing from Loki";
+    private const string Surplus = "in Loki that Weir would not send";
 
     private const string Environment = "stage.static_labels { values = {env = \"x\"} }";
     private const string Kind =

@@ -68,7 +68,7 @@ public sealed class BlockArgumentTests : IAsyncLifetime
 
         await _graph.LoadAsync("http {\n tls {\n cert_file = \"c\"\n key_file = \"k\"\n}\n}");
 
-        await _graph.Log.SeenAsync("the listener does not use this block tls");
+        await _graph.Log.SeenAsync("this tls block is not in effect");
     }
 
     [Theory]

@@ -26,7 +26,7 @@ public sealed class HostInspectionTests : IDisposable
         File.WriteAllText(path, "");
         var plainFile = _host.SocketProblem(path);
 
-        Assert.Equal($"there is no {path}", absent);
+        Assert.Equal($"{path} does not exist", absent);
         Assert.Null(listening);
         Assert.Contains(path, plainFile, StringComparison.Ordinal);
     }

@@ -25,7 +25,7 @@ internal static class CommandPage
             var options = path.Options.Select(RowOf).ToList();
             var names = options.Intersect(shared).Select(row => $"`{row.Name.Split('`')[0]}`").ToList();
             text.Append($"## `weir {path.Text}{arguments}`\n\n{path.Description}")
-                .Append(names.Count == 0 ? "\n\n" : $" It takes {string.Join(", ", names)}.\n\n");
+                .Append(names.Count == 0 ? "\n\n" : $" Shared options: {string.Join(", ", names)}.\n\n");
             var rows = path.Command.Arguments.Select(argument => (argument.Name, argument.Description));
             WriteList(text, [.. rows, .. options.Except(shared)]);
         }

@@ -34,7 +34,7 @@ internal sealed class ComponentPages
     {
         var text = new StringBuilder("## Arguments\n\n");
         var body = new OptionBody(Records[name]);
-        if (body.Rows.Count + body.Parts.Count + body.Schema.Members.Count == 0) text.Append("It has none.\n\n");
+        if (body.Rows.Count + body.Parts.Count + body.Schema.Members.Count == 0) text.Append("None.\n\n");
         DescribeBody(text, name, body);
         DescribeSections(text, name);
         if (Catalog.TryFind(name, out var block) && block is { IsComponent: true, Exports: { } exports }

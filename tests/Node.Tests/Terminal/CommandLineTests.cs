@@ -45,7 +45,7 @@ public sealed class CommandLineTests : CommandTrial
     [Theory]
     [InlineData("expected a command: run, validate,")]
     [InlineData("no configuration given", "validate")]
-    [InlineData("give the configuration once", "validate", "a", "--config.file=b")]
+    [InlineData("specify either a PATH", "validate", "a", "--config.file=b")]
     [InlineData("Argument 'toml' not recognized.", "run", "--config.format=toml")]
     [InlineData("Weir does not support -server.http-listen: use --server.http.listen-addr",
         "run", "-server.http-listen=:80")]

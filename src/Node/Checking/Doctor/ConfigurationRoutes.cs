@@ -36,7 +36,7 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
         if (state.InForce is not { } inForce)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
-                "no configuration is in force yet: ask again in a moment");
+                "no configuration is loaded yet: try again in a moment");
             return;
         }
 

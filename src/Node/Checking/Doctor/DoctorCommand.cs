@@ -86,7 +86,7 @@ internal static class DoctorCommand
         if (problems.Count == 0)
         {
             client.Screen.WriteLine(overview.Sentence, Tone.Good);
-            client.Screen.WriteLine($"The configuration of {overview.Node}, {configuration.File}, has no mistake.");
+            client.Screen.WriteLine($"The configuration of {overview.Node}, {configuration.File}, is valid.");
             return ExitCodes.Done;
         }
 

@@ -66,10 +66,10 @@ internal sealed class PrintingPushClient(
     {
         var block = new ArrayBufferWriter<byte>();
         foreach (var piece in body) block.Write(piece.Span);
-        if (!SnappyDecoder.TryGetUncompressedLength(block.WrittenSpan, out var length)) throw Unreadable("no block");
+        if (!SnappyDecoder.TryGetUncompressedLength(block.WrittenSpan, out var length)) throw Unreadable("bad length");
         var request = new byte[length];
         return SnappyDecoder.TryDecompress(block.WrittenSpan, request, out var written)
-            ? request.AsSpan(0, written) : throw Unreadable("a damaged block");
+            ? request.AsSpan(0, written) : throw Unreadable("corrupt Snappy block");
     }
 
     private void Append(StringBuilder text, ReadOnlySpan<byte> request, string tenant)
@@ -135,5 +135,5 @@ internal sealed class PrintingPushClient(
     private static string OneLine(string text) => TerminalText.Line(text.ReplaceLineEndings("\\n"));
 
     // The node itself has built it.
-    private static InvalidDataException Unreadable(string fault) => new($"a push of this node cannot be read: {fault}");
+    private static InvalidDataException Unreadable(string fault) => new($"cannot decode a push request: {fault}");
 }

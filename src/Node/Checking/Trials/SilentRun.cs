@@ -29,7 +29,7 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
         var read = reader.ReadPath(settings.Configuration!);
         if (read.Plans is null) return ReadConfiguration.Refuse(read.Errors);
         foreach (var warning in read.Warnings)
-            log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
+            log.Write(LogSeverity.Warn, "config", "configuration warning", new LogField("warning", warning));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         await using var actors = new NodeActors(log, TimeProvider.System);
         var builder = new NodeBuilder(
@@ -44,7 +44,7 @@ internal sealed class SilentRun(NodeSettings settings, ProcessLog log, string pa
             await node.Delivery.StartAsync(stop.Token);
             var errors = await node.Graph.LoadAsync(read.Plan, stop.Token);
             if (errors.Count > 0) return ReadConfiguration.Refuse(errors);
-            log.Write(LogSeverity.Info, part, "nothing is delivered and no position is kept; it ends at Ctrl-C");
+            log.Write(LogSeverity.Info, part, "nothing is delivered and no positions are saved; press Ctrl-C to stop");
             await node.RunAsync(stop.Token);
             return 0;
         });

@@ -89,7 +89,7 @@ internal sealed class XRayRoutes(
             is not ProcessExports { Receiver: ProcessComponent process })
         {
             await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                $"no loki.process {request.Component} runs on this node: /api/v1/components lists all");
+                $"no loki.process {request.Component} runs on this node: /api/v1/components lists the components");
             return;
         }
 
@@ -107,7 +107,7 @@ internal sealed class XRayRoutes(
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                $"no such line came to {request.Component} within {WaitMax.TotalSeconds:0} s: try again, or give one");
+                $"no such line reached {request.Component} within {WaitMax.TotalSeconds:0} s: retry, or supply a line");
         }
         catch (LogQlException malformed)
         {
@@ -135,8 +135,8 @@ internal sealed class XRayRoutes(
         var names = References.In(Parser.Parse(source).Body).Select(reference => reference.Path[0]);
         if (!isTrusted && names.Any(StandardLibrary.TellsSecrets))
         {
-            throw new ComponentException("stages of a request cannot use sys.env and convert.nonsensitive, which could "
-                + "tell credentials of this host: write the value itself, or test the file on disk (on_disk)");
+            throw new ComponentException("stages in a request cannot use sys.env or convert.nonsensitive, which could "
+                + "reveal this host's credentials: use a literal value, or test the file on disk (on_disk)");
         }
 
         var read = reader.Read([source]);

@@ -65,6 +65,6 @@ public sealed class LocalFile : PolledComponent<LocalFileOptions>
         var content = await FileContent.ReadAsync(path, cancel);
         _readAt.Set(Time.GetUtcNow().ToUnixTimeSeconds());
         Host.Export(ContentExports.Of(content, options.IsSecret));
-        Host.Report(HealthState.Healthy, "the file is read");
+        Host.Report(HealthState.Healthy, "the file was read");
     }
 }

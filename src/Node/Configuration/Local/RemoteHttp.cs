@@ -5,14 +5,14 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Configuration.Local;
 
-/// <summary><c>remote.http</c> exports the answer of an HTTP server and keeps it current.</summary>
+/// <summary><c>remote.http</c> exports the response of an HTTP server and keeps it current.</summary>
 [Component("remote.http", Exports = typeof(ContentExports))]
 public sealed record RemoteHttpOptions
 {
     [Inline]
     public RemoteOptions Request { get; init; } = new();
 
-    /// <summary>Whether the answer is a secret, which is never shown.</summary>
+    /// <summary>Whether the response is a secret, which is never shown.</summary>
     [Argument("is_secret")]
     public bool IsSecret { get; init; }
 }
@@ -27,6 +27,6 @@ public sealed class RemoteHttp(IComponentHost host) : RemoteComponent<RemoteHttp
     protected override void Take(RemoteHttpOptions options, string answer)
     {
         Host.Export(ContentExports.Of(answer.Trim(), options.IsSecret));
-        Host.Report(HealthState.Healthy, "the server has answered");
+        Host.Report(HealthState.Healthy, "the request succeeded");
     }
 }

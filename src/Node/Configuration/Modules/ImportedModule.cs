@@ -25,13 +25,13 @@ internal sealed record ImportedModule(IReadOnlyList<SourceFile> Files)
             var tree = Parser.Parse(file);
             if (tree.Diagnostics.FirstOrDefault(item => item.Severity == DiagnosticSeverity.Error) is not { } error)
                 continue;
-            throw new ComponentException($"the module has a mistake: {DiagnosticRenderer.Render(error).TrimEnd()}");
+            throw new ComponentException($"the module is invalid: {DiagnosticRenderer.Render(error).TrimEnd()}");
         }
 
         var isSame = Files.Count == files.Count && Files.Zip(files).All(pair =>
             pair.First.Name == pair.Second.Name && pair.First.Text == pair.Second.Text);
         if (!isSame) host.Export(new ModuleExports(files));
-        host.Report(HealthState.Healthy, "the module is read");
+        host.Report(HealthState.Healthy, "the module was loaded");
         return isSame ? this : new ImportedModule(files);
     }
 }

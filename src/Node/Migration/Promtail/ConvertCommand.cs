@@ -83,7 +83,7 @@ internal static class ConvertCommand
             if (PromtailFile.IsOfAlloy(file))
             {
                 await Console.Error.WriteLineAsync(
-                    $"weir: {file.Name} is written in Alloy's language already: there is nothing to convert");
+                    $"weir: {file.Name} is already in Alloy syntax: there is nothing to convert");
                 return ExitCodes.Failed;
             }
 
@@ -108,8 +108,8 @@ internal static class ConvertCommand
             {
                 var count = $"{diagnostics.ErrorCount} error{(diagnostics.ErrorCount == 1 ? "" : "s")}";
                 await Console.Error.WriteLineAsync(BypassErrors
-                    ? $"{count}, passed over"
-                    : $"{count}: nothing is written. Mend the file, or pass over them with -b");
+                    ? $"{count} ignored"
+                    : $"{count}: no output was written. Fix the file, or use -b to ignore errors");
             }
             if (Report is not null) await WholeFile.ReplaceAsync(Report, text, ModeOfResult(), cancel);
         }

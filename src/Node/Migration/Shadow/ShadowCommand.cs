@@ -49,7 +49,7 @@ internal static class ShadowCommand
             if (!GoDuration.TryParse(parsed.GetValue(duration)!, out var time, out var problem) || time < DurationMin)
             {
                 errors.WriteLine($"weir: --for {parsed.GetValue(duration)}: {(problem.Length > 0 ? problem
-                    : $"give at least {DurationMin.TotalSeconds}s")}");
+                    : $"must be at least {DurationMin.TotalSeconds}s")}");
                 return ExitCodes.Misused;
             }
 
@@ -80,7 +80,7 @@ internal static class ShadowCommand
                 {
                     var lines = one.Lines == 1 ? "line" : "lines";
                     screen.WriteLine($"  {one.Lines} {lines} {Explain(one)}", Tone.Warning);
-                    screen.WriteLine($"    such as: {one.Example}");
+                    screen.WriteLine($"    example: {one.Example}");
                 }
             }
         }
@@ -97,10 +97,10 @@ internal static class ShadowCommand
 
     private static string Explain(ShadowFinding finding) => finding.Difference switch
     {
-        ShadowDifference.Labels => $"with other labels there: {finding.Stored}",
-        ShadowDifference.Time => $"at another time there: {finding.Stored} from the one here",
-        ShadowDifference.Text => $"with another text there: {finding.Stored}",
-        ShadowDifference.Surplus => "there that Weir would not send",
-        _ => "that are not there",
+        ShadowDifference.Labels => $"with different labels in Loki: {finding.Stored}",
+        ShadowDifference.Time => $"with a different timestamp in Loki: offset {finding.Stored}",
+        ShadowDifference.Text => $"with different text in Loki: {finding.Stored}",
+        ShadowDifference.Surplus => "in Loki that Weir would not send",
+        _ => "missing from Loki",
     };
 }

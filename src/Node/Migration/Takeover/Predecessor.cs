@@ -103,8 +103,8 @@ internal sealed class Predecessor(NodeSettings settings, ReadConfiguration? earl
         await StopReceipt.WriteAsync(settings.SpoolPath, waiting);
         if (waiting > 0)
         {
-            log.Write(LogSeverity.Warn, Part, "lines wait for delivery in the spool: "
-                + $"{settings.Dialect} would not send them, Weir does so when it runs again",
+            log.Write(LogSeverity.Warn, Part, "undelivered lines remain in the spool: "
+                + $"{settings.Dialect} will not send them; Weir will when it runs again",
                 new("lines", waiting), new("spool", settings.SpoolPath));
         }
     }

@@ -13,7 +13,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
             if (await service.RestartAsync() is not { Length: > 0 } failed) return "";
             var back = await RestoreAsync();
             return $"{failed}\nWeir did not start: "
-                + (back.Length > 0 ? back : $"{service.Name} runs its own program again");
+                + (back.Length > 0 ? back : $"{service.Name} runs its original binary again");
         });
 
     /// <remarks>Only a clean stop of Weir writes the positions and counts the backlog, so a service that is stopped or
@@ -35,7 +35,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
                 backlog = await service.StopWeirAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);
             if (await RestoreAsync() is { Length: > 0 } problem) return problem;
-            await output.WriteLineAsync($"{service.Name} runs its own program again{Describe(backlog)}");
+            await output.WriteLineAsync($"{service.Name} runs its original binary again{Describe(backlog)}");
             return "";
         });
     }
@@ -53,7 +53,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
     {
         var reason = backlog is null
             ? $"Weir stopped without writing its positions (see `journalctl -u {service.Name}`)"
-            : $"{backlog} lines wait for delivery in Weir's spool";
+            : $"{backlog} undelivered lines remain in Weir's spool";
         return ($"{reason}, so {service.Name} keeps running Weir. Try again later, or give it back anyway: "
             + $"weir giveback --force {service.Name}\n{await service.RestartAsync()}").TrimEnd();
     }

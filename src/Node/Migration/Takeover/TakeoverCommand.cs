@@ -72,8 +72,8 @@ internal static class TakeoverCommand
     private static async Task<string> TakeAsync(string name, TextWriter output)
     {
         var service = new ForeignService(name);
-        if (service.StartsWeir) return $"{name} runs Weir already: {service.DropIn}";
-        if (!await service.IsRunningAsync()) return $"{name} does not run: start it first";
+        if (service.StartsWeir) return $"{name} already runs Weir: {service.DropIn}";
+        if (!await service.IsRunningAsync()) return $"{name} is not running: start it first";
         var running = (await service.ListProcessesAsync()).Select(RunningCommand.Read)
             .FirstOrDefault(process => process.Dialect is not null);
         if (running is null || await service.TranslateCommandAsync(running) is not { } command)
@@ -87,7 +87,7 @@ internal static class TakeoverCommand
         var read = new ConfigurationReader(settings.Stability, settings.Format, new HostInspection())
             .ReadPath(settings.Configuration!);
         if (read.Plans is null)
-            return $"{string.Join("\n\n", read.Errors)}\n\nWeir cannot run this configuration: {name} was left alone";
+            return $"{string.Join("\n\n", read.Errors)}\n\nWeir cannot run this configuration: {name} was not changed";
         var positions = Path.GetFullPath(read.PositionsFile ?? Path.Combine(settings.AlloyPath, "."));
         var isTemporary = new PromtailStorage(Environment.GetEnvironmentVariable).IsTemporary(positions);
         if (isTemporary && positions.Contains("/tmp/", StringComparison.Ordinal)
@@ -98,10 +98,10 @@ internal static class TakeoverCommand
         if (problem.Length > 0) return problem;
 
         var delivery = FindListener(settings, read) is not { Port: > 0 } listens ? ""
-            : await CountDeliveredAsync(listens) is > 0 and var lines ? $" {lines} lines are delivered."
-            : " No line has come yet.";
+            : await CountDeliveredAsync(listens) is > 0 and var lines ? $" {lines} lines delivered so far."
+            : " No lines delivered yet.";
         output.WriteLine(
-            $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nBack: weir giveback {name}");
+            $"{name} runs Weir, from where {settings.Dialect} stopped.{delivery}\nTo undo: weir giveback {name}");
         return "";
     }
 
@@ -109,7 +109,7 @@ internal static class TakeoverCommand
     {
         var service = new ForeignService(name);
         return service.StartsWeir ? await CreateSwitch(service, output).GiveBackAsync(isForced)
-            : $"{name} runs its own program: there is no {service.DropIn}";
+            : $"{name} has not been taken over: {service.DropIn} does not exist";
     }
 
     private static ServiceSwitch CreateSwitch(ForeignService service, TextWriter output) =>

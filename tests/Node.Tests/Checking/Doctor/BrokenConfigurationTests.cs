@@ -119,7 +119,7 @@ public sealed class BrokenConfigurationTests : CommandTrial
     private sealed class ScriptedHost : IHostInspection
     {
         public string? SocketProblem(string path) =>
-            path == "/var/run/docker.sock" ? null : $"there is no {path}";
+            path == "/var/run/docker.sock" ? null : $"{path} does not exist";
 
         public string? JournalProblem(string folder) => "user weir may not read /var/log/journal";
 

@@ -55,7 +55,7 @@ public sealed class DoctorCommandTests : OperatorTrial
         var code = await InvokeAsync(WeirCommand.Create(), "doctor", "--addr", node.Address.Authority);
 
         Assert.Equal((0, ""), (code, Errors.ToString()));
-        Assert.EndsWith($"{path}, has no mistake.\n", Output.ToString(), StringComparison.Ordinal);
+        Assert.EndsWith($"{path}, is valid.\n", Output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

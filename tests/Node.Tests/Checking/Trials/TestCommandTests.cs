@@ -176,14 +176,15 @@ public sealed class TestCommandTests : CommandTrial
 
     [Theory]
     [InlineData("tests: []", "the file needs the field \"tests\"")]
-    [InlineData("- a", "it holds no fields")]
+    [InlineData("- a", "it has no fields")]
     [InlineData("tests:\n  - name: n\n    component: c\n    line: x", "needs the field \"expect\"")]
     [InlineData("tests:\n  - name: n\n    component: c\n    expect: {}", "needs the field \"line\"")]
     [InlineData("tests:\n  - name: n\n    line: x\n    expect: {}", "needs the field \"component\"")]
     [InlineData("tests:\n  - name: n\n    component: c\n    line: x\n    expect: {lines: y}", "did you mean \"line\"?")]
-    [InlineData("tests:\n  - name: n\n    component: c\n    line: x\n    expect: {timestamp: noon}", "is no time")]
-    [InlineData("tests:\n  - name: n\n    component: c\n    lines: [[x]]\n    expect: {}", "this is a list")]
-    [InlineData("tests: {", "no valid YAML")]
+    [InlineData("tests:\n  - name: n\n    component: c\n    line: x\n    expect: {timestamp: noon}",
+        "is not a valid time")]
+    [InlineData("tests:\n  - name: n\n    component: c\n    lines: [[x]]\n    expect: {}", "found a list")]
+    [InlineData("tests: {", "not valid YAML")]
     public async Task A_mistake_in_the_file_of_tests_is_told_with_its_place(string text, string expected)
     {
         Write("config.alloy", Configuration);

@@ -33,7 +33,7 @@ public sealed class XRayRoutesTests
     {
         var answer = await TryAsync(stages);
 
-        Assert.Contains("could tell credentials of this host", answer, StringComparison.Ordinal);
+        Assert.Contains("could reveal this host's credentials", answer, StringComparison.Ordinal);
     }
 
     [Fact]

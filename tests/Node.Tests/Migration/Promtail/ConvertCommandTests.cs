@@ -86,7 +86,7 @@ public sealed class ConvertCommandTests : IDisposable
 
         Assert.Equal(0, lossy.Code);
         Assert.Contains("loki.source.journal", lossy.Output, StringComparison.Ordinal);
-        Assert.Contains("1 error, passed over", lossy.Error, StringComparison.Ordinal);
+        Assert.Contains("1 error ignored", lossy.Error, StringComparison.Ordinal);
         Assert.Equal(1, broken.Code);
         Assert.Empty(broken.Output);
     }
@@ -110,7 +110,7 @@ public sealed class ConvertCommandTests : IDisposable
         var (code, output, error) = await RunAsync("loki.echo \"e\" { }\n");
 
         Assert.Equal((1, ""), (code, output));
-        Assert.Contains("promtail.yaml is written in Alloy's language already", error, StringComparison.Ordinal);
+        Assert.Contains("promtail.yaml is already in Alloy syntax", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,8 +30,8 @@ public sealed class ServiceSwitchTests : CommandTrial
     }
 
     [Theory]
-    [InlineData(true, 7L, "7 lines wait")]
-    [InlineData(false, 7L, "7 lines wait")]
+    [InlineData(true, 7L, "7 undelivered lines remain")]
+    [InlineData(false, 7L, "7 undelivered lines remain")]
     [InlineData(true, null, "Weir stopped without writing its positions")]
     public async Task A_refused_giveback_leaves_Weir_running(bool isRunning, long? backlog, string reason)
     {
