@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Bridges;
 
-/// <summary><c>otelcol.exporter.loki</c> makes lines of log records, for components that take lines.</summary>
+/// <summary><c>otelcol.exporter.loki</c> converts OTLP log records to lines for Loki components.</summary>
 [Component("otelcol.exporter.loki", Exports = typeof(TelemetryExports))]
 public sealed record LokiExporterOptions
 {
@@ -12,7 +12,7 @@ public sealed record LokiExporterOptions
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 }
 
-/// <summary><c>otelcol.exporter.prometheus</c> makes samples of metrics, for components that take samples.</summary>
+/// <summary><c>otelcol.exporter.prometheus</c> converts OTLP metrics to samples for Prometheus components.</summary>
 [Component("otelcol.exporter.prometheus", Exports = typeof(TelemetryExports))]
 public sealed record PrometheusExporterOptions
 {
@@ -23,15 +23,15 @@ public sealed record PrometheusExporterOptions
     [Argument("include_target_info")]
     public bool IncludesTargetInfo { get; init; } = true;
 
-    /// <summary>Whether a series <c>otel_scope_info</c> names each scope.</summary>
+    /// <summary>Whether to emit an <c>otel_scope_info</c> series for each scope.</summary>
     [Argument("include_scope_info")]
     public bool IncludesScopeInfo { get; init; }
 
-    /// <summary>Whether series name their scope.</summary>
+    /// <summary>Whether to add scope labels to each series.</summary>
     [Argument("include_scope_labels")]
     public bool IncludesScopeLabels { get; init; } = true;
 
-    /// <summary>Whether names end with unit and type.</summary>
+    /// <summary>Whether to add unit and type suffixes to metric names.</summary>
     [Argument("add_metric_suffixes")]
     public bool AddsSuffixes { get; init; } = true;
 
@@ -39,28 +39,30 @@ public sealed record PrometheusExporterOptions
     [Argument("resource_to_telemetry_conversion")]
     public bool ConvertsResources { get; init; }
 
-    /// <summary>Whether <c>target_info</c> has those that <c>job</c> and <c>instance</c> are made of.</summary>
+    /// <summary>
+    /// Whether <c>target_info</c> keeps the attributes from which <c>job</c> and <c>instance</c> are derived.
+    /// </summary>
     [Argument("keep_identifying_resource_attributes")]
     public bool KeepsIdentifying { get; init; }
 
-    /// <summary>Has no effect: nothing is remembered from request to request.</summary>
+    /// <summary>Has no effect: no state is kept between requests.</summary>
     [Argument("gc_frequency")]
     public TimeSpan CollectionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Has no effect: type, unit and help always go with the samples.</summary>
+    /// <summary>Has no effect: type, unit and help are always sent with the samples.</summary>
     [Argument("honor_metadata")]
     public bool HonorsMetadata { get; init; }
 
-    /// <summary>Has no effect: buckets stay series of their own.</summary>
+    /// <summary>Has no effect: buckets remain separate series.</summary>
     [Argument("convert_classic_histograms_to_nhcb")]
     public bool ConvertsHistograms { get; init; }
 
-    /// <summary>Has no effect: no sample is made of a start time.</summary>
+    /// <summary>Has no effect: start times do not produce samples.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool IngestsStartTimes { get; init; }
 }
 
-/// <summary><c>otelcol.receiver.loki</c> makes log records of lines.</summary>
+/// <summary><c>otelcol.receiver.loki</c> converts lines to OTLP log records.</summary>
 [Component("otelcol.receiver.loki", Exports = typeof(LokiReceiverExports))]
 public sealed record LokiReceiverOptions
 {
@@ -78,7 +80,7 @@ public sealed record LokiReceiverExports
     public required ILogsReceiver Receiver { get; init; }
 }
 
-/// <summary><c>otelcol.receiver.prometheus</c> makes metrics of samples.</summary>
+/// <summary><c>otelcol.receiver.prometheus</c> converts samples to OTLP metrics.</summary>
 [Component("otelcol.receiver.prometheus", Exports = typeof(PrometheusReceiverExports))]
 public sealed record PrometheusReceiverOptions
 {

@@ -18,7 +18,7 @@ public enum DebugVerbosity
     Detailed,
 }
 
-/// <summary><c>otelcol.exporter.debug</c> writes what it gets to the log of Weir.</summary>
+/// <summary><c>otelcol.exporter.debug</c> writes the telemetry that it receives to Weir's log.</summary>
 [Component("otelcol.exporter.debug", Exports = typeof(TelemetryExports))]
 public sealed record DebugExporterOptions
 {
@@ -26,15 +26,15 @@ public sealed record DebugExporterOptions
     [Argument("verbosity")]
     public DebugVerbosity Verbosity { get; init; }
 
-    /// <summary>Requests that are shown in each second.</summary>
+    /// <summary>Number of requests logged each second before sampling starts.</summary>
     [Argument("sampling_initial")]
     public int SamplingInitial { get; init; } = 2;
 
-    /// <summary>Of further ones in that second, one in so many is shown; 0 for none.</summary>
+    /// <summary>After that, every Nth request in the same second is logged; 0 for none.</summary>
     [Argument("sampling_thereafter")]
     public int SamplingThereafter { get; init; } = 1;
 
-    /// <summary>Has no effect: all goes to the log of Weir.</summary>
+    /// <summary>Has no effect: output always goes to Weir's log.</summary>
     [Argument("use_internal_logger")]
     public bool UsesInternalLogger { get; init; } = true;
 

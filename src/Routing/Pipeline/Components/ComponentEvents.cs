@@ -13,13 +13,13 @@ internal static class ComponentEvents
         if (after == HealthState.Unhealthy)
             node.Log.Write(LogSeverity.Warn, component, "unhealthy", new LogField("reason", message));
         else if (after == HealthState.Degraded)
-            node.Log.Write(LogSeverity.Warn, component, "works, but look at it", new LogField("reason", message));
+            node.Log.Write(LogSeverity.Warn, component, "degraded", new LogField("reason", message));
         else if (after == HealthState.Blocked)
-            node.Log.Write(LogSeverity.Warn, component, "held back", new LogField("reason", message));
+            node.Log.Write(LogSeverity.Warn, component, "blocked", new LogField("reason", message));
         else if (before is HealthState.Unhealthy or HealthState.Degraded or HealthState.Blocked)
             node.Log.Write(LogSeverity.Info, component, "healthy again", new LogField("reason", message));
     }
 
     public static void ComponentRemoved(this NodeEvents node, string component) =>
-        node.Log.Write(LogSeverity.Info, component, "removed: the configuration has it no longer");
+        node.Log.Write(LogSeverity.Info, component, "removed from the configuration");
 }

@@ -9,7 +9,7 @@ internal sealed class EvaluationMetrics(MetricRegistry metrics, TimeProvider tim
     private static readonly double[] Seconds = [0.005, 0.025, 0.1, 0.5, 1, 5, 10, 30, 60, 120, 300, 600];
 
     private readonly Metric _evaluations = Histogram(metrics, "alloy_component_evaluation_seconds",
-        "Time until a component has taken over its arguments.");
+        "Time taken to apply a component's arguments.");
 
     private readonly Metric _waits = Histogram(metrics, "alloy_component_dependencies_wait_seconds",
         "Time from a change of exports until a component that refers to them is evaluated.");

@@ -234,7 +234,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         change.Delayed.Add(plan.Id, late);
         // What runs is not stopped for it. A block without a label, such as http, may hold the node's own password.
         if (_byId.ContainsKey(plan.Id) || plan.Id == plan.Name)
-            change.Errors.Add($"{plan.Id}: it needs {late.Id}: {late.State.Health.Message}");
+            change.Errors.Add($"{plan.Id}: depends on {late.Id}: {late.State.Health.Message}");
         return true;
     }
 
@@ -324,7 +324,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         catch (ComponentException refusal)
         {
             node.Refused(refusal.Message);
-            events.Log.Write(LogSeverity.Error, node.Id, "keeps its former arguments",
+            events.Log.Write(LogSeverity.Error, node.Id, "keeping the previous arguments",
                 new LogField("error", refusal.Message));
         }
     }

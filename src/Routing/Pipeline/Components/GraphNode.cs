@@ -148,10 +148,10 @@ internal sealed class GraphNode(
         }
         finally
         {
-            if (ended) Report(HealthState.Exited, "its work is done");
+            if (ended) Report(HealthState.Exited, "finished");
             else if (!cancel.IsCancellationRequested)
             {
-                Report(HealthState.Unhealthy, "it faulted and starts again: the log has the error");
+                Report(HealthState.Unhealthy, "it faulted and is restarting: see the log for the error");
                 _fault = Volatile.Read(ref _health);
             }
         }
@@ -161,6 +161,6 @@ internal sealed class GraphNode(
     private void Settle()
     {
         if (ReferenceEquals(Volatile.Read(ref _health), _fault))
-            Report(HealthState.Healthy, "it runs again after a fault");
+            Report(HealthState.Healthy, "restarted after a failure");
     }
 }

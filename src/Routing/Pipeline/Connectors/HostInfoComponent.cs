@@ -9,12 +9,13 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
-/// <summary><c>otelcol.connector.host_info</c> says which hosts send traces, as the metric
-/// <c>traces_host_info</c>.</summary>
+/// <summary>
+/// <c>otelcol.connector.host_info</c> reports which hosts send traces, as the metric <c>traces_host_info</c>.
+/// </summary>
 [Component("otelcol.connector.host_info", Exports = typeof(TelemetryExports))]
 public sealed record HostInfoOptions
 {
-    /// <summary>Attributes of resources that name a host. The first that is there counts.</summary>
+    /// <summary>Resource attributes that identify a host. The first one present is used.</summary>
     [Argument("host_identifiers")]
     public IReadOnlyList<string> Identifiers { get; init; } = ["k8s.node.name", "host.id"];
 

@@ -7,7 +7,7 @@ namespace Weir.Routing.Pipeline.Connectors;
 [Component("otelcol.connector.servicegraph", Exports = typeof(TelemetryExports))]
 public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOptions>
 {
-    /// <summary>Bounds of the buckets of durations.</summary>
+    /// <summary>Bucket bounds of the latency histograms.</summary>
     [Argument("latency_histogram_buckets")]
     public IReadOnlyList<TimeSpan> Buckets { get; init; } = ExplicitBucketsOptions.Defaults;
 
@@ -22,16 +22,18 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     [Range(Min = "0s")]
     public TimeSpan FlushInterval { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Attributes that name a database. The first that a client's span or its resource has counts.</summary>
+    /// <summary>Attributes that identify a database. The first one on a client span or its resource is used.</summary>
     [Argument("database_name_attributes")]
     public IReadOnlyList<string> DatabaseAttributes { get; init; } = ["db.name"];
 
-    /// <summary>One more of them, before the others.</summary>
+    /// <summary>An additional database attribute, which is checked first.</summary>
     [Argument("database_name_attribute")]
     public string DatabaseAttribute { get; init; } = "";
 
-    /// <summary>Attributes of a client's span that name a service which sends no spans. With an empty list, such
-    /// requests are not counted.</summary>
+    /// <summary>
+    /// Attributes of a client span that identify a service which sends no spans. With an empty list, such requests are
+    /// not counted.
+    /// </summary>
     [Argument("virtual_node_peer_attributes")]
     public IReadOnlyList<string> PeerAttributes { get; init; } = ["peer.service", "db.name", "db.system"];
 
@@ -39,12 +41,12 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     [Argument("virtual_node_extra_label")]
     public bool NamesVirtualSide { get; init; }
 
-    /// <summary>Has no effect: series without requests for 15 minutes are forgotten with each report.</summary>
+    /// <summary>Has no effect: series without requests for 15 minutes are removed with each report.</summary>
     [Argument("cache_loop")]
     [Range(Min = "1ms")]
     public TimeSpan CacheInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Has no effect: spans that wait too long are removed when others come, and with each report.</summary>
+    /// <summary>Has no effect: expired spans are removed when new spans arrive, and with each report.</summary>
     [Argument("store_expiration_loop")]
     [Range(Min = "1ms")]
     public TimeSpan StoreInterval { get; init; } = TimeSpan.FromSeconds(2);
@@ -66,15 +68,15 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     public ITraceMetrics Create() => new ServiceGraph(this);
 }
 
-/// <summary><c>store</c> bounds how many spans wait for their other side, and how long.</summary>
+/// <summary><c>store</c> limits how many spans wait to be paired, and for how long.</summary>
 public sealed record ServiceGraphStoreOptions
 {
-    /// <summary>Spans that wait. What comes when there are as many is dropped and counted.</summary>
+    /// <summary>Maximum number of unpaired spans. Further spans are dropped and counted.</summary>
     [Argument("max_items")]
     [Range(Min = "1")]
     public int ItemsMax { get; init; } = 1000;
 
-    /// <summary>How long one waits.</summary>
+    /// <summary>How long an unpaired span is kept.</summary>
     [Argument("ttl")]
     [Range(Min = "1ms")]
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromSeconds(2);

@@ -12,31 +12,31 @@ public sealed record SpanLogsOptions
     [Argument("spans")]
     public bool Spans { get; init; }
 
-    /// <summary>Whether each span without a parent gets one.</summary>
+    /// <summary>Whether each root span gets a record.</summary>
     [Argument("roots")]
     public bool Roots { get; init; }
 
-    /// <summary>Whether each process gets one for every trace that it is a part of.</summary>
+    /// <summary>Whether each process gets a record for every trace that it is a part of.</summary>
     [Argument("processes")]
     public bool Processes { get; init; }
 
-    /// <summary>Whether each event of a span gets one.</summary>
+    /// <summary>Whether each event of a span gets a record.</summary>
     [Argument("events")]
     public bool Events { get; init; }
 
-    /// <summary>Attributes of spans that stand in the record.</summary>
+    /// <summary>Span attributes to include in the record.</summary>
     [Argument("span_attributes")]
     public IReadOnlyList<string> SpanAttributes { get; init; } = [];
 
-    /// <summary>Attributes of resources that stand in the record.</summary>
+    /// <summary>Resource attributes to include in the record.</summary>
     [Argument("process_attributes")]
     public IReadOnlyList<string> ProcessAttributes { get; init; } = [];
 
-    /// <summary>Attributes of events that stand in the record about the event.</summary>
+    /// <summary>Event attributes to include in the event's record.</summary>
     [Argument("event_attributes")]
     public IReadOnlyList<string> EventAttributes { get; init; } = [];
 
-    /// <summary>Which of them the record also has as attributes.</summary>
+    /// <summary>Keys to also add as attributes of the record.</summary>
     [Argument("labels")]
     public IReadOnlyList<string> Labels { get; init; } = [];
 

@@ -11,17 +11,19 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     private const string DimensionBlock = "dimension";
     private const string CallsDimensionBlock = "calls_dimension";
 
-    /// <summary><c>CUMULATIVE</c>: figures count from the start. <c>DELTA</c>: from the last report.</summary>
+    /// <summary><c>CUMULATIVE</c> reports totals since the start, and <c>DELTA</c> since the last report.</summary>
     [Argument("aggregation_temporality")]
     public SpanMetricsTemporality Temporality { get; init; } = SpanMetricsTemporality.Cumulative;
 
-    /// <summary>Series of a metric and a resource. What others would count is counted by one with the attribute
-    /// <c>otel.metric.overflow</c>. 0 for no such limit.</summary>
+    /// <summary>
+    /// Maximum series per metric and resource. Further series are aggregated into one with the attribute
+    /// <c>otel.metric.overflow</c>. 0 for no limit.
+    /// </summary>
     [Argument("aggregation_cardinality_limit")]
     [Range(Min = "0")]
     public int SeriesMax { get; init; }
 
-    /// <summary>Default dimensions that are left out.</summary>
+    /// <summary>Default dimensions to exclude.</summary>
     [Argument("exclude_dimensions")]
     public IReadOnlyList<string> ExcludedDimensions { get; init; } = [];
 
@@ -36,27 +38,27 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     [Range(Min = "0s")]
     public TimeSpan ResourceExpiration { get; init; }
 
-    /// <summary>The same for one series.</summary>
+    /// <summary>Time without spans after which a series is no longer reported; 0 for never.</summary>
     [Argument("series_expiration")]
     [Range(Min = "0s")]
     public TimeSpan SeriesExpiration { get; init; }
 
-    /// <summary>What names of metrics begin with.</summary>
+    /// <summary>Prefix of the metric names.</summary>
     [Argument("namespace")]
     public string Namespace { get; init; } = "traces.span.metrics";
 
-    /// <summary>Resources that are remembered from report to report. Of more, those that were quiet longest are
-    /// forgotten.</summary>
+    /// <summary>Maximum resources cached between reports. The least recently used are evicted first.</summary>
     [Argument("resource_metrics_cache_size")]
     [Range(Min = "1")]
     public int ResourcesMax { get; init; } = 1000;
 
-    /// <summary>Attributes that tell resources apart; all where none is named.</summary>
+    /// <summary>Attributes that identify a resource. When it is empty, all attributes are used.</summary>
     [Argument("resource_metrics_key_attributes")]
     public IReadOnlyList<string> ResourceKeys { get; init; } = [];
 
-    /// <summary>With <c>DELTA</c>: series of each metric whose last report is remembered, so that the next one goes on
-    /// from there.</summary>
+    /// <summary>
+    /// With <c>DELTA</c>: number of series per metric whose last timestamp is cached as the start of the next report.
+    /// </summary>
     [Argument("metric_timestamp_cache_size")]
     [Range(Min = "1")]
     public int TimestampsMax { get; init; } = 1000;
@@ -65,8 +67,10 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     [Argument("include_instrumentation_scope")]
     public IReadOnlyList<string> IncludedScopes { get; init; } = [];
 
-    /// <summary>Whether an attribute <c>collector.instance.id</c> tells the series of this component from those of
-    /// others. It is another one after each restart.</summary>
+    /// <summary>
+    /// Whether to add the attribute <c>collector.instance.id</c>, which distinguishes this component's series from
+    /// others. It changes with each restart.
+    /// </summary>
     [Argument("include_collector_instance_id")]
     public bool IncludesInstance { get; init; }
 
@@ -78,11 +82,11 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
     [Argument("dimensions_cache_size")]
     public int DimensionsCacheSize { get; init; }
 
-    /// <summary>An attribute by which all metrics are counted.</summary>
+    /// <summary>An attribute to add as a dimension to all metrics.</summary>
     [Block(DimensionBlock)]
     public IReadOnlyList<SpanDimensionOptions> Dimensions { get; init; } = [];
 
-    /// <summary>An attribute by which only calls are counted.</summary>
+    /// <summary>An attribute to add as a dimension to the calls metric only.</summary>
     [Block(CallsDimensionBlock)]
     public IReadOnlyList<SpanDimensionOptions> CallsDimensions { get; init; } = [];
 
@@ -118,7 +122,7 @@ public sealed record SpanMetricsOptions : ITraceMetricsOptions<SpanMetricsOption
         void CheckNames(string block, IReadOnlyList<SpanDimensionOptions> dimensions)
         {
             foreach (var dimension in dimensions)
-                if (!names.Add(dimension.Name)) problems.Add(block, $"{dimension.Name} is a dimension already");
+                if (!names.Add(dimension.Name)) problems.Add(block, $"duplicate dimension {dimension.Name}");
         }
     }
 }
@@ -137,22 +141,23 @@ public enum SpanDurationUnit
     [Spelling("s")] Seconds,
 }
 
-/// <summary><c>dimension</c> names an attribute of spans, or of their resources where a span has none.</summary>
+/// <summary><c>dimension</c> selects a span attribute, falling back to the resource attribute of that name.</summary>
 public sealed record SpanDimensionOptions
 {
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>Value for spans without the attribute. Where it is not set, they have no such dimension.</summary>
+    /// <summary>Value for spans without the attribute. When it is not set, the dimension is omitted.</summary>
     [Argument("default")]
     public string? Default { get; init; }
 }
 
-/// <summary><c>histogram</c> says how durations are counted. It has a block <c>explicit</c> or
-/// <c>exponential</c>.</summary>
+/// <summary>
+/// <c>histogram</c> configures the duration histogram, with an <c>explicit</c> or <c>exponential</c> block.
+/// </summary>
 public sealed record SpanHistogramOptions : IValidated
 {
-    /// <summary>Whether there is no such metric.</summary>
+    /// <summary>Whether the histogram is disabled.</summary>
     [Argument("disable")]
     public bool IsDisabled { get; init; }
 
@@ -172,7 +177,7 @@ public sealed record SpanHistogramOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Explicit is null == Exponential is null)
-            problems.AddToBlock("needs a block explicit or a block exponential, not both");
+            problems.AddToBlock("requires exactly one of the blocks explicit and exponential");
     }
 }
 
@@ -192,19 +197,19 @@ public sealed record ExplicitBucketsOptions
 /// <summary><c>exponential</c> lets buckets grow by a factor. Prometheus stores them as a native histogram.</summary>
 public sealed record ExponentialBucketsOptions
 {
-    /// <summary>Buckets at most. The more, the narrower they are.</summary>
+    /// <summary>Maximum number of buckets. More buckets give a higher resolution.</summary>
     [Argument("max_size")]
     [Range(Min = "1")]
     public int SizeMax { get; init; } = 160;
 }
 
-/// <summary><c>exemplars</c> lets data points name spans that they count.</summary>
+/// <summary><c>exemplars</c> attaches example spans to data points.</summary>
 public sealed record SpanExemplarsOptions
 {
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 
-    /// <summary>Spans that a data point names at most.</summary>
+    /// <summary>Maximum exemplars per data point.</summary>
     [Argument("max_per_data_point")]
     [Range(Min = "0")]
     public int CountMax { get; init; } = 5;
@@ -216,13 +221,13 @@ public sealed record SpanEventsOptions : IValidated
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 
-    /// <summary>An attribute of events by which they are counted, besides the dimensions of their spans.</summary>
+    /// <summary>An event attribute to add as a dimension, in addition to the span's dimensions.</summary>
     [Block("dimension")]
     public IReadOnlyList<SpanDimensionOptions> Dimensions { get; init; } = [];
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (IsEnabled && Dimensions.Count == 0) problems.AddToBlock("needs a block dimension");
+        if (IsEnabled && Dimensions.Count == 0) problems.AddToBlock("requires a dimension block");
     }
 }

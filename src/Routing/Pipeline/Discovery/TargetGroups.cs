@@ -79,7 +79,7 @@ public static class TargetGroups
         {
             var keys = (groups[i] as ObjectValue)?.Fields.Select(field => field.Key);
             if (keys?.Except(Keys).FirstOrDefault() is not { } key) continue;
-            return $"group {i + 1} has the key \"{key}\", which means nothing; "
+            return $"group {i + 1} has the unknown key \"{key}\"; "
                 + (Suggestion.DidYouMean(key, Keys) ?? "a group has \"targets\" and \"labels\" only");
         }
 
@@ -113,5 +113,5 @@ public static class TargetGroups
     };
 
     private static FunctionException Wrong(string what, string expected, Value got) =>
-        new(0, $"{what} is no {expected} but {got.TypeName}");
+        new(0, $"{what}: expected {expected}, got {got.TypeName}");
 }

@@ -30,7 +30,7 @@ public sealed record EnrichOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (TargetMatchLabel.Length == 0) problems.Add("target_match_label", "it must name a label");
+        if (TargetMatchLabel.Length == 0) problems.Add("target_match_label", "a label name is required");
     }
 }
 

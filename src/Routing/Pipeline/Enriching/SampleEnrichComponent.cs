@@ -18,7 +18,7 @@ internal sealed class SampleEnrichComponent(IComponentHost host)
         "prometheus_forwarded_samples_total", "Samples sent to downstream components.", ComponentId).With(host.Id);
 
     private readonly Metric _latency = host.Events.Metrics.Histogram(
-        "prometheus_fanout_latency", "Seconds that it took to hand a batch of samples on.",
+        "prometheus_fanout_latency", "Seconds taken to forward a batch of samples.",
         [0.0001, 0.001, 0.01, 0.1, 1, 10, 60], ComponentId).With(host.Id);
 
     private volatile EnrichTable _table = new(new SampleEnrichOptions());

@@ -15,12 +15,14 @@ public sealed record SampleEnrichOptions : IValidated
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
 
-    /// <summary>Labels of a target, each with the label of the sample that must have the same value. When it is set,
-    /// the next two arguments do not count.</summary>
+    /// <summary>
+    /// Labels of a target, each with the label of the sample that must have the same value. When it is set, the next
+    /// two arguments are ignored.
+    /// </summary>
     [Argument("target_to_metric_match")]
     public IReadOnlyDictionary<string, string> TargetToMetricMatch { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The older way: one label of a target that is compared with a label of the sample.</summary>
+    /// <summary>Legacy form: one label of a target that is compared with a label of the sample.</summary>
     [Argument("target_match_label")]
     public string TargetMatchLabel { get; init; } = "";
 
@@ -36,7 +38,7 @@ public sealed record SampleEnrichOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (TargetToMetricMatch.Count == 0 && TargetMatchLabel.Length == 0)
-            problems.AddToBlock("it names no label to compare", "set target_to_metric_match or target_match_label");
+            problems.AddToBlock("no label to match is specified", "set target_to_metric_match or target_match_label");
     }
 }
 

@@ -21,7 +21,7 @@ internal static class OttlConverters
         ["Int"] = OfAny(ToInteger),
         ["String"] = OfAny(OttlJson.ToText),
         ["Log"] = OfAny(value => ToDouble(value) is double number and > 0
-            ? Math.Log(number) : new OttlFault("Log takes a number above 0")),
+            ? Math.Log(number) : new OttlFault("Log requires a number above 0")),
         ["IsBool"] = OfAny(value => value is bool),
         ["IsDouble"] = OfAny(value => value is double),
         ["IsInt"] = OfAny(value => value is long),
@@ -36,7 +36,7 @@ internal static class OttlConverters
         ["TraceID"] = Of<byte[]>(Bytes(bytes => ToId(bytes, OttlForms.TraceIdBytes)), id => id),
         ["ParseCSV"] = OttlCsv.Function,
         ["ParseInt"] = Of<string, long>(Text("target"), Whole("base"), (text, radix) =>
-            OttlNumbers.ParseWhole(text, radix) ?? (object)new OttlFault("the text is no integer of that base")),
+            OttlNumbers.ParseWhole(text, radix) ?? (object)new OttlFault("the text is not an integer in that base")),
         ["ParseJSON"] = Of<string>(Text("target"), OttlJson.Parse),
         ["ParseSeverity"] = OttlSeverity.Function,
         ["UUID"] = OfRecord([], (_, _) => Guid.NewGuid().ToString()),
@@ -82,7 +82,7 @@ internal static class OttlConverters
         double number => number != 0,
         "1" or "t" or "T" or "true" or "True" or "TRUE" => true,
         "0" or "f" or "F" or "false" or "False" or "FALSE" => false,
-        string => new OttlFault("the text is no boolean"),
+        string => new OttlFault("the text is not a boolean"),
         _ => OttlValues.Expected("a string or a number", value),
     };
 
@@ -91,7 +91,7 @@ internal static class OttlConverters
         null or double => value,
         long number => (double)number,
         bool truth => truth ? 1.0 : 0.0,
-        string text => OttlNumbers.ParseFloat(text) ?? (object)new OttlFault("the text is no number"),
+        string text => OttlNumbers.ParseFloat(text) ?? (object)new OttlFault("the text is not a number"),
         _ => OttlValues.Expected("a string or a number", value),
     };
 

@@ -22,7 +22,7 @@ internal sealed class OttlCsv(string row, string delimiter, bool isLazy)
     private bool IsAtEndOfField => _at == row.Length || row[_at] == '\n' || IsAtDelimiter;
 
     private static OttlParameter Character(string name) => Text(name, text =>
-        text.EnumerateRunes().Count() == 1 ? text : new OttlFault($"{name} is one character"));
+        text.EnumerateRunes().Count() == 1 ? text : new OttlFault($"{name} must be one character"));
 
     private static object Parse(object?[] values)
     {
@@ -32,7 +32,7 @@ internal sealed class OttlCsv(string row, string delimiter, bool isLazy)
         var fields = values[4] is "ignoreQuotes" ? [.. row.Split(delimiter)] : new OttlCsv(
             row.Replace("\r\n", "\n", StringComparison.Ordinal).TrimEnd('\r').Trim('\n'), delimiter,
             values[4] is "lazyQuotes").ReadFields();
-        if (fields is null) return new OttlFault("a quote of the row is out of place");
+        if (fields is null) return new OttlFault("the row has a misplaced quote");
         if (fields.Count != names.Length)
             return new OttlFault($"the row has {fields.Count} fields, the header {names.Length}");
         var map = OttlValues.NewMap();

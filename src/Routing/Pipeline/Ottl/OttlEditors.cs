@@ -19,7 +19,7 @@ internal static class OttlEditors
             (record, arguments) => Write(record, arguments[0], Append(record, arguments)))
         {
             Verify = arguments => arguments[1] == OttlNode.Absent && arguments[2] == OttlNode.Absent
-                ? "append needs value or values" : null,
+                ? "append requires value or values" : null,
         },
         ["delete_index"] = Editor([List("target"), Whole("start_index"), Whole("end_index").OrNone()], DeleteIndex),
         ["delete_key"] = Editor([Map("target"), Text("key")],
@@ -78,7 +78,7 @@ internal static class OttlEditors
         var (list, start) = ((List<object?>)values[0]!, (long)values[1]!);
         var end = values[2] as long? ?? start + 1;
         if (start < 0 || start >= Math.Max(list.Count, 1) || end < start || end > list.Count)
-            return new OttlFault("the index is outside the list");
+            return new OttlFault("the index is out of range");
         return (List<object?>)[.. list[..(int)start], .. list[(int)end..]];
     }
 

@@ -57,7 +57,7 @@ internal static class OttlEncoding
         }
         catch (Exception unknown) when (unknown is ArgumentException or NotSupportedException)
         {
-            return new OttlFault("this is no encoding that Weir knows");
+            return new OttlFault("unsupported encoding");
         }
     }
 
@@ -68,7 +68,7 @@ internal static class OttlEncoding
         var padded = plain.PadRight((plain.Length + Base64Unit - 1) / Base64Unit * Base64Unit, '=');
         var bytes = new byte[padded.Length];
         return Convert.TryFromBase64String(padded, bytes, out var written)
-            ? bytes[..written] : new OttlFault("the text is no base64");
+            ? bytes[..written] : new OttlFault("the text is not valid base64");
     }
 
     private static string ToBase64(string text, string variant)

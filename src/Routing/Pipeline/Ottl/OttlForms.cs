@@ -123,7 +123,7 @@ internal static class OttlForms
                 value = OttlValues.ToStored(value, -OttlValues.MessagesOfMap); // the record has the pairs itself
                 if (value is Dictionary<string, object?> map) new OtlpAttributes(owner, field).Replace(map);
                 return value as OttlFault;
-            default: return new OttlFault($"the field cannot take this value, which is {OttlValues.NameOf(value)}");
+            default: return new OttlFault($"the field cannot be set to this value ({OttlValues.NameOf(value)})");
         }
 
         return null;

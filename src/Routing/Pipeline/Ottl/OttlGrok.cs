@@ -48,12 +48,12 @@ internal static class OttlGrok
         {
             var split = definition.IndexOf('=', StringComparison.Ordinal);
             if (split <= 0 || definition.AsSpan(0, split).Contains(':'))
-                return new Compiled(null, "a definition is no NAME=pattern");
+                return new Compiled(null, "a definition must be NAME=pattern");
             own[definition[..split]] = definition[(split + 1)..];
         }
 
         return GrokPattern.TryCompile(pattern, own, namedOnly, out var compiled, out var error)
-            ? new Compiled(compiled, null) : new Compiled(null, $"the pattern is wrong: {error}");
+            ? new Compiled(compiled, null) : new Compiled(null, $"invalid pattern: {error}");
     }
 
     private sealed record Compiled(GrokPattern? Pattern, string? Error);

@@ -15,7 +15,7 @@ internal static class OttlJson
         new() { MaxDepth = OttlValues.MessagesMax / OttlValues.MessagesOfMap };
 
     private static readonly Comparer<string> KeyOrder = Comparer<string>.Create(OttlOperators.CompareTexts);
-    private static readonly OttlFault NoJson = new("the text is no JSON object or list");
+    private static readonly OttlFault NoJson = new("the text is not a JSON object or list");
 
     /// <returns>A map, a list or a fault.</returns>
     public static object? Parse(string text) => Parse(text, keepsIntegers: false);

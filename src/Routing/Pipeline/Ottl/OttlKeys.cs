@@ -7,7 +7,7 @@ internal static class OttlKeys
     /// records.</summary>
     private const int NewElementsMax = 1000;
 
-    private static readonly OttlFault OutOfRange = new("the index is outside the list");
+    private static readonly OttlFault OutOfRange = new("the index is out of range");
 
     /// <summary>Of a path: a key that its map does not have gives nil.</summary>
     public static OttlNode OfPath(OttlNode root, OttlNode[] keys) => keys.Length == 0 ? root : new OttlNode(
@@ -79,5 +79,5 @@ internal static class OttlKeys
     }
 
     private static OttlFault Mismatch(object? container, object? key) => container as OttlFault ?? key as OttlFault
-        ?? new OttlFault($"{OttlValues.NameOf(key)} is no key of {OttlValues.NameOf(container)}");
+        ?? new OttlFault($"{OttlValues.NameOf(key)} is not a valid key for {OttlValues.NameOf(container)}");
 }

@@ -63,7 +63,7 @@ internal sealed class OttlLexer(string text)
             return new OttlToken(OttlTokenKind.Sign, sign, null, start);
         }
 
-        throw new OttlException($"{first} at character {start + 1} begins nothing");
+        throw new OttlException($"unexpected {first} at character {start + 1}");
     }
 
     private string ReadText()
@@ -81,7 +81,7 @@ internal sealed class OttlLexer(string text)
             value.Append(ReadEscape());
         }
 
-        if (_at++ >= text.Length) throw new OttlException($"the string at character {start + 1} does not end");
+        if (_at++ >= text.Length) throw new OttlException($"unterminated string at character {start + 1}");
         return value.ToString();
     }
 
@@ -118,7 +118,7 @@ internal sealed class OttlLexer(string text)
             while (_at < text.Length && char.IsAsciiHexDigit(text[_at])) _at++;
             var digits = text.AsSpan(start + 2, _at - start - 2);
             return digits.Length % 2 == 0 ? Convert.FromHexString(digits)
-                : throw new OttlException($"the bytes at character {start + 1} have half a byte");
+                : throw new OttlException($"odd number of hex digits at character {start + 1}");
         }
 
         while (_at < text.Length && (char.IsAsciiDigit(text[_at]) || text[_at] is '.' or 'e' or 'E'

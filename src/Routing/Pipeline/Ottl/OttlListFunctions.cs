@@ -19,7 +19,7 @@ internal static class OttlListFunctions
         ["Coalesce"] = new([Any("values")], Coalesce)
         {
             Verify = arguments => arguments[0] is { IsConstant: true, Constant: not List<object?> { Count: > 0 } }
-                ? "Coalesce takes a list with at least one value" : null,
+                ? "Coalesce requires a list with at least one value" : null,
         },
         ["ContainsValue"] = Of<List<object?>, object?>(List("target"), Any("item"),
             (list, item) => list.Exists(element => OttlOperators.AreEqual(element, item))),

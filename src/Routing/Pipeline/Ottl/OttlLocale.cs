@@ -36,7 +36,7 @@ internal sealed class OttlLocale(string months, string weekdays)
     /// <param name="tag">Such as <c>de-AT</c>; the language alone counts.</param>
     /// <returns>A locale, or a fault.</returns>
     public static object Find(string tag) => Known.GetValueOrDefault(tag.Split('-')[0])
-        ?? (object)new OttlFault($"Weir knows the locales {string.Join(", ", Known.Keys)}");
+        ?? (object)new OttlFault($"supported locales: {string.Join(", ", Known.Keys)}");
 
     /// <summary>Translates the names that a layout asks for, in its order: <c>mar</c> is a day and a month.</summary>
     public string ToEnglish(string text, GoTimePart[] layout)

@@ -18,7 +18,7 @@ internal static class OttlNetworks
     {
         if (value is not List<object?> list) return OttlValues.Expected("a list", value);
         var networks = list.ConvertAll(Read);
-        return networks.Contains(null) ? new OttlFault("a network is written like \"10.0.0.0/8\"")
+        return networks.Contains(null) ? new OttlFault("expected a network such as \"10.0.0.0/8\"")
             : networks.Select(network => network!.Value).ToArray();
     }
 

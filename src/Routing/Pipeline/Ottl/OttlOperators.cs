@@ -3,7 +3,7 @@ namespace Weir.Routing.Pipeline.Ottl;
 /// <summary>Comparisons and arithmetic, by the rules of OTTL.</summary>
 internal static class OttlOperators
 {
-    private static readonly OttlFault ByZero = new("a division by zero");
+    private static readonly OttlFault ByZero = new("division by zero");
 
     /// <returns>A bool, or a fault. Of values of different types only <c>!=</c> is true.</returns>
     public static object Compare(string sign, object? left, object? right)
@@ -55,7 +55,7 @@ internal static class OttlOperators
         (OttlDuration a, "+", OttlTime b) => b.Add(a.Nanoseconds),
         (OttlDuration a, "+", OttlDuration b) => new OttlDuration(a.Nanoseconds + b.Nanoseconds),
         (OttlDuration a, "-", OttlDuration b) => new OttlDuration(a.Nanoseconds - b.Nanoseconds),
-        _ => (object)new OttlFault($"{OttlValues.NameOf(left)} {sign} {OttlValues.NameOf(right)} is not possible"),
+        _ => (object)new OttlFault($"{OttlValues.NameOf(left)} {sign} {OttlValues.NameOf(right)} is not supported"),
     };
 
     public static object? Negate(object? value) => value switch

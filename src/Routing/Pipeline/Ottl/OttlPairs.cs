@@ -28,12 +28,12 @@ internal static class OttlPairs
     {
         var (text, delimiter) = ((string)values[0]!, (string)values[1]!);
         if (text.Length == 0) return new OttlFault("the text has no pairs");
-        if (Split(text, (string)values[2]!) is not { } pairs) return new OttlFault("a quote does not close");
+        if (Split(text, (string)values[2]!) is not { } pairs) return new OttlFault("unterminated quote");
         var map = OttlValues.NewMap();
         foreach (var pair in pairs)
         {
             if (pair.Split(delimiter, 2, StringSplitOptions.TrimEntries) is not [var key, var value])
-                return new OttlFault("a part of the text is no pair");
+                return new OttlFault("part of the text is not a key-value pair");
             map[key] = value;
         }
 

@@ -61,7 +61,7 @@ internal sealed record OttlParameter(string Names, Func<object?, object?>? Take 
 
     /// <summary>A regular expression or a glob, as a <see cref="GoRegex"/>.</summary>
     public static OttlParameter Pattern(string names, bool isGlob = false) =>
-        Text(names, text => OttlPatterns.Of(text, isGlob) ?? (object)new OttlFault("the pattern is wrong")) with
+        Text(names, text => OttlPatterns.Of(text, isGlob) ?? (object)new OttlFault("invalid pattern")) with
         {
             Explain = value => value is string text && !OttlPatterns.TryCompile(text, isGlob, out _, out var error)
                 ? $": {error}" : "",
@@ -79,7 +79,7 @@ internal sealed record OttlParameter(string Names, Func<object?, object?>? Take 
     /// <exception cref="OttlException">It cannot be right, whatever the records are.</exception>
     public OttlNode Bind(OttlNode argument)
     {
-        if (IsTarget && !argument.CanSet) throw new OttlException("this cannot be written to");
+        if (IsTarget && !argument.CanSet) throw new OttlException("the target is not writable");
         if (IsBinary) argument = argument.Bytes ?? argument;
         if (Take is null) return argument;
         if (!argument.IsConstant) return argument.Then(Take);

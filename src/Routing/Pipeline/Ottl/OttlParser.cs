@@ -21,7 +21,7 @@ internal sealed class OttlParser(string text, OttlContext context)
     public OttlStatement ReadStatement()
     {
         var name = Take();
-        if (name.Kind != OttlTokenKind.Name) throw Fault("a statement begins with a function such as set(…)", name);
+        if (name.Kind != OttlTokenKind.Name) throw Fault("a statement must begin with a function such as set(…)", name);
         var edit = ReadCall(name, OttlEditors.All);
         var where = TrySkip("where") ? ReadTruth(ReadOr) : OttlNode.Of(true);
         ExpectEnd();
@@ -86,7 +86,7 @@ internal sealed class OttlParser(string text, OttlContext context)
 
     private OttlNode ReadDeeper(Func<OttlNode> read)
     {
-        if (++_depth > DepthMax) throw Fault($"more than {DepthMax} expressions are within each other", Next);
+        if (++_depth > DepthMax) throw Fault($"expressions are nested more than {DepthMax} deep", Next);
         var node = read();
         _depth--;
         return node;
@@ -138,7 +138,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         {
             var (start, key) = (Next, ReadSum());
             if (key is { IsConstant: true, Constant: not (string or long) })
-                throw Fault("a key is a string or an integer", start);
+                throw Fault("a key must be a string or an integer", start);
             if (keys.Count == DepthMax) throw Fault($"there are more than {DepthMax} keys", start);
             keys.Add(key);
             Expect("]");
@@ -164,7 +164,7 @@ internal sealed class OttlParser(string text, OttlContext context)
     private (string Key, OttlNode Node) ReadPair()
     {
         var key = Take();
-        if (key.Value is not string name) throw Fault("a key of a map is a string", key);
+        if (key.Value is not string name) throw Fault("a map key must be a string", key);
         Expect(":");
         return (name, ReadOr());
     }
@@ -173,7 +173,7 @@ internal sealed class OttlParser(string text, OttlContext context)
     {
         var function = Find(name, functions);
         if (function.Contexts is { } contexts && !contexts.Contains(context))
-            throw Fault($"{name.Text} needs the context {OttlContexts.NameOf(contexts[0])}", name);
+            throw Fault($"{name.Text} requires the context {OttlContexts.NameOf(contexts[0])}", name);
         var parameters = function.Parameters;
         var given = new OttlNode?[parameters.Length];
         Expect("(");
@@ -202,7 +202,7 @@ internal sealed class OttlParser(string text, OttlContext context)
         OttlNode[] arguments =
         [
             .. parameters.Select((parameter, at) =>
-                given[at] ?? parameter.Default ?? throw Fault($"{name.Text} needs {parameter.Name}", name)),
+                given[at] ?? parameter.Default ?? throw Fault($"{name.Text} requires {parameter.Name}", name)),
         ];
         return function.Verify?.Invoke(arguments) is { } fault ? throw Fault(fault, name) : function.Apply(arguments);
     }
@@ -238,7 +238,7 @@ internal sealed class OttlParser(string text, OttlContext context)
 
     private void ExpectEnd()
     {
-        if (Next.Kind != OttlTokenKind.End) throw Fault("nothing may follow here", Next);
+        if (Next.Kind != OttlTokenKind.End) throw Fault("unexpected trailing input", Next);
     }
 
     /// <summary>Adds the place to what others find wrong.</summary>

@@ -22,14 +22,14 @@ internal static class OttlPaths
         var keys = parts[^1].Keys;
         var name = string.Join('.', parts.Select(part => part.Name));
         if (parts.SkipLast(1).Any(part => part.Keys.Length > 0))
-            throw new OttlException($"{name} has keys in its middle");
+            throw new OttlException($"only the last part of {name} can be indexed");
         if (name == "cache") return OfCache(keys);
         if ((target, name, keys) is (OttlContext.SpanEvent, "event_index", []))
             return new OttlNode(record => (long)record.EventIndex);
         if ((target, name, keys) is (OttlContext.Span, "trace_state", [_]))
             return OttlKeys.OfEntry(keys, OttlTraceState.Get, OttlTraceState.Set);
         return OttlField.Find(target, name) is { } field ? OfField(name, field, target, keys)
-            : throw new OttlException($"{name} is not a field of {OttlContexts.NameOf(target)} that Weir knows");
+            : throw new OttlException($"{name} is not a supported field of {OttlContexts.NameOf(target)}");
     }
 
     private static OttlNode OfField(string name, OttlField field, OttlContext target, OttlNode[] keys)
@@ -48,7 +48,7 @@ internal static class OttlPaths
                     if (stored is not OttlFault) field.AttributesOf(record, target).Set(key, stored);
                     return stored as OttlFault;
                 }),
-            _ => throw new OttlException($"{name} has no keys"),
+            _ => throw new OttlException($"{name} cannot be indexed"),
         };
     }
 

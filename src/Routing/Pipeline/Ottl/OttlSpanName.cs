@@ -16,7 +16,7 @@ internal static class OttlSpanName
     public static OttlFunction Function => OttlFunction.OfRecord(
         [
             OttlParameter.Text("semconv_version", version => IsKnown(version) ? version
-                : new OttlFault($"the version of the conventions is missing: from \"1.{MinorMin}.0\" on")),
+                : new OttlFault($"expected a semantic conventions version, \"1.{MinorMin}.0\" or later")),
             OttlParameter.Text("original_span_name_attribute").Or(""),
         ], Set) with { Contexts = [OttlContext.Span] };
 

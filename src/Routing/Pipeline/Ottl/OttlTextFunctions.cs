@@ -26,7 +26,7 @@ internal static class OttlTextFunctions
         {
             Verify = arguments => arguments[1].Constant is GoRegex pattern
                 && pattern.GroupNames.All(name => name.Length == 0)
-                    ? "the pattern needs a group with a name: (?P<name>…)" : null,
+                    ? "the pattern requires a named group: (?P<name>…)" : null,
         },
         ["Format"] = OttlFormat.Function,
         ["HasPrefix"] = Of<string, string>(
@@ -64,7 +64,7 @@ internal static class OttlTextFunctions
     private static object IsValidLuhn(object? value)
     {
         if (OttlJson.ToText(value)?.Replace(" ", "", Ordinal) is not { } digits || !digits.All(char.IsAsciiDigit))
-            return new OttlFault("IsValidLuhn takes digits");
+            return new OttlFault("IsValidLuhn requires digits");
         var sum = 0L;
         for (var place = 0; place < digits.Length; place++)
         {
@@ -87,7 +87,7 @@ internal static class OttlTextFunctions
         var (bytes, unit) = (encoding.GetBytes(text), values[3] is true ? sizeof(int) : 1);
         return start >= 0 && length > 0 && length <= bytes.Length / unit - start
             ? encoding.GetString(bytes, (int)start * unit, (int)length * unit)
-            : new OttlFault("the part is not within the string");
+            : new OttlFault("the substring is out of range");
     }
 
     private static string Trim(string text, string characters)

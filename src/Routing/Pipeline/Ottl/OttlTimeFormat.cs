@@ -39,7 +39,7 @@ internal sealed class OttlTimeFormat
         {
             if (format[at] != '%' || at + 1 == format.Length) layout.Append(format[at]);
             else if (LayoutOf(format[++at]) is { } part) layout.Append(part);
-            else return new OttlFault($"%{format[at]} means nothing in the format of a time");
+            else return new OttlFault($"unknown directive %{format[at]} in the time format");
         }
 
         return new OttlTimeFormat(layout.ToString(), isUtc: format.EndsWith('Z')) { IsStrptime = true };
@@ -65,13 +65,13 @@ internal sealed class OttlTimeFormat
             IsStrptime = IsStrptime,
         };
         if (text.Length == 0 || !reader.TryRead(_parts, _texts, out _))
-            return new OttlFault("the time is not as its format says");
+            return new OttlFault("the time does not match the format");
         var fields = reader.Fields;
         var zone = location as TimeZoneInfo ?? (location is "" && _isUtc ? TimeZoneInfo.Utc : clock.LocalTimeZone);
         var abbreviations = ZoneAbbreviations.None;
         if (fields is { Offset: GoTimeFields.Unsaid, Zone: not 0 }
             && !TryFindAbbreviation(fields.Zone, ref zone, out abbreviations))
-            return new OttlFault("the abbreviation of the zone is none of the location: give the location");
+            return new OttlFault("the time zone abbreviation does not match the location: set the location");
 
         var year = fields.Year;
         if (year <= 0) // unsaid, or 0000

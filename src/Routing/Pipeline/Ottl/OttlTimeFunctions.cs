@@ -43,7 +43,7 @@ internal static class OttlTimeFunctions
         ["UnixMicro"] = Since(Microsecond),
         ["UnixNano"] = Since(1),
         ["Duration"] = Of<string>(Text("duration"), text => OttlNumbers.ParseDuration(text) is { } nanoseconds
-            ? new OttlDuration(nanoseconds) : new OttlFault("the text is no duration such as \"1m30s\"")),
+            ? new OttlDuration(nanoseconds) : new OttlFault("the text is not a duration such as \"1m30s\"")),
         ["Hours"] = Fraction(Hour),
         ["Minutes"] = Fraction(Minute),
         ["Seconds"] = Fraction(Second),
@@ -73,6 +73,6 @@ internal static class OttlTimeFunctions
     {
         if (name is "" or OttlTimeFormat.Local) return name;
         return TimeZoneInfo.TryFindSystemTimeZoneById(name, out var location) ? location
-            : new OttlFault("the location is unknown: write an IANA name such as \"Europe/Berlin\", or install tzdata");
+            : new OttlFault("the location is unknown: use an IANA name such as \"Europe/Berlin\", or install tzdata");
     }
 }

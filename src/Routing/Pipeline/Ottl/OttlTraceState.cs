@@ -16,7 +16,7 @@ internal static class OttlTraceState
     {
         if (value is not string text) return OttlValues.Expected("a string", value);
         if (!IsPart(key) || !IsPart(text)) return new OttlFault("a trace state cannot hold this key or value");
-        if (EntriesOf(record) is not { } known) return new OttlFault("the trace state is no list of entries");
+        if (EntriesOf(record) is not { } known) return new OttlFault("the trace state is malformed");
         var entries = known.Where(entry => !HasKey(entry, key)).Prepend($"{key}={text}");
         record.Item.SetText(Field, string.Join(',', entries.Take(EntriesMax)));
         return null;

@@ -12,11 +12,11 @@ public sealed record AttributesOptions : IProcessorOptions
     [Block("action")]
     public IReadOnlyList<AttributeActionOptions> Actions { get; init; } = [];
 
-    /// <summary>Only what matches is changed.</summary>
+    /// <summary>Only matching records are changed.</summary>
     [Block("include")]
     public RecordMatchOptions? Include { get; init; }
 
-    /// <summary>What matches is not changed, although it is included.</summary>
+    /// <summary>Matching records are not changed, even if they match <c>include</c>.</summary>
     [Block("exclude")]
     public RecordMatchOptions? Exclude { get; init; }
 
@@ -48,7 +48,7 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("key")]
     public string Key { get; init; } = "";
 
-    /// <summary>What is done. <c>hash</c> writes the SHA-256 of the value.</summary>
+    /// <summary>Action to perform. <c>hash</c> writes the SHA-256 of the value.</summary>
     [Argument("action", Required = true)]
     public AttributeAction Action { get; init; }
 
@@ -59,11 +59,13 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>Has no effect: it is refused, because Weir makes no attributes of headers.</summary>
+    /// <summary>Has no effect: it is rejected, because attributes from request headers are not supported.</summary>
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
-    /// <summary>Of keys, to delete or hash them; of the value, to extract from it.</summary>
+    /// <summary>
+    /// Regular expression. Matches keys for <c>delete</c> and <c>hash</c>, and the value for <c>extract</c>.
+    /// </summary>
     [Argument("pattern")]
     public string Pattern { get; init; } = "";
 
@@ -78,9 +80,9 @@ public sealed record AttributeActionOptions : IValidated
         var isByPattern = Pattern.Length > 0 && Action is AttributeAction.Delete or AttributeAction.Hash;
         if (Key.Length == 0 && !isByPattern) problems.Add("key", "it is missing");
         if (FromContext.Length > 0)
-            problems.Add("from_context", "Weir makes no attributes of the headers of a request", "use value");
+            problems.Add("from_context", "attributes from request headers are not supported", "use value");
         else if (writes && Value is null or NullValue && FromAttribute.Length == 0)
-            problems.Add("value", "value or from_attribute is needed");
+            problems.Add("value", "value or from_attribute is required");
         if (Action == AttributeAction.Extract && Pattern.Length == 0) problems.Add("pattern", "it is missing");
         if (Pattern.Length > 0 && !GoRegex.TryCompile(Pattern, out _, out var error)) problems.Add("pattern", error);
         if (Action == AttributeAction.Convert && ConvertedType is not ("int" or "double" or "string"))
@@ -95,7 +97,9 @@ public enum RecordMatchType
     Regexp,
 }
 
-/// <summary>Blocks <c>include</c> and <c>exclude</c>: all that is given must match, one of each list.</summary>
+/// <summary>
+/// Blocks <c>include</c> and <c>exclude</c>: every specified property must match. In a list, one match is enough.
+/// </summary>
 public sealed record RecordMatchOptions : IValidated
 {
     [Argument("match_type", Required = true)]
@@ -138,7 +142,7 @@ public sealed record RecordMatchOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var kind in SpanKinds.Where(kind => RecordMatch.KindOf(kind) is null))
-            problems.Add("span_kinds", $"\"{kind}\" is not a kind of span", "write SPAN_KIND_SERVER, for example");
+            problems.Add("span_kinds", $"\"{kind}\" is not a span kind", "use SPAN_KIND_SERVER, for example");
         if (Type != RecordMatchType.Regexp) return;
         string[] patterns =
         [
@@ -151,7 +155,7 @@ public sealed record RecordMatchOptions : IValidated
     }
 }
 
-/// <summary>An attribute that a record or its resource must have; without a value, any.</summary>
+/// <summary>An attribute that a record or its resource must have. If no value is set, any value matches.</summary>
 public sealed record MatchedAttributeOptions
 {
     [Argument("key", Required = true)]
@@ -161,13 +165,13 @@ public sealed record MatchedAttributeOptions
     public Value? Value { get; init; }
 }
 
-/// <summary>Block <c>library</c>: what made the record, as its scope says.</summary>
+/// <summary><c>library</c> matches the instrumentation scope of a record.</summary>
 public sealed record MatchedLibraryOptions
 {
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>Null: any version.</summary>
+    /// <summary>When it is not set, any version matches.</summary>
     [Argument("version")]
     public string? Version { get; init; }
 }
@@ -197,6 +201,6 @@ public sealed record MatchedSeverityOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (RecordMatch.SeverityOf(Min) is null)
-            problems.Add("min", $"\"{Min}\" is not a severity", "write TRACE, DEBUG, INFO, WARN, ERROR or FATAL");
+            problems.Add("min", $"\"{Min}\" is not a severity", "use TRACE, DEBUG, INFO, WARN, ERROR or FATAL");
     }
 }

@@ -17,8 +17,10 @@ public sealed record DiscoveryProcessorOptions : IProcessorOptions, IValidated
     [Argument("operation_type")]
     public AttributeAction Operation { get; init; } = AttributeAction.Upsert;
 
-    /// <summary>Attributes that may hold the address. <c>hostname</c> is <c>host.name</c> where that is an address,
-    /// <c>connection</c> the address of the sender. The first that is there counts.</summary>
+    /// <summary>
+    /// Attributes that may hold the address. <c>hostname</c> is <c>host.name</c> if that is an address,
+    /// <c>connection</c> the address of the sender. The first one present is used.
+    /// </summary>
     [Argument("pod_associations")]
     public IReadOnlyList<string> Associations { get; init; } =
         ["ip", "net.host.ip", "k8s.pod.ip", "hostname", "connection"];

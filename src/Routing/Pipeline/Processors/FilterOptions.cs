@@ -21,8 +21,10 @@ public enum ErrorMode
 [Component("otelcol.processor.filter", Exports = typeof(TelemetryExports))]
 public sealed record FilterOptions : IProcessorOptions, IValidated
 {
-    /// <summary>A condition without a value for a record does not hold, and is counted. It is logged once, unless
-    /// this is <c>silent</c>.</summary>
+    /// <summary>
+    /// A condition that fails to evaluate is treated as false. The error is counted, and logged once unless this is
+    /// <c>silent</c>.
+    /// </summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
@@ -100,7 +102,7 @@ public sealed record MetricConditionOptions
     [Argument("metric")]
     public IReadOnlyList<string> Metrics { get; init; } = [];
 
-    /// <summary>Conditions that drop points. A metric goes with its last point.</summary>
+    /// <summary>Conditions that drop points. A metric is dropped with its last point.</summary>
     [Argument("datapoint")]
     public IReadOnlyList<string> Points { get; init; } = [];
 }
@@ -116,17 +118,18 @@ public sealed record LogConditionOptions
 /// <summary>Blocks <c>trace_conditions</c>, <c>metric_conditions</c> and <c>log_conditions</c>.</summary>
 public sealed record ConditionOptions
 {
-    /// <summary>What is dropped. Without it, each condition drops the innermost thing that its paths name.</summary>
+    /// <summary>The kind of item to drop. By default, the innermost context in each condition's paths.</summary>
     [EmptyIsDefault]
     [Argument("context")]
     public OttlContext? Context { get; init; }
 
-    /// <summary>One that holds is enough.</summary>
+    /// <summary>An item is dropped if any condition is true.</summary>
     [Argument("conditions", Required = true)]
     public IReadOnlyList<string> Conditions { get; init; } = [];
 
-    /// <summary><c>silent</c> keeps the errors of these conditions out of the log. Otherwise that of the component
-    /// counts.</summary>
+    /// <summary>
+    /// <c>silent</c> keeps the errors of these conditions out of the log. Otherwise the component's setting applies.
+    /// </summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 

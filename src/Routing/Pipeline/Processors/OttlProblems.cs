@@ -13,7 +13,7 @@ internal static class OttlProblems
         var own = OttlContexts.Of(signal);
         if (own.Contains(context)) return true;
         problems.Add(block, $"{signal.ToString().ToLowerInvariant()} have no context {OttlContexts.NameOf(context)}",
-            $"write one of {string.Join(", ", own.Select(OttlContexts.NameOf))}");
+            $"use one of {string.Join(", ", own.Select(OttlContexts.NameOf))}");
         return false;
     }
 

@@ -5,8 +5,10 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary><c>otelcol.processor.batch</c> passes requests on at once. Exporters join them, and the sender gets its
-/// answer when they are stored.</summary>
+/// <summary>
+/// <c>otelcol.processor.batch</c> forwards requests immediately. Exporters batch them, and the sender gets a response
+/// once they are stored.
+/// </summary>
 /// <seealso href="docs/reference/opentelemetry.md"/>
 [Component("otelcol.processor.batch", Exports = typeof(TelemetryExports))]
 public sealed record BatchOptions : IProcessorOptions, IValidated
@@ -17,8 +19,9 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Has no effect: exporters join requests up to 1 MiB, and split those that an endpoint calls too
-    /// large.</summary>
+    /// <summary>
+    /// Has no effect: exporters merge requests up to 1 MiB, and split those that an endpoint rejects as too large.
+    /// </summary>
     [Argument("send_batch_size")]
     public long BatchSize { get; init; } = 2000;
 
@@ -26,12 +29,13 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
     [Argument("send_batch_max_size")]
     public long BatchSizeMax { get; init; } = DefaultSizeMax;
 
-    /// <summary>The headers of a request that go on, for <c>from_context</c> of <c>otelcol.auth.headers</c>.</summary>
+    /// <summary>Request headers to propagate, for <c>from_context</c> of <c>otelcol.auth.headers</c>.</summary>
     [Argument("metadata_keys")]
     public IReadOnlyList<string> MetadataKeys { get; init; } = [];
 
-    /// <summary>Combinations of their values at the most; 0: no limit. A request with a further one is
-    /// refused.</summary>
+    /// <summary>
+    /// Maximum distinct combinations of header values; 0 for no limit. Requests that exceed it are rejected.
+    /// </summary>
     [Argument("metadata_cardinality_limit")]
     public long MetadataCardinalityMax { get; init; } = 1000;
 
@@ -50,17 +54,19 @@ public sealed record BatchOptions : IProcessorOptions, IValidated
             problems.Warn("metadata_keys", $"{name} may hold a secret, so no receiver keeps it");
         // Before Alloy 1.11 there was no limit by default: files of that time have a larger size and no limit.
         if (BatchSizeMax is > 0 and not DefaultSizeMax && BatchSizeMax < BatchSize)
-            problems.Add("send_batch_max_size", "it must not be smaller than send_batch_size", "or 0, for no limit");
+            problems.Add("send_batch_max_size", "it must not be smaller than send_batch_size", "use 0 for no limit");
     }
 }
 
-/// <summary><c>otelcol.processor.memory_limiter</c> passes requests on. It limits nothing, because every queue of
-/// Weir has a limit in bytes.</summary>
+/// <summary>
+/// <c>otelcol.processor.memory_limiter</c> forwards requests unchanged. It limits nothing, because every queue in Weir
+/// has a limit in bytes.
+/// </summary>
 /// <seealso href="docs/reference/opentelemetry.md"/>
 [Component("otelcol.processor.memory_limiter", Exports = typeof(TelemetryExports))]
 public sealed record MemoryLimiterOptions : IProcessorOptions, IValidated
 {
-    /// <summary>Has no effect: every queue has a limit in bytes, and senders are put off at it.</summary>
+    /// <summary>Has no effect: every queue has a limit in bytes, and applies backpressure when full.</summary>
     [Argument("check_interval", Required = true)]
     public TimeSpan CheckInterval { get; init; }
 
@@ -93,6 +99,6 @@ public sealed record MemoryLimiterOptions : IProcessorOptions, IValidated
     {
         if (CheckInterval <= TimeSpan.Zero) problems.Add("check_interval", "it must be greater than 0");
         if (Limit.Bytes == 0 == (LimitPercentage == 0))
-            problems.Add("limit", "exactly one of limit and limit_percentage is needed");
+            problems.Add("limit", "exactly one of limit and limit_percentage is required");
     }
 }

@@ -35,7 +35,7 @@ public sealed class StepFaults(IComponentHost host)
     private readonly Lock _gate = new();
     private readonly HashSet<string> _said = new(StringComparer.Ordinal);
     private readonly Metric _count = host.Events.Metrics.Counter("weir_otelcol_processor_errors_total",
-        "Records that a statement or condition had no value for; they went on as they were.", "component_id")
+        "Records for which a statement or condition failed; they were forwarded unchanged.", "component_id")
         .With(host.Id);
 
     /// <summary>The clock of whoever runs the step.</summary>
@@ -53,7 +53,7 @@ public sealed class StepFaults(IComponentHost host)
         }
 
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            "a statement cannot be applied to some records, which go on as they are",
+            "a statement failed for some records, which are forwarded unchanged",
             new LogField("statement", cause), new LogField("error", fault));
     }
 }

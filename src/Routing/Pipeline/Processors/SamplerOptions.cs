@@ -33,12 +33,12 @@ public enum SampledAttribute
 [Component("otelcol.processor.probabilistic_sampler", Exports = typeof(TelemetryExports))]
 public sealed record SamplerOptions : IProcessorOptions, IValidated
 {
-    /// <summary>100 and more keep all.</summary>
+    /// <summary>Percentage to keep. 100 or more keeps everything.</summary>
     [Argument("sampling_percentage")]
     [Range(Min = "0")]
     public double Percentage { get; init; }
 
-    /// <summary>When it is not set, <c>proportional</c>; <c>hash_seed</c> where a seed is given.</summary>
+    /// <summary>Defaults to <c>proportional</c>, or to <c>hash_seed</c> if a seed is set.</summary>
     [EmptyIsDefault]
     [Argument("mode")]
     public SamplingMode? Mode { get; init; }
@@ -47,21 +47,22 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     [Argument("hash_seed")]
     public uint HashSeed { get; init; }
 
-    /// <summary>What decides about a log record: its trace, or <c>from_attribute</c>.</summary>
+    /// <summary>Whether log records are sampled by trace ID or by <c>from_attribute</c>.</summary>
     [Argument("attribute_source")]
     public SampledAttribute AttributeSource { get; init; }
 
-    /// <summary>An attribute of log records that is hashed where they have no trace, or always with
-    /// <c>record</c>.</summary>
+    /// <summary>Log attribute to hash if a record has no trace ID, or always with <c>record</c>.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
-    /// <summary>An attribute of log records that has a percentage of its own. Spans have <c>sampling.priority</c>: 0
-    /// drops them, more keeps them.</summary>
+    /// <summary>
+    /// Log attribute that overrides the percentage. Spans use <c>sampling.priority</c>: 0 drops them, and a higher
+    /// value keeps them.
+    /// </summary>
     [Argument("sampling_priority")]
     public string PriorityAttribute { get; init; } = "";
 
-    /// <summary>Whether records without anything to decide by are dropped.</summary>
+    /// <summary>Whether to drop records that have no trace ID or attribute to sample by.</summary>
     [Argument("fail_closed")]
     public bool FailsClosed { get; init; } = true;
 
@@ -81,7 +82,7 @@ public sealed record SamplerOptions : IProcessorOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (AttributeSource == SampledAttribute.Record && FromAttribute.Length == 0)
-            problems.Add("from_attribute", "attribute_source = \"record\" needs it");
+            problems.Add("from_attribute", "it is required with attribute_source = \"record\"");
     }
 }
 

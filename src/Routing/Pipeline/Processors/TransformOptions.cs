@@ -5,12 +5,14 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Processors;
 
-/// <summary><c>otelcol.processor.transform</c> changes telemetry by statements in OTTL.</summary>
+/// <summary><c>otelcol.processor.transform</c> changes telemetry with OTTL statements.</summary>
 [Component("otelcol.processor.transform", Exports = typeof(TelemetryExports))]
 public sealed record TransformOptions : IProcessorOptions, IValidated
 {
-    /// <summary>A statement without a value for a record changes nothing, and is counted. It is logged once, unless
-    /// this is <c>silent</c>. The next statement runs in any case.</summary>
+    /// <summary>
+    /// A statement that fails changes nothing. The error is counted, and logged once unless this is <c>silent</c>. The
+    /// next statement always runs.
+    /// </summary>
     [Argument("error_mode")]
     public ErrorMode ErrorMode { get; init; }
 
@@ -23,7 +25,7 @@ public sealed record TransformOptions : IProcessorOptions, IValidated
     [Block("log_statements")]
     public IReadOnlyList<StatementOptions> LogStatements { get; init; } = [];
 
-    /// <summary>Statements whose paths say what they are about.</summary>
+    /// <summary>Statements whose context is inferred from their paths.</summary>
     [Block("statements")]
     public InferredStatementOptions Inferred { get; init; } = new();
 
@@ -82,19 +84,19 @@ internal sealed record StatementGroup(
 /// <summary>Blocks <c>trace_statements</c>, <c>metric_statements</c> and <c>log_statements</c>.</summary>
 public sealed record StatementOptions
 {
-    /// <summary>The statements run once for each of these. The signal must have it.</summary>
+    /// <summary>OTTL context in which the statements run. It must be valid for the signal.</summary>
     [Argument("context", Required = true)]
     public OttlContext Context { get; init; }
 
-    /// <summary>They run in their order, and share <c>cache</c>.</summary>
+    /// <summary>OTTL statements. They run in order and share <c>cache</c>.</summary>
     [Argument("statements", Required = true)]
     public IReadOnlyList<string> Statements { get; init; } = [];
 
-    /// <summary>Where there are any, one of them must hold.</summary>
+    /// <summary>When set, the statements run only if at least one condition is true.</summary>
     [Argument("conditions")]
     public IReadOnlyList<string> Conditions { get; init; } = [];
 
-    /// <summary>Without it, that of the component counts.</summary>
+    /// <summary>Defaults to the component's setting.</summary>
     [Argument("error_mode")]
     public ErrorMode? ErrorMode { get; init; }
 }
@@ -102,15 +104,15 @@ public sealed record StatementOptions
 /// <summary>Block <c>statements</c>.</summary>
 public sealed record InferredStatementOptions
 {
-    /// <summary>For spans. They run together, in the innermost context that one of them names.</summary>
+    /// <summary>Statements for spans. They run together, in the innermost context that they refer to.</summary>
     [Argument("trace")]
     public IReadOnlyList<string> Traces { get; init; } = [];
 
-    /// <summary>For metrics. They run together, in the innermost context that one of them names.</summary>
+    /// <summary>Statements for metrics. They run together, in the innermost context that they refer to.</summary>
     [Argument("metric")]
     public IReadOnlyList<string> Metrics { get; init; } = [];
 
-    /// <summary>For logs. They run together, in the innermost context that one of them names.</summary>
+    /// <summary>Statements for logs. They run together, in the innermost context that they refer to.</summary>
     [Argument("log")]
     public IReadOnlyList<string> Logs { get; init; } = [];
 }

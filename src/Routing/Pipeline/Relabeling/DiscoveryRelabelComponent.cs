@@ -42,7 +42,7 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         Host.Report(
             dropsAll ? HealthState.Degraded : HealthState.Healthy,
             $"{output.Count} of {options.Targets.Count} targets kept"
-            + (dropsAll ? ": its rules drop every one, so nothing of them is read" : ""));
+            + (dropsAll ? ": its rules drop every one, so nothing is read" : ""));
         return ValueTask.CompletedTask;
     }
 }

@@ -11,7 +11,7 @@ public sealed record LokiRelabelOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Label sets whose result is remembered, for each source.</summary>
+    /// <summary>Maximum number of cached label sets per source.</summary>
     [Argument("max_cache_size")]
     [Range(Min = "0", Max = "1000000")]
     public int MaxCacheSize { get; init; } = 10_000;

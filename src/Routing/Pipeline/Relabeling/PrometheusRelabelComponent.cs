@@ -11,12 +11,12 @@ public sealed record PrometheusRelabelOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Label sets whose result is remembered, for each source.</summary>
+    /// <summary>Maximum number of cached label sets per source.</summary>
     [Argument("max_cache_size")]
     [Range(Min = "1", Max = "1000000")]
     public int MaxCacheSize { get; init; } = 100_000;
 
-    /// <summary>How long a result is remembered. 0: for ever.</summary>
+    /// <summary>How long a result is cached; 0 for no limit.</summary>
     [Argument("cache_ttl")]
     [Range(Min = "0s")]
     public TimeSpan CacheTtl { get; init; }

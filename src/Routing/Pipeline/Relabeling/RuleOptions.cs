@@ -67,7 +67,7 @@ public sealed record RuleOptions : IValidated
     {
         if (!GoRegex.TryCompileAnchored(Regex, out _, out var error)) problems.Add("regex", error);
         if (Action == RelabelAction.HashMod && Modulus == 0)
-            problems.Add("modulus", "hashmod needs a modulus above 0", "set modulus to the number of shards");
+            problems.Add("modulus", "hashmod requires a modulus above 0", "set modulus to the number of shards");
         if (NeedsTarget) CheckTarget(problems);
         if (Action == RelabelAction.LabelMap && !TemplateOfName.IsMatch(Replacement))
             problems.Add("replacement", $"\"{Replacement}\" is not a valid label name");
@@ -89,7 +89,7 @@ public sealed record RuleOptions : IValidated
     {
         if (TargetLabel.Length == 0)
         {
-            problems.AddToBlock($"{ActionName} needs a target_label", "name the label that the rule works on");
+            problems.AddToBlock($"{ActionName} requires a target_label", "specify the label that the rule applies to");
             return;
         }
 
@@ -97,7 +97,7 @@ public sealed record RuleOptions : IValidated
         // underscores beside them.
         if (Action == RelabelAction.Replace && IsTemplate(TargetLabel) && !TemplateOfName.IsMatch(TargetLabel))
             problems.Add("target_label", $"\"{TargetLabel}\" is not a valid label name",
-                "beside groups such as ${1} use letters, digits and underscores, and begin with no digit");
+                "use letters, digits, underscores and groups such as ${1}, and do not start with a digit");
     }
 
     /// <summary>Refuses what the action would silently ignore, as Prometheus does.</summary>

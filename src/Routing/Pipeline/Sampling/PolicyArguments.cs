@@ -6,19 +6,19 @@ using Weir.Routing.Pipeline.Processors;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary><c>latency</c> looks at the time from the earliest start to the latest end.</summary>
+/// <summary><c>latency</c> samples by trace duration, from the earliest start to the latest end.</summary>
 public sealed record LatencyPolicyOptions
 {
-    /// <summary>Shortest time, in milliseconds.</summary>
+    /// <summary>Minimum duration, in milliseconds.</summary>
     [Argument("threshold_ms", Required = true)]
     public long MillisecondsMin { get; init; }
 
-    /// <summary>Longest time, in milliseconds; 0 for no limit.</summary>
+    /// <summary>Maximum duration, in milliseconds; 0 for no limit.</summary>
     [Argument("upper_threshold_ms")]
     public long MillisecondsMax { get; init; }
 }
 
-/// <summary><c>numeric_attribute</c> looks at a number of spans and resources.</summary>
+/// <summary><c>numeric_attribute</c> samples by a numeric span or resource attribute.</summary>
 public sealed record NumericAttributeOptions
 {
     /// <summary>Name of the attribute.</summary>
@@ -33,25 +33,24 @@ public sealed record NumericAttributeOptions
     [Argument("max_value", Required = true)]
     public long Max { get; init; }
 
-    /// <summary>Whether traces are wanted that do not have it, and others dropped.</summary>
+    /// <summary>Whether to sample traces that do not match, and drop those that do.</summary>
     [Argument("invert_match")]
     public bool IsInverted { get; init; }
 }
 
-/// <summary><c>probabilistic</c> takes a share of traces by their id.</summary>
+/// <summary><c>probabilistic</c> samples a percentage of traces by trace ID.</summary>
 public sealed record ProbabilisticPolicyOptions
 {
-    /// <summary>100 and more take all.</summary>
+    /// <summary>Percentage to keep. 100 or more keeps everything.</summary>
     [Argument("sampling_percentage", Required = true)]
     public double Percentage { get; init; }
 
-    /// <summary>Gives a layer of collectors another choice than the one before. Equal ones choose the same
-    /// traces.</summary>
+    /// <summary>Hash salt. Collectors with the same salt sample the same traces, so use one per layer.</summary>
     [Argument("hash_salt")]
     public string Salt { get; init; } = "";
 }
 
-/// <summary><c>status_code</c> looks at the status of spans.</summary>
+/// <summary><c>status_code</c> samples by the status of spans.</summary>
 public sealed record StatusCodeOptions : IValidated
 {
     /// <summary><c>OK</c>, <c>ERROR</c> and <c>UNSET</c>.</summary>
@@ -62,30 +61,30 @@ public sealed record StatusCodeOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var code in Codes.Where(code => !SpanWords.Statuses.Contains(code)))
-            problems.Add("status_codes", $"a span has no status {code}", "use OK, ERROR and UNSET");
+            problems.Add("status_codes", $"unknown span status {code}", "use OK, ERROR and UNSET");
     }
 }
 
-/// <summary><c>string_attribute</c> looks at a text of spans and resources.</summary>
+/// <summary><c>string_attribute</c> samples by a string attribute of spans or resources.</summary>
 public sealed record StringAttributeOptions : IValidated
 {
     /// <summary>Name of the attribute.</summary>
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
-    /// <summary>One of them must fit.</summary>
+    /// <summary>Values to match. One match is enough.</summary>
     [Argument("values", Required = true)]
     public IReadOnlyList<string> Values { get; init; } = [];
 
-    /// <summary>Whether the values are regular expressions, for a part of the text.</summary>
+    /// <summary>Whether the values are unanchored regular expressions.</summary>
     [Argument("enabled_regex_matching")]
     public bool ArePatterns { get; init; }
 
-    /// <summary>Has no effect: a trace is tested only until one of its spans fits.</summary>
+    /// <summary>Has no effect: a trace is tested only until one of its spans matches.</summary>
     [Argument("cache_max_size")]
     public long CacheMax { get; init; }
 
-    /// <summary>Whether traces are wanted that do not have it, and others dropped.</summary>
+    /// <summary>Whether to sample traces that do not match, and drop those that do.</summary>
     [Argument("invert_match")]
     public bool IsInverted { get; init; }
 
@@ -101,11 +100,11 @@ public sealed record StringAttributeOptions : IValidated
 /// <summary><c>rate_limiting</c> counts spans.</summary>
 public sealed record RateLimitingOptions
 {
-    /// <summary>Spans a second.</summary>
+    /// <summary>Spans per second.</summary>
     [Argument("spans_per_second", Required = true)]
     public long SpansPerSecond { get; init; }
 
-    /// <summary>Spans at once after a quiet time; 0 for those of two seconds.</summary>
+    /// <summary>Burst size in spans; 0 means twice the rate.</summary>
     [Argument("burst_capacity")]
     public long Burst { get; init; }
 }
@@ -113,11 +112,11 @@ public sealed record RateLimitingOptions
 /// <summary><c>bytes_limiting</c> counts bytes.</summary>
 public sealed record BytesLimitingOptions
 {
-    /// <summary>Bytes a second.</summary>
+    /// <summary>Bytes per second.</summary>
     [Argument("bytes_per_second", Required = true)]
     public long BytesPerSecond { get; init; }
 
-    /// <summary>Bytes at once after a quiet time; 0 for those of two seconds.</summary>
+    /// <summary>Burst size in bytes; 0 means twice the rate.</summary>
     [Argument("burst_capacity")]
     public long Burst { get; init; }
 }
@@ -125,16 +124,16 @@ public sealed record BytesLimitingOptions
 /// <summary><c>span_count</c> counts the spans of a trace.</summary>
 public sealed record SpanCountOptions
 {
-    /// <summary>Fewest spans.</summary>
+    /// <summary>Minimum number of spans.</summary>
     [Argument("min_spans", Required = true)]
     public long Min { get; init; }
 
-    /// <summary>Most spans; 0 for no limit.</summary>
+    /// <summary>Maximum number of spans; 0 for no limit.</summary>
     [Argument("max_spans")]
     public long Max { get; init; }
 }
 
-/// <summary><c>boolean_attribute</c> looks at a truth value of spans and resources.</summary>
+/// <summary><c>boolean_attribute</c> samples by a boolean span or resource attribute.</summary>
 public sealed record BooleanAttributeOptions
 {
     /// <summary>Name of the attribute.</summary>
@@ -145,15 +144,15 @@ public sealed record BooleanAttributeOptions
     [Argument("value", Required = true)]
     public bool Value { get; init; }
 
-    /// <summary>Whether traces are wanted that do not have it, and others dropped.</summary>
+    /// <summary>Whether to sample traces that do not match, and drop those that do.</summary>
     [Argument("invert_match")]
     public bool IsInverted { get; init; }
 }
 
-/// <summary><c>ottl_condition</c> has conditions in OTTL. One that holds is enough.</summary>
+/// <summary><c>ottl_condition</c> samples a trace if any of its OTTL conditions is true.</summary>
 public sealed record OttlConditionOptions : IValidated
 {
-    /// <summary>Has no effect: a span for which a condition has no value does not meet it.</summary>
+    /// <summary>Has no effect: a condition that fails to evaluate is treated as false.</summary>
     [Argument("error_mode", Required = true)]
     public ErrorMode ErrorMode { get; init; }
 
@@ -181,7 +180,7 @@ public sealed record TraceStateOptions
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
-    /// <summary>One of them must be its value.</summary>
+    /// <summary>Values to match. One match is enough.</summary>
     [Argument("values", Required = true)]
     public IReadOnlyList<string> Values { get; init; } = [];
 }

@@ -3,29 +3,29 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Routing.Pipeline.Sampling;
 
-/// <summary><c>otelcol.processor.tail_sampling</c> keeps or drops traces by what all their spans say.</summary>
+/// <summary><c>otelcol.processor.tail_sampling</c> keeps or drops traces based on all their spans.</summary>
 [Component("otelcol.processor.tail_sampling", Exports = typeof(TelemetryExports))]
 public sealed record TailSamplingOptions : IValidated
 {
     private const string KeptSize = "sampled_cache_size";
     private const string DroppedSize = "non_sampled_cache_size";
 
-    /// <summary>How long spans of a trace are awaited after the first.</summary>
+    /// <summary>Time from the first span of a trace until the sampling decision.</summary>
     [Argument("decision_wait")]
     [Range(Min = "1ms", Max = "1h")]
     public TimeSpan DecisionWait { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long they are awaited after the root span, when that is shorter; 0 for no such limit.</summary>
+    /// <summary>Time from the root span until the decision, if that is earlier; 0 disables it.</summary>
     [Argument("decision_wait_after_root_received")]
     [Range(Min = "0s", Max = "1h")]
     public TimeSpan RootWait { get; init; }
 
-    /// <summary>Undecided traces. When there are more, the oldest is decided early.</summary>
+    /// <summary>Maximum undecided traces. When there are more, the oldest is decided early.</summary>
     [Argument("num_traces")]
     [Range(Min = "1")]
     public long TracesMax { get; init; } = 50_000;
 
-    /// <summary>Accepted for compatibility: nothing has to make room, because spans are on disk.</summary>
+    /// <summary>Accepted for compatibility: nothing has to be evicted, because spans are on disk.</summary>
     [Argument("block_on_overflow")]
     public bool BlocksOnOverflow { get; init; }
 
@@ -33,8 +33,9 @@ public sealed record TailSamplingOptions : IValidated
     [Argument("expected_new_traces_per_sec")]
     public long TracesExpected { get; init; }
 
-    /// <summary>Whether the first policy that wants a trace decides. Policies of the type <c>drop</c> are asked
-    /// before.</summary>
+    /// <summary>
+    /// Whether the first policy that samples a trace decides. <c>drop</c> policies are evaluated first.
+    /// </summary>
     [Argument("sample_on_first_match")]
     public bool TakesFirstMatch { get; init; }
 
@@ -43,17 +44,19 @@ public sealed record TailSamplingOptions : IValidated
     [Argument("drop_pending_traces_on_shutdown")]
     public bool DropsPending { get; init; }
 
-    /// <summary>Bytes of a trace above which it is dropped; 0 for no limit.</summary>
+    /// <summary>Size in bytes above which a trace is dropped; 0 for no limit.</summary>
     [Argument("maximum_trace_size_bytes")]
     [Range(Min = "0")]
     public long TraceBytesMax { get; init; }
 
-    /// <summary>Decisions that are remembered for late spans: <c>sampled_cache_size</c> and
-    /// <c>non_sampled_cache_size</c>. At least <c>num_traces</c> of each are.</summary>
+    /// <summary>
+    /// Number of decisions cached for late spans: <c>sampled_cache_size</c> and <c>non_sampled_cache_size</c>. Each is
+    /// at least <c>num_traces</c>.
+    /// </summary>
     [Argument("decision_cache")]
     public IReadOnlyDictionary<string, long> DecisionCache { get; init; } = new Dictionary<string, long>();
 
-    /// <summary>Votes on each trace.</summary>
+    /// <summary>A sampling policy.</summary>
     [Block("policy", Required = true)]
     public IReadOnlyList<TracePolicyOptions> Policies { get; init; } = [];
 
@@ -71,11 +74,11 @@ public sealed record TailSamplingOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var name in DecisionCache.Keys.Where(name => name is not (KeptSize or DroppedSize)))
-            problems.Add("decision_cache", $"it has no {name}", $"use {KeptSize} and {DroppedSize}");
+            problems.Add("decision_cache", $"unknown key {name}", $"use {KeptSize} and {DroppedSize}");
         if (SamplingPlan.CountConditions(this) > SamplingPlan.ConditionsMax)
         {
-            problems.Add("policy", $"they have more than {SamplingPlan.ConditionsMax} conditions on spans",
-                "join some in one ottl_condition");
+            problems.Add("policy", $"the policies have more than {SamplingPlan.ConditionsMax} span conditions",
+                "combine some in one ottl_condition");
         }
     }
 }

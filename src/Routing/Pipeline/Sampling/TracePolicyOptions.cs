@@ -33,8 +33,9 @@ public record SubPolicyOptions : IValidated
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>What it votes by. All but <c>always_sample</c> and <c>trace_flags</c> need the block of that
-    /// name.</summary>
+    /// <summary>
+    /// Policy type. All but <c>always_sample</c> and <c>trace_flags</c> require the block of that name.
+    /// </summary>
     [Argument("type", Required = true)]
     public TracePolicyKind Kind { get; init; }
 
@@ -54,15 +55,15 @@ public record SubPolicyOptions : IValidated
     [Block("status_code")]
     public StatusCodeOptions? StatusCode { get; init; }
 
-    /// <summary>Wants traces with such a text.</summary>
+    /// <summary>Samples traces by a string attribute.</summary>
     [Block("string_attribute")]
     public StringAttributeOptions? StringAttribute { get; init; }
 
-    /// <summary>Wants traces up to a number of spans a second.</summary>
+    /// <summary>Samples traces up to a number of spans per second.</summary>
     [Block("rate_limiting")]
     public RateLimitingOptions? RateLimiting { get; init; }
 
-    /// <summary>Wants traces up to a number of bytes a second.</summary>
+    /// <summary>Samples traces up to a number of bytes per second.</summary>
     [Block("bytes_limiting")]
     public BytesLimitingOptions? BytesLimiting { get; init; }
 
@@ -70,7 +71,7 @@ public record SubPolicyOptions : IValidated
     [Block("span_count")]
     public SpanCountOptions? SpanCount { get; init; }
 
-    /// <summary>Wants traces with such a truth value.</summary>
+    /// <summary>Samples traces by a boolean attribute.</summary>
     [Block("boolean_attribute")]
     public BooleanAttributeOptions? BooleanAttribute { get; init; }
 
@@ -78,7 +79,7 @@ public record SubPolicyOptions : IValidated
     [Block("ottl_condition")]
     public OttlConditionOptions? OttlCondition { get; init; }
 
-    /// <summary>Wants traces with such an entry in <c>tracestate</c>.</summary>
+    /// <summary>Samples traces by an entry in <c>tracestate</c>.</summary>
     [Block("trace_state")]
     public TraceStateOptions? TraceState { get; init; }
 
@@ -107,14 +108,14 @@ public record SubPolicyOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Arguments is null)
-            problems.Add("type", "the block of that name is missing, or is not allowed here", "add it to the policy");
+            problems.Add("type", "the block for this type is missing, or is not allowed here", "add it to the policy");
     }
 }
 
 /// <summary><c>composite_sub_policy</c> is a policy of <c>composite</c>.</summary>
 public record CompositePartOptions : SubPolicyOptions
 {
-    /// <summary>Wants what all its policies want.</summary>
+    /// <summary>Samples traces that match all its policies.</summary>
     [Block("and")]
     public AndPolicyOptions? And { get; init; }
 
@@ -123,14 +124,14 @@ public record CompositePartOptions : SubPolicyOptions
     internal override IEnumerable<SubPolicyOptions> Parts => And?.Policies ?? [];
 }
 
-/// <summary><c>policy</c> votes on traces. One that wants a trace is enough, unless another one drops it.</summary>
+/// <summary><c>policy</c> is a sampling policy. A trace is kept if any policy samples it and none drops it.</summary>
 public sealed record TracePolicyOptions : CompositePartOptions
 {
-    /// <summary>Wants what its policy does not want.</summary>
+    /// <summary>Samples traces that do not match its policy.</summary>
     [Block("not")]
     public NotPolicyOptions? Not { get; init; }
 
-    /// <summary>Drops what all its policies want, whatever others say.</summary>
+    /// <summary>Drops traces that match all its policies, regardless of other policies.</summary>
     [Block("drop")]
     public DropPolicyOptions? Drop { get; init; }
 
@@ -154,7 +155,7 @@ public sealed record TracePolicyOptions : CompositePartOptions
 /// <summary><c>and</c> joins policies.</summary>
 public sealed record AndPolicyOptions
 {
-    /// <summary>All of them must want a trace.</summary>
+    /// <summary>Policies that must all match.</summary>
     [Block("and_sub_policy", Required = true)]
     public IReadOnlyList<SubPolicyOptions> Policies { get; init; } = [];
 }
@@ -162,7 +163,7 @@ public sealed record AndPolicyOptions
 /// <summary><c>not</c> turns a policy round.</summary>
 public sealed record NotPolicyOptions
 {
-    /// <summary>What it wants is not wanted.</summary>
+    /// <summary>The policy to invert.</summary>
     [Block("not_sub_policy", Required = true)]
     public SubPolicyOptions Policy { get; init; } = new();
 }
@@ -170,20 +171,19 @@ public sealed record NotPolicyOptions
 /// <summary><c>drop</c> joins policies for traces that nobody needs.</summary>
 public sealed record DropPolicyOptions
 {
-    /// <summary>All of them must want a trace, so that it is dropped.</summary>
+    /// <summary>Policies that must all match for a trace to be dropped.</summary>
     [Block("drop_sub_policy", Required = true)]
     public IReadOnlyList<SubPolicyOptions> Policies { get; init; } = [];
 }
 
-/// <summary><c>composite</c> gives policies parts of a rate. The first that wants a trace decides.</summary>
+/// <summary><c>composite</c> divides a rate among policies. The first policy that matches a trace decides.</summary>
 public sealed record CompositePolicyOptions : IValidated
 {
-    /// <summary>Spans a second, over all policies.</summary>
+    /// <summary>Spans per second, over all policies.</summary>
     [Argument("max_total_spans_per_second", Required = true)]
     public long SpansPerSecond { get; init; }
 
-    /// <summary>Names of the policies in the order in which they are asked. Those that it does not name come
-    /// last.</summary>
+    /// <summary>Policy names in evaluation order. Unlisted policies come last.</summary>
     [Argument("policy_order", Required = true)]
     public IReadOnlyList<string> Order { get; init; } = [];
 
@@ -201,19 +201,19 @@ public sealed record CompositePolicyOptions : IValidated
         foreach (var name in Order.Concat(Allocations.Select(one => one.Policy)).Distinct())
         {
             if (!Policies.Any(policy => policy.Name == name))
-                problems.Add("policy_order", $"there is no policy \"{name}\"", "add a composite_sub_policy with it");
+                problems.Add("policy_order", $"there is no policy \"{name}\"", "add it as a composite_sub_policy");
         }
     }
 }
 
-/// <summary><c>rate_allocation</c> says how much of the rate a policy gets.</summary>
+/// <summary><c>rate_allocation</c> sets how much of the rate a policy gets.</summary>
 public sealed record RateAllocationOptions
 {
     /// <summary>Name of the policy.</summary>
     [Argument("policy", Required = true)]
     public string Policy { get; init; } = "";
 
-    /// <summary>Of <c>max_total_spans_per_second</c>; 0 for an equal part.</summary>
+    /// <summary>Percentage of <c>max_total_spans_per_second</c>; 0 for an equal share.</summary>
     [Argument("percent", Required = true)]
     [Range(Min = "0", Max = "100")]
     public long Percent { get; init; }

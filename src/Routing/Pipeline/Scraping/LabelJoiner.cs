@@ -125,17 +125,17 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
             return false;
         _labels.Clear();
         _labels.AddRange(changed.Select(label => new Label(label.Key, label.Value)));
-        if (!changed.TryGetValue(SeriesLabels.Name, out var metric)) problem = "the rules have left it without a name";
+        if (!changed.TryGetValue(SeriesLabels.Name, out var metric)) problem = "relabelling removed its name";
         else if (!rules.TakesUtf8Names && !(MetricNames.IsLegacyMetric(Encoding.UTF8.GetBytes(metric))
             && changed.Keys.All(name => MetricNames.IsLegacyLabel(Encoding.UTF8.GetBytes(name)))))
-            problem = "the rules have given it a name with other characters than letters, digits and underscores";
+            problem = "relabelling produced a name with characters other than letters, digits and underscores";
         return true;
     }
 
     private string ExceededLimit()
     {
         if (rules.LabelLimit > 0 && _labels.Count > rules.LabelLimit)
-            return $"label_limit exceeded: {_labels.Count} labels, not {rules.LabelLimit} at the most";
+            return $"label_limit exceeded: {_labels.Count} labels, the limit is {rules.LabelLimit}";
         foreach (var (name, value) in _labels)
         {
             if (IsAbove(name, rules.LabelNameLengthLimit))

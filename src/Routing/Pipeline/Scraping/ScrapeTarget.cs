@@ -44,7 +44,7 @@ public sealed record ScrapeTarget(
         var path = ValueOr(labels, "__metrics_path__", defaults.MetricsPath);
         problem = address.Length == 0 ? "a target has no __address__"
             : address.Contains('/', StringComparison.Ordinal)
-                ? $"__address__ is \"{address}\", not a host and a port: the rest belongs into metrics_path and scheme"
+                ? $"__address__ is \"{address}\", not a host and a port: the rest belongs in metrics_path and scheme"
             : "";
         var interval = ReadTime(labels, "__scrape_interval__", defaults.Interval, ref problem);
         var timeoutMax = interval < defaults.Timeout ? interval : defaults.Timeout;

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Secrets;
 
-/// <summary><c>loki.secretfilter</c> hides secrets in lines, such as passwords and tokens.</summary>
+/// <summary><c>loki.secretfilter</c> redacts secrets in lines, such as passwords and tokens.</summary>
 [Component("loki.secretfilter", Exports = typeof(SecretFilterExports), Stability = Stability.PublicPreview)]
 public sealed record SecretFilterOptions : IValidated
 {
@@ -23,7 +23,7 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("redact_with")]
     public string RedactWith { get; init; } = "";
 
-    /// <summary>How much of a secret is hidden, in percent. 0: 80.</summary>
+    /// <summary>Percentage of a secret to redact; 0 means 80.</summary>
     [Argument("redact_percent")]
     public uint RedactPercent { get; init; } = PercentDefault;
 
@@ -31,11 +31,11 @@ public sealed record SecretFilterOptions : IValidated
     [Argument("origin_label")]
     public string OriginLabel { get; init; } = "";
 
-    /// <summary>Part of the entries that are checked, from 0 to 1.</summary>
+    /// <summary>Fraction of the entries that are checked, from 0 to 1.</summary>
     [Argument("rate")]
     public double Rate { get; init; } = 1;
 
-    /// <summary>Longest time for one entry. 0: no limit.</summary>
+    /// <summary>Processing timeout per entry; 0 for no limit.</summary>
     [Argument("processing_timeout")]
     [Range(Min = "0s")]
     public TimeSpan ProcessingTimeout { get; init; }
@@ -56,7 +56,7 @@ public sealed record SecretFilterOptions : IValidated
     {
         if (Rate is not (>= 0 and <= 1)) problems.Add("rate", "must be between 0 and 1");
         if (RedactPercent > 100)
-            problems.Warn("redact_percent", $"more than 100 counts as {PercentDefault}", "write 100 to hide all");
+            problems.Warn("redact_percent", $"values above 100 mean {PercentDefault}", "use 100 to redact all");
     }
 }
 

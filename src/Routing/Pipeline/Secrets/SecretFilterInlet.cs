@@ -108,7 +108,7 @@ internal sealed class SecretFilterMetrics(MetricRegistry registry, string compon
         "loki_secretfilter_secrets_redacted_total", "Number of secrets redacted.", Label).With(component);
 
     public Metric Bypassed { get; } = registry.Counter("loki_secretfilter_entries_bypassed_total",
-        "Number of entries that sampling left out.", Label).With(component);
+        "Number of entries skipped by sampling.", Label).With(component);
 
     public Metric TimedOut { get; } = registry.Counter("loki_secretfilter_lines_timed_out_total",
         "Number of lines that took too long.", Label).With(component);

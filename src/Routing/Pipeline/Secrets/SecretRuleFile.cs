@@ -39,7 +39,7 @@ internal static class SecretRuleFile
         if (rules.Count > SecretFinder.RulesMax)
             throw new SecretRuleException($"it has more than {SecretFinder.RulesMax} rules");
         return rules.Count > 0 ? new SecretFinder(rules, exceptions)
-            : throw new SecretRuleException("it has no rules; [extend] with useDefault = true takes the built-in ones");
+            : throw new SecretRuleException("it has no rules; [extend] with useDefault = true adds the built-in ones");
     }
 
     private static TomlTable Read(string text)
@@ -53,12 +53,12 @@ internal static class SecretRuleFile
         catch (TomlException wrong)
         {
             var reason = (wrong.Diagnostics.FirstOrDefault()?.Message ?? wrong.Message).Split(" Change Toml")[0];
-            var hint = reason.Contains("escape", StringComparison.Ordinal) ? "; patterns stand in ''' … '''" : "";
+            var hint = reason.Contains("escape", StringComparison.Ordinal) ? "; enclose patterns in ''' … '''" : "";
             throw new SecretRuleException(wrong.Line is { } line ? $"line {line}: {reason}{hint}" : reason);
         }
         catch (ArgumentOutOfRangeException) // of the library, when it words an error about what is no character
         {
-            throw new SecretRuleException("a string ends in a backslash, or has an escape that is no character");
+            throw new SecretRuleException("a string ends in a backslash, or has an invalid escape sequence");
         }
     }
 
@@ -105,7 +105,7 @@ internal static class SecretRuleFile
             "match" => ExceptionTarget.Match,
             "line" => ExceptionTarget.Line,
             var other => throw new SecretRuleException(
-                $"{owner}: regexTarget \"{other}\" is none of secret, match and line"),
+                $"{owner}: regexTarget \"{other}\" must be secret, match or line"),
         };
         return new SecretException(target, patterns, words.Count == 0 ? [] : [SecretFinder.AnyOf(words)!], needsAll);
     }
@@ -162,7 +162,7 @@ internal static class SecretRuleFile
     {
         long whole and >= 0 and < 1000 => whole,
         double number and >= 0 and < 1000 => number,
-        _ => throw new SecretRuleException($"\"{name}\" is no such number"),
+        _ => throw new SecretRuleException($"\"{name}\" must be a number from 0 to below 1000"),
     };
 
     private static bool Flag(TomlTable table, string name) => Get(table, name) switch

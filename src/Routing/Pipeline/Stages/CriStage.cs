@@ -10,16 +10,15 @@ namespace Weir.Routing.Pipeline.Stages;
 [BlockName("stage.cri")]
 public sealed record CriOptions : IStageOptions, IValidated
 {
-    /// <summary>Most streams with an unfinished line. When there is one more, all unfinished lines
-    /// are sent as they are.</summary>
+    /// <summary>Maximum streams with a partial line. When it is exceeded, all partial lines are flushed.</summary>
     [Argument("max_partial_lines")]
     public int PartialLinesMax { get; init; } = 100;
 
-    /// <summary>Longest joined line in bytes, if joined lines are cut.</summary>
+    /// <summary>Maximum size of a joined line in bytes, if truncation is enabled.</summary>
     [Argument("max_partial_line_size")]
     public int PartialLineBytesMax { get; init; }
 
-    /// <summary>Whether joined lines are cut.</summary>
+    /// <summary>Whether joined lines are truncated.</summary>
     [Argument("max_partial_line_size_truncate")]
     public bool TruncatesPartialLines { get; init; }
 

@@ -44,13 +44,13 @@ public sealed record DropOptions : IStageOptions, IValidated
         if (Source.Length == 0 && Expression.Length == 0 && OlderThan == TimeSpan.Zero && LongerThan.Bytes == 0)
         {
             problems.AddToBlock("has no condition",
-                "give at least one of source, expression, older_than and longer_than");
+                "set at least one of source, expression, older_than and longer_than");
         }
 
         if (Value.Length > 0 && Expression.Length > 0)
-            problems.Add("value", "excludes expression", "keep one of the two");
+            problems.Add("value", "conflicts with expression", "keep one of the two");
         if (Value.Length > 0 && Source.Length == 0)
-            problems.Add("value", "needs a source", "name the extracted value to compare: source = \"…\"");
+            problems.Add("value", "requires a source", "specify the extracted value to compare: source = \"…\"");
         if (!StagePatterns.CheckTemplate("expression", Expression, problems))
             StagePatterns.Check("expression", Expression, problems);
     }

@@ -9,8 +9,9 @@ public abstract record EventMessageOptions : IStageOptions, IValidated
     [Argument("source")]
     public string Source { get; init; } = "message";
 
-    /// <summary>Whether names that are not valid as labels are left out. Otherwise invalid characters
-    /// become underscores.</summary>
+    /// <summary>
+    /// Whether names that are not valid as labels are skipped. Otherwise invalid characters become underscores.
+    /// </summary>
     [Argument("drop_invalid_labels")]
     public bool DropInvalidLabels { get; init; }
 

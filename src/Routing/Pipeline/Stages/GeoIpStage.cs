@@ -33,8 +33,8 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Database.Length == 0) problems.Add("db", "is empty", "give the path of a MaxMind database");
-        if (Source.Length == 0) problems.Add("source", "is empty", "name the extracted value that holds the address");
+        if (Database.Length == 0) problems.Add("db", "is empty", "specify the path of a MaxMind database");
+        if (Source.Length == 0) problems.Add("source", "is empty", "specify the extracted value with the address");
         if (Kind.Length == 0 && CustomLookups.Count == 0)
         {
             problems.AddToBlock("extracts nothing",

@@ -31,7 +31,7 @@ public sealed record JsonOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (Expressions.Count == 0 && Regex.Length == 0)
-            problems.AddToBlock("extracts nothing", "give expressions = { name = \"path\" }, or a regex for the keys");
+            problems.AddToBlock("extracts nothing", "set expressions = { name = \"path\" }, or a regex for the keys");
         StagePatterns.CheckSource(Source, problems);
         StagePatterns.Check("regex", Regex, problems);
         foreach (var (name, expression) in Expressions)

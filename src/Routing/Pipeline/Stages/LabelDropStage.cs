@@ -12,7 +12,7 @@ public sealed record LabelDropOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Values.Count == 0) problems.Add("values", "names no label", "list the labels to remove");
+        if (Values.Count == 0) problems.Add("values", "is empty", "list the labels to remove");
     }
 
     public Stage Compile(StageCompiler compiler) =>
@@ -33,7 +33,7 @@ public sealed record LabelKeepOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Values.Count == 0) problems.Add("values", "names no label", "list the labels to keep");
+        if (Values.Count == 0) problems.Add("values", "is empty", "list the labels to keep");
     }
 
     public Stage Compile(StageCompiler compiler) =>

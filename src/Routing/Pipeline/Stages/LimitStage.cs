@@ -3,18 +3,18 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.limit</c> limits the number of lines a second.</summary>
+/// <summary><c>stage.limit</c> limits the number of lines per second.</summary>
 [BlockName("stage.limit")]
 public sealed record LimitOptions : IStageOptions, IValidated
 {
     /// <summary>Values of <see cref="ByLabel"/> that have a budget of their own, at the least.</summary>
     public const int DistinctLabelsMin = 10_000;
 
-    /// <summary>Lines a second.</summary>
+    /// <summary>Lines per second.</summary>
     [Argument("rate", Required = true)]
     public double Rate { get; init; }
 
-    /// <summary>Lines that can pass at once.</summary>
+    /// <summary>Burst size in lines.</summary>
     [Argument("burst", Required = true)]
     public int Burst { get; init; }
 
@@ -23,12 +23,16 @@ public sealed record LimitOptions : IStageOptions, IValidated
     [Argument("by_label_name")]
     public string ByLabel { get; init; } = "";
 
-    /// <summary>Whether lines beyond the limit are dropped and counted. Otherwise they wait.</summary>
+    /// <summary>
+    /// Whether lines beyond the limit are dropped and counted. Otherwise the stage applies backpressure.
+    /// </summary>
     [Argument("drop")]
     public bool Drops { get; init; }
 
-    /// <summary>Most values with a limit of their own, at least 10,000. When there is one more, all limits and their
-    /// counters start again.</summary>
+    /// <summary>
+    /// Maximum label values with their own limit, at least 10,000. When it is exceeded, all limits and their counters
+    /// are reset.
+    /// </summary>
     [Argument("max_distinct_labels")]
     public int DistinctLabelsMax { get; init; } = DistinctLabelsMin;
 
@@ -37,9 +41,9 @@ public sealed record LimitOptions : IStageOptions, IValidated
         if (Rate <= 0) problems.Add("rate", "must be greater than 0");
         if (Burst <= 0) problems.Add("burst", "must be greater than 0");
         if (ByLabel.Length > 0 && !Drops)
-            problems.Add("by_label_name", "needs drop = true", "a stage that waits cannot let one label wait alone");
+            problems.Add("by_label_name", "requires drop = true", "per-label limits cannot apply backpressure");
         if (ByLabel.Length > 0 && DistinctLabelsMax is > 0 and < DistinctLabelsMin)
-            problems.Warn("max_distinct_labels", $"less than {DistinctLabelsMin} counts as that", "remove it");
+            problems.Warn("max_distinct_labels", $"values below {DistinctLabelsMin} are rounded up", "remove it");
     }
 
     public Stage Compile(StageCompiler compiler) => ByLabel.Length > 0

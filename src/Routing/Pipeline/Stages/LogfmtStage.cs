@@ -27,7 +27,7 @@ public sealed record LogfmtOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (Mapping.Count == 0 && Regex.Length == 0)
-            problems.AddToBlock("extracts nothing", "give mapping = { name = \"key\" }, or a regex for the keys");
+            problems.AddToBlock("extracts nothing", "set mapping = { name = \"key\" }, or a regex for the keys");
         StagePatterns.Check("regex", Regex, problems);
     }
 

@@ -6,7 +6,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.luhn</c> hides numbers with a valid check digit, such as those of payment cards.</summary>
+/// <summary><c>stage.luhn</c> redacts numbers with a valid check digit, such as those of payment cards.</summary>
 [BlockName("stage.luhn")]
 public sealed record LuhnOptions : IStageOptions, IValidated
 {
@@ -23,16 +23,18 @@ public sealed record LuhnOptions : IStageOptions, IValidated
     [Argument("source")]
     public string? Source { get; init; }
 
-    /// <summary>Fewest digits of a number.</summary>
+    /// <summary>Minimum number of digits.</summary>
     [Argument("min_length")]
     public int LengthMin { get; init; } = DefaultLengthMin;
 
-    /// <summary>Characters that may stand between the digits.</summary>
+    /// <summary>Characters that may appear between the digits.</summary>
     [Argument("delimiters")]
     public string Delimiters { get; init; } = "";
 
-    /// <summary>Numbers that this regular expression matches completely are not hidden, for example ids that look
-    /// like card numbers.</summary>
+    /// <summary>
+    /// Numbers that this regular expression matches completely are not redacted, for example ids that look like card
+    /// numbers.
+    /// </summary>
     [Argument("skip_regex")]
     public string SkipRegex { get; init; } = "";
 

@@ -47,11 +47,11 @@ public sealed record MatchOptions : IStageOptions, IValidated
         }
         catch (LogQlException refused)
         {
-            problems.Add("selector", refused.Message, "write it like {app=\"nginx\"} |= \"error\"");
+            problems.Add("selector", refused.Message, "use a selector such as {app=\"nginx\"} |= \"error\"");
         }
 
         if (Action == MatchAction.Keep && Stages.Count == 0)
-            problems.AddToBlock("has no nested stage", "give it at least one, or action = \"drop\"");
+            problems.AddToBlock("has no nested stage", "add at least one, or set action = \"drop\"");
         if (Action == MatchAction.Drop && Stages.Count > 0)
             problems.Add("action", "is \"drop\", but the block has nested stages", "remove them, or the action");
     }

@@ -74,11 +74,11 @@ public abstract record MetricOptions : IValidated
 
     public virtual void Validate(OptionProblems problems)
     {
-        if (Name.Length == 0) problems.Add("name", "is empty", "name the metric");
+        if (Name.Length == 0) problems.Add("name", "is empty", "specify the metric name");
         else if (!LabelText.IsName(FullName.Replace(':', '_')))
         {
-            problems.Add("name", $"makes \"{FullName}\", which is no metric name",
-                "use letters, digits, underscores and colons, and begin with no digit");
+            problems.Add("name", $"\"{FullName}\" is not a valid metric name",
+                "use letters, digits, underscores and colons, and do not start with a digit");
         }
 
         if (MaxIdle < IdleLeast) problems.Add("max_idle_duration", "must be at least 1s");
@@ -111,9 +111,9 @@ public sealed record CounterOptions : MetricOptions, IMetricOptions
     public override void Validate(OptionProblems problems)
     {
         base.Validate(problems);
-        if (MatchAll && Value.Length > 0) problems.Add("value", "excludes match_all", "keep one of the two");
+        if (MatchAll && Value.Length > 0) problems.Add("value", "conflicts with match_all", "keep one of the two");
         if (CountEntryBytes && (!MatchAll || Action != CounterAction.Add))
-            problems.Add("count_entry_bytes", "needs match_all = true and action = \"add\"");
+            problems.Add("count_entry_bytes", "requires match_all = true and action = \"add\"");
     }
 
     MetricRule IMetricOptions.Compile(StageCompiler compiler) => Compile(
@@ -122,11 +122,11 @@ public sealed record CounterOptions : MetricOptions, IMetricOptions
         !MatchAll ? MetricInput.Value : CountEntryBytes ? MetricInput.LineBytes : MetricInput.Line);
 }
 
-/// <summary><c>metric.gauge</c> sets a number from lines.</summary>
+/// <summary><c>metric.gauge</c> sets a gauge from lines.</summary>
 [BlockName("metric.gauge")]
 public sealed record GaugeOptions : MetricOptions, IMetricOptions
 {
-    /// <summary>How the extracted value changes the number.</summary>
+    /// <summary>How the extracted value changes the gauge.</summary>
     [Argument("action", Required = true)]
     public GaugeAction Action { get; init; }
 
@@ -151,7 +151,7 @@ public sealed record HistogramOptions : MetricOptions, IMetricOptions
     // What Prometheus's client takes where none are given: seconds of a request.
     private static readonly double[] DefaultBuckets = [.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10];
 
-    /// <summary>Upper bounds of the buckets, rising.</summary>
+    /// <summary>Upper bounds of the buckets, in increasing order.</summary>
     [Argument("buckets", Required = true)]
     public IReadOnlyList<double> Buckets { get; init; } = [];
 
@@ -161,7 +161,7 @@ public sealed record HistogramOptions : MetricOptions, IMetricOptions
         for (var i = 1; i < Buckets.Count; i++)
         {
             if (Buckets[i] > Buckets[i - 1]) continue;
-            problems.Add("buckets", "must rise", "sort them, and name none twice");
+            problems.Add("buckets", "must be in increasing order", "sort them and remove duplicates");
             return;
         }
     }

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.metrics</c> makes metrics of lines. They are exposed at <c>/metrics</c>.</summary>
+/// <summary><c>stage.metrics</c> derives metrics from lines. They are exposed at <c>/metrics</c>.</summary>
 [BlockName("stage.metrics")]
 public sealed record MetricsOptions : IStageOptions
 {

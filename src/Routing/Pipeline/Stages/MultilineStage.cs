@@ -13,7 +13,7 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     [Argument("firstline", Required = true)]
     public string FirstLine { get; init; } = "";
 
-    /// <summary>Most lines of a block. 0: no limit except 1 MiB.</summary>
+    /// <summary>Maximum lines per block. 0: no limit except 1 MiB.</summary>
     [Argument("max_lines")]
     public int LinesMax { get; init; } = 128;
 
@@ -28,7 +28,7 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (FirstLine.Length == 0)
-            problems.Add("firstline", "is empty", "give a pattern for the line that begins a block");
+            problems.Add("firstline", "is empty", "specify a pattern for the line that begins a block");
         StagePatterns.Check("firstline", FirstLine, problems);
         if (WaitMax <= TimeSpan.Zero) problems.Add("max_wait_time", "must be greater than 0");
         if (LinesMax < 0) problems.Add("max_lines", "must not be negative");

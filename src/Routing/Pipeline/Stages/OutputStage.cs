@@ -12,7 +12,7 @@ public sealed record OutputOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Source.Length == 0) problems.Add("source", "is empty", "name the extracted value that becomes the line");
+        if (Source.Length == 0) problems.Add("source", "is empty", "specify the extracted value that becomes the line");
     }
 
     public Stage Compile(StageCompiler compiler) => new OutputStage(compiler.Slots.Add(Source));

@@ -20,8 +20,8 @@ public sealed record PackOptions : IStageOptions, IValidated
     {
         if (Labels.Contains(PackStage.EntryKey))
         {
-            problems.Add("labels", $"holds \"{PackStage.EntryKey}\"",
-                "that key is the line's; name the value otherwise");
+            problems.Add("labels", $"contains \"{PackStage.EntryKey}\"",
+                "that key is reserved for the line; rename the value");
         }
     }
 

@@ -26,7 +26,7 @@ public sealed record PatternOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (!LinePattern.TryCompile(Pattern, out _, out var error))
-            problems.Add("pattern", error, "write it as \"<ip> - <_> [<time>]\"");
+            problems.Add("pattern", error, "use a pattern such as \"<ip> - <_> [<time>]\"");
         StagePatterns.CheckSource(Source, problems);
     }
 

@@ -25,7 +25,7 @@ public sealed record RegexOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (Expression.Length == 0)
-            problems.Add("expression", "is empty", "give a pattern with named groups, (?P<name>…)");
+            problems.Add("expression", "is empty", "specify a pattern with named groups, (?P<name>…)");
         StagePatterns.Check("expression", Expression, problems);
         StagePatterns.CheckSource(Source, problems);
     }

@@ -26,7 +26,7 @@ public sealed record ReplaceOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Expression.Length == 0) problems.Add("expression", "is empty", "give a pattern with a group, (…)");
+        if (Expression.Length == 0) problems.Add("expression", "is empty", "specify a pattern with a group, (…)");
         StagePatterns.Check("expression", Expression, problems);
         StageTemplates.Check("replace", Replace, problems);
     }

@@ -2,11 +2,11 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.sampling</c> keeps a random part of the lines.</summary>
+/// <summary><c>stage.sampling</c> keeps a random sample of the lines.</summary>
 [BlockName("stage.sampling")]
 public sealed record SamplingOptions : IStageOptions, IValidated
 {
-    /// <summary>Part of the lines that is kept, from 0 to 1.</summary>
+    /// <summary>Fraction of the lines that is kept, from 0 to 1.</summary>
     [Argument("rate", Required = true)]
     public double Rate { get; init; }
 

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
 
-/// <summary><c>stage.split_json</c> makes an entry of each element of a JSON array.</summary>
+/// <summary><c>stage.split_json</c> creates an entry for each element of a JSON array.</summary>
 [BlockName("stage.split_json")]
 public sealed record SplitJsonOptions : IStageOptions, IValidated
 {

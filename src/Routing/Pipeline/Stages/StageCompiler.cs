@@ -111,7 +111,7 @@ public sealed class StageCompiler(
         if (known.Kind != kind || !known.Bounds.SequenceEqual(bounds))
         {
             throw new ComponentException(
-                $"stage.metrics: the metric {name} is given twice, with different types or buckets; rename one");
+                $"stage.metrics: the metric {name} is defined twice, with different types or buckets; rename one");
         }
 
         if (maxIdle > known.MaxIdle) known.MaxIdle = maxIdle;

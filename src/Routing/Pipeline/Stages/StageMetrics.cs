@@ -23,7 +23,7 @@ public sealed class StageMetrics(MetricRegistry metrics)
     /// <summary>Lines that a stage could not work on as asked, by component, stage and reason; they went on.</summary>
     public MetricFamily StageFailures { get; } = metrics.Counter(
         "weir_process_stage_failures_total",
-        "Log lines that a pipeline stage could not work on as configured; they went on without it.",
+        "Log lines that a pipeline stage failed to process; they were forwarded without its changes.",
         "component_id", "stage", "reason");
 
     /// <summary>Partial CRI lines sent on before their end came.</summary>

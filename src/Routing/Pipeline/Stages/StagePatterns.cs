@@ -19,15 +19,15 @@ internal static class StagePatterns
     {
         var open = pattern.IndexOf("{{", StringComparison.Ordinal);
         if (open < 0 || pattern.IndexOf("}}", open, StringComparison.Ordinal) < 0) return false;
-        problems.Add(argument, "holds a Go template, {{ … }}, but is a regular expression",
-            "match the text itself: expression = \"level=(debug|trace)\"; or make the text with stage.template and "
-            + "name it as the source; braces in the line are \\\\{\\\\{");
+        problems.Add(argument, "contains a Go template, {{ … }}, but is a regular expression",
+            "match the text itself: expression = \"level=(debug|trace)\"; or build the text with stage.template and "
+            + "use it as the source; escape literal braces as \\\\{\\\\{");
         return true;
     }
 
     /// <summary>Reports a source that is given and empty.</summary>
     public static void CheckSource(string? source, OptionProblems problems)
     {
-        if (source is "") problems.Add("source", "is empty", "leave it out to read the line");
+        if (source is "") problems.Add("source", "is empty", "omit it to read the line");
     }
 }

@@ -15,7 +15,7 @@ public sealed record StructuredMetadataDropOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Values.Count == 0) problems.Add("values", "names nothing", "list the names to remove");
+        if (Values.Count == 0) problems.Add("values", "is empty", "list the names to remove");
     }
 
     public Stage Compile(StageCompiler compiler) =>

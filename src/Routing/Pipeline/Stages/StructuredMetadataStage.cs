@@ -15,7 +15,7 @@ public sealed record StructuredMetadataOptions : IStageOptions, IValidated
     [Argument("values")]
     public IReadOnlyDictionary<string, string?> Values { get; init; } = new Dictionary<string, string?>();
 
-    /// <summary>Takes all extracted values and labels whose names match this regular expression.</summary>
+    /// <summary>Selects all extracted values and labels whose names match this regular expression.</summary>
     [Argument("regex")]
     public string Regex { get; init; } = "";
 
@@ -26,10 +26,10 @@ public sealed record StructuredMetadataOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Values.ContainsKey("")) problems.Add("values", "has an empty name", "name the structured metadata");
+        if (Values.ContainsKey("")) problems.Add("values", "has an empty name", "specify a name");
         StagePatterns.Check("regex", Regex, problems);
         if (KeepDifferingLabels && Regex.Length > 0)
-            problems.Add("regex", "goes not with keep_differing_labels", "name the sources in values");
+            problems.Add("regex", "is mutually exclusive with keep_differing_labels", "specify the sources in values");
     }
 
     public Stage Compile(StageCompiler compiler)

@@ -20,7 +20,7 @@ public sealed record TemplateOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Source.Length == 0) problems.Add("source", "is empty", "name the extracted value to set");
+        if (Source.Length == 0) problems.Add("source", "is empty", "specify the extracted value to set");
         StageTemplates.Check("template", Template, problems);
     }
 

@@ -26,7 +26,7 @@ public sealed record TenantOptions : IStageOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         var given = new[] { Label, Source, Value }.Count(argument => argument.Length > 0);
-        if (given != 1) problems.AddToBlock("needs exactly one of label, source and value");
+        if (given != 1) problems.AddToBlock("requires exactly one of label, source and value");
     }
 
     public Stage Compile(StageCompiler compiler)

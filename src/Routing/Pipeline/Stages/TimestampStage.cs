@@ -39,7 +39,7 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     [Argument("format", Required = true)]
     public string Format { get; init; } = "";
 
-    /// <summary>Formats to try when the first one does not fit.</summary>
+    /// <summary>Formats to try when the first one does not match.</summary>
     [Argument("fallback_formats")]
     public IReadOnlyList<string> FallbackFormats { get; init; } = [];
 
@@ -60,8 +60,8 @@ public sealed record TimestampOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Source.Length == 0) problems.Add("source", "is empty", "name the extracted value that holds the time");
-        if (Format.Length == 0) problems.Add("format", "is empty", "give a name such as RFC3339, or a layout");
+        if (Source.Length == 0) problems.Add("source", "is empty", "specify the extracted value that holds the time");
+        if (Format.Length == 0) problems.Add("format", "is empty", "specify a name such as RFC3339, or a layout");
         if (!GoTimeLayout.TryCompile("RFC3339", Location, out _, out var error)) problems.Add("location", error);
         else if (Format.Length > 0 && !GoTimeLayout.TryCompile(Format, Location, out _, out error))
             problems.Add("format", error);

@@ -16,7 +16,7 @@ public enum TruncateSource
     Extracted,
 }
 
-/// <summary><c>stage.truncate</c> cuts long lines, labels, metadata and extracted values.</summary>
+/// <summary><c>stage.truncate</c> truncates long lines, labels, metadata and extracted values.</summary>
 [BlockName("stage.truncate")]
 public sealed record TruncateOptions : IStageOptions, IValidated
 {
@@ -26,7 +26,7 @@ public sealed record TruncateOptions : IStageOptions, IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Rules.Count == 0) problems.Add("rule", "is missing", "give at least one: rule { limit = \"8KiB\" }");
+        if (Rules.Count == 0) problems.Add("rule", "is missing", "add at least one: rule { limit = \"8KiB\" }");
     }
 
     public Stage Compile(StageCompiler compiler) => new TruncateStage(
@@ -37,19 +37,19 @@ public sealed record TruncateOptions : IStageOptions, IValidated
 /// <summary><c>rule</c> sets what is cut, and where.</summary>
 public sealed record TruncateRule : IValidated
 {
-    /// <summary>Largest size after the cut, including the suffix.</summary>
+    /// <summary>Maximum size after truncation, including the suffix.</summary>
     [Argument("limit", Required = true)]
     public ByteSize Limit { get; init; }
 
-    /// <summary>Text that is added after a cut.</summary>
+    /// <summary>Text appended to a truncated value.</summary>
     [Argument("suffix")]
     public string Suffix { get; init; } = "";
 
-    /// <summary>Names of labels, metadata or extracted values to cut. When it is empty, all of them.</summary>
+    /// <summary>Names of labels, metadata or extracted values to truncate. When it is empty, all of them.</summary>
     [Argument("sources")]
     public IReadOnlyList<string> Sources { get; init; } = [];
 
-    /// <summary>What is cut.</summary>
+    /// <summary>What is truncated.</summary>
     [Argument("source_type")]
     public TruncateSource SourceType { get; init; }
 
@@ -60,8 +60,8 @@ public sealed record TruncateRule : IValidated
             problems.Add("suffix", "must be shorter than limit", "raise limit, or shorten suffix");
         if (SourceType == TruncateSource.Line && Sources.Count > 0)
         {
-            problems.Add("sources", "have no place in a rule for the line",
-                "leave them out, or set source_type to \"label\", \"structured_metadata\" or \"extracted\"");
+            problems.Add("sources", "is not allowed in a rule for the line",
+                "remove it, or set source_type to \"label\", \"structured_metadata\" or \"extracted\"");
         }
     }
 

@@ -63,11 +63,11 @@ public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (Htpasswd is not null)
-            problems.Add("htpasswd", "Weir does not read password files of Apache", "use username and password");
+            problems.Add("htpasswd", "Apache htpasswd files are not supported", "use username and password");
         else if (Username.Length == 0 && Client is null)
-            problems.Add("username", "it is empty", "where it comes from the environment: is the variable set?");
+            problems.Add("username", "it is empty", "if it comes from an environment variable, check that it is set");
         else if (Username.Length > 0 && Password.IsEmpty)
-            problems.Warn("password", "it is empty", "where it comes from the environment: is the variable set?");
+            problems.Warn("password", "it is empty", "if it comes from an environment variable, check that it is set");
     }
 }
 
@@ -80,16 +80,16 @@ public sealed record BasicClientOptions
     [Argument("password")]
     public Secret Password { get; init; } = new("");
 
-    /// <summary>A file with the name, read for each request. It counts before <c>username</c>.</summary>
+    /// <summary>A file with the name, read for each request. It overrides <c>username</c>.</summary>
     [Argument("username_file")]
     public string UsernameFile { get; init; } = "";
 
-    /// <summary>A file with the password, read for each request. It counts before <c>password</c>.</summary>
+    /// <summary>A file with the password, read for each request. It overrides <c>password</c>.</summary>
     [Argument("password_file")]
     public string PasswordFile { get; init; } = "";
 }
 
-/// <summary>The block has no effect: it is refused, because Weir does not read password files of Apache.</summary>
+/// <summary>The block has no effect: it is rejected, because Apache htpasswd files are not supported.</summary>
 public sealed record HtpasswdOptions
 {
     [Argument("file")]
@@ -138,8 +138,8 @@ public sealed record BearerHandlerOptions : IAuthenticationOptions, IValidated
         if (!HeaderNames.IsValid(Header)) problems.Add("header", $"\"{Header}\" is not a valid header name");
         if (Token.IsEmpty)
         {
-            problems.Warn("token", "it is empty, so a receiver with it does not listen",
-                "where it comes from the environment: is the variable set?");
+            problems.Warn("token", "it is empty, so a receiver that uses it will not listen",
+                "if it comes from an environment variable, check that it is set");
         }
     }
 }
@@ -163,7 +163,7 @@ public sealed record HeadersHandlerOptions : IAuthenticationOptions, IValidated
     {
         var passed = Headers.Select(header => header.Passed).OfType<PassedValue>().Distinct().ToList();
         if (passed.Count < 2) return;
-        problems.AddToBlock($"it passes on {passed[0]} and {passed[1]}, and only one value is stored with a request",
+        problems.AddToBlock($"it forwards {passed[0]} and {passed[1]}, but only one value is stored with a request",
             "give the other header a value");
     }
 }
@@ -194,7 +194,9 @@ public sealed record HeaderHandlerOptions : IValidated
     [Argument("from_context")]
     public string FromContext { get; init; } = "";
 
-    /// <summary><c>username</c>: the value is the user whom <c>otelcol.auth.basic</c> of the receiver let in.</summary>
+    /// <summary>
+    /// <c>username</c>: the value is the user that the receiver's <c>otelcol.auth.basic</c> authenticated.
+    /// </summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
@@ -224,12 +226,12 @@ public sealed record HeaderHandlerOptions : IValidated
         if (FromContext.Length > 0 && !HeaderNames.IsValid(FromContext))
             problems.Add(argument, $"\"{FromContext}\" is not a valid header name");
         else if (FromContext.Length == 0 && FromAttribute != UsernameAttribute)
-            problems.Add(argument, $"only \"{UsernameAttribute}\" is passed on: the other attributes are credentials");
+            problems.Add(argument, $"only \"{UsernameAttribute}\" is forwarded: the other attributes are credentials");
         else if (Array.Find([FromContext, Key], RequestMetadata.IsSecret) is { } secret)
         {
             problems.Add(argument,
-                $"{secret} may hold a secret, and a value that is passed on is stored in the spool and shown as tenant",
-                "give the exporter credentials of its own, and pass on only the tenant");
+                $"{secret} may hold a secret, and a forwarded value is stored in the spool and shown as the tenant",
+                "give the exporter its own credentials, and forward only the tenant");
         }
     }
 }
@@ -241,14 +243,14 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
-    /// <summary>A file with the id, read for each token. It counts before <c>client_id</c>.</summary>
+    /// <summary>A file with the id, read for each token. It overrides <c>client_id</c>.</summary>
     [Argument("client_id_file")]
     public string ClientIdFile { get; init; } = "";
 
     [Argument("client_secret")]
     public Secret ClientSecret { get; init; } = new("");
 
-    /// <summary>A file with the secret, read for each token. It counts before <c>client_secret</c>.</summary>
+    /// <summary>A file with the secret, read for each token. It overrides <c>client_secret</c>.</summary>
     [Argument("client_secret_file")]
     public string ClientSecretFile { get; init; } = "";
 
@@ -262,7 +264,7 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<string>> EndpointParameters { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>Longest wait for a token; 0 stands for 30 s.</summary>
+    /// <summary>Timeout for token requests; 0 means 30 s.</summary>
     [Argument("timeout")]
     [Wait]
     public TimeSpan Timeout { get; init; }

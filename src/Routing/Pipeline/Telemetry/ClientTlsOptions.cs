@@ -4,22 +4,22 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>Block <c>tls</c> of a client of OpenTelemetry.</summary>
+/// <summary>Block <c>tls</c> of an OpenTelemetry client.</summary>
 public sealed record ClientTlsOptions : IValidated
 {
     /// <summary>File with the trusted certificate authorities.</summary>
     [Argument("ca_file")]
     public string CaFile { get; init; } = "";
 
-    /// <summary>The same in PEM format.</summary>
+    /// <summary>The trusted certificate authorities in PEM format.</summary>
     [Argument("ca_pem")]
     public string CaPem { get; init; } = "";
 
-    /// <summary>File with the certificate that the client shows.</summary>
+    /// <summary>File with the client certificate.</summary>
     [Argument("cert_file")]
     public string CertificateFile { get; init; } = "";
 
-    /// <summary>The same in PEM format.</summary>
+    /// <summary>The certificate in PEM format.</summary>
     [Argument("cert_pem")]
     public string CertificatePem { get; init; } = "";
 
@@ -27,11 +27,11 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("key_file")]
     public string KeyFile { get; init; } = "";
 
-    /// <summary>The same in PEM format.</summary>
+    /// <summary>The key in PEM format.</summary>
     [Argument("key_pem")]
     public Secret? KeyPem { get; init; }
 
-    /// <summary>A gRPC client speaks without TLS. Of an HTTP client the URL says it.</summary>
+    /// <summary>Disables TLS for a gRPC client. For an HTTP client, the URL scheme decides.</summary>
     [Argument("insecure")]
     public bool IsInsecure { get; init; }
 
@@ -51,12 +51,13 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("max_version")]
     public string VersionMax { get; init; } = "";
 
-    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the cipher
-    /// suites.</summary>
+    /// <summary>
+    /// Has no effect and causes a warning: the system's OpenSSL configuration chooses the cipher suites.
+    /// </summary>
     [Argument("cipher_suites")]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
-    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the curves.</summary>
+    /// <summary>Has no effect and causes a warning: the system's OpenSSL configuration chooses the curves.</summary>
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 
@@ -64,7 +65,7 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("reload_interval")]
     public TimeSpan ReloadInterval { get; init; }
 
-    /// <summary>Whether the system's authorities count beside those of <c>ca_file</c> or <c>ca_pem</c>.</summary>
+    /// <summary>Whether to trust the system CAs in addition to <c>ca_file</c> or <c>ca_pem</c>.</summary>
     [Argument("include_system_ca_certs_pool")]
     public bool IncludeSystemAuthorities { get; init; }
 
@@ -73,7 +74,7 @@ public sealed record ClientTlsOptions : IValidated
     {
         ToOptions().Validate(problems);
         if (!TlsArguments.TryParseVersion(VersionMin, out _))
-            problems.Add("min_version", $"\"{VersionMin}\" is not a TLS version", "write \"1.2\" or \"1.3\"");
+            problems.Add("min_version", $"\"{VersionMin}\" is not a TLS version", "use \"1.2\" or \"1.3\"");
         else TlsArguments.WarnOfVersions(problems, VersionMin, VersionMax);
         TlsArguments.WarnOfAlgorithms(problems, CipherSuites, CurvePreferences);
     }

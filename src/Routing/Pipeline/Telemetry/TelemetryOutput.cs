@@ -4,8 +4,9 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Telemetry;
 
-/// <summary>Block <c>output</c>: who gets what a component of OpenTelemetry lets through. What nobody gets is
-/// dropped.</summary>
+/// <summary>
+/// <c>output</c> lists the components that receive the telemetry. A signal without a receiver is dropped.
+/// </summary>
 public sealed record TelemetryOutputOptions
 {
     [Argument("logs")]
@@ -38,7 +39,7 @@ public sealed record DebugMetricsOptions
 /// <summary>What a component that takes telemetry exports.</summary>
 public sealed record TelemetryExports
 {
-    /// <summary>The same object as long as the component lives.</summary>
+    /// <summary>Receiver for telemetry.</summary>
     [Export("input")]
     public required ITelemetryReceiver Input { get; init; }
 }

@@ -6,7 +6,7 @@ namespace Weir.Routing.Pipeline.Telemetry;
 /// <summary>What the blocks <c>tls</c> of clients and listeners of OpenTelemetry have in common.</summary>
 public static class TlsArguments
 {
-    private const string VersionHint = "write \"1.2\" or \"1.3\"";
+    private const string VersionHint = "use \"1.2\" or \"1.3\"";
     private const string OpenSslHint = "set them in the OpenSSL configuration of the system, or in OPENSSL_CONF";
 
     /// <summary>What <see cref="WarnOfVersions"/> warns of counts as not given.</summary>

@@ -25,12 +25,12 @@ public sealed class TargetGroupsTests
         "__address__=a:1,env=dev | __address__=b:2,env=dev | __address__=c")]
     [InlineData("[{\"targets\":[\"a\"],\"labels\":{\"port\":80},\"source\":\"x\"}]", "__address__=a,port=80")]
     [InlineData("[{\"labels\":{\"a\":\"b\"}},null]", "")]
-    [InlineData("{}", "the document is no list but object")]
-    [InlineData("[1]", "a group is no object but number")]
-    [InlineData("[{\"targets\":\"a\"}]", "\"targets\" is no list but string")]
-    [InlineData("[{\"targets\":[[]]}]", "a target is no string but array")]
-    [InlineData("[{\"targets\":[\"a\"],\"labels\":[]}]", "\"labels\" is no object but array")]
-    [InlineData("[{\"targets\":[\"a\"],\"labels\":{\"x\":{}}}]", "label \"x\" is no string but object")]
+    [InlineData("{}", "the document: expected list, got object")]
+    [InlineData("[1]", "a group: expected object, got number")]
+    [InlineData("[{\"targets\":\"a\"}]", "\"targets\": expected list, got string")]
+    [InlineData("[{\"targets\":[[]]}]", "a target: expected string, got array")]
+    [InlineData("[{\"targets\":[\"a\"],\"labels\":[]}]", "\"labels\": expected object, got array")]
+    [InlineData("[{\"targets\":[\"a\"],\"labels\":{\"x\":{}}}]", "label \"x\": expected string, got object")]
     [InlineData("[{", "the text is no valid JSON (line 1, byte 3)")]
     public void Groups_of_JSON_are_read(string text, string expected) => Assert.Equal(expected, Read(text, false));
 

@@ -20,25 +20,25 @@ public sealed class OttlMistakeTests
     [InlineData("flatten(cache, deep = 1)", "flatten takes target, prefix, depth, resolve_conflicts")]
     [InlineData("flatten(cache, depth = 1, 2)", "depth is given twice")]
     [InlineData("keep_keys(cache, [1])", "expected a list of strings")]
-    [InlineData("append(body)", "append needs value or values")]
-    [InlineData("set(body, Coalesce([]))", "Coalesce takes a list with at least one value")]
-    [InlineData("set(body, ExtractPatterns(body, '(a)'))", "the pattern needs a group with a name")]
-    [InlineData("set(body, ExtractGrokPatterns(body, '%{A}', true, ['A']))", "a definition is no NAME=pattern")]
+    [InlineData("append(body)", "append requires value or values")]
+    [InlineData("set(body, Coalesce([]))", "Coalesce requires a list with at least one value")]
+    [InlineData("set(body, ExtractPatterns(body, '(a)'))", "the pattern requires a named group")]
+    [InlineData("set(body, ExtractGrokPatterns(body, '%{A}', true, ['A']))", "a definition must be NAME=pattern")]
     [InlineData("set(body, ParseKeyValue(body, ' '))", "the two delimiters must differ")]
     [InlineData("set(body, ParseKeyValue(body, ''))", "a delimiter cannot be empty")]
-    [InlineData("set(body, ParseCSV(body, 'a', '::'))", "delimiter is one character")]
+    [InlineData("set(body, ParseCSV(body, 'a', '::'))", "delimiter must be one character")]
     [InlineData("set(body, ParseSeverity(body, {'a': [{'range': '6xx'}]}))", "a mapping is written like")]
-    [InlineData("set(body, IsInCIDR(body, ['10.0.0.0/33']))", "a network is written like")]
-    [InlineData("set(time, Time(body, '%Y-%Q'))", "%Q means nothing in the format of a time")]
+    [InlineData("set(body, IsInCIDR(body, ['10.0.0.0/33']))", "expected a network such as")]
+    [InlineData("set(time, Time(body, '%Y-%Q'))", "unknown directive %Q in the time format")]
     [InlineData("set(time, Time(body, '%Y', 'Mars/Olympus'))", "the location is unknown")]
-    [InlineData("set(time, Time(body, '%Y', locale = 'tlh'))", "Weir knows the locales de, en")]
+    [InlineData("set(time, Time(body, '%Y', locale = 'tlh'))", "supported locales: de, en")]
     [InlineData("set(span_id, SpanID(0x01))", "the id needs 8 bytes")]
-    [InlineData("set(severity_text['a'], 1)", "severity_text has no keys")]
-    [InlineData("set(cache[1.5], 1)", "a key is a string or an integer")]
-    [InlineData("set(Split(body, ',')[0], 1)", "this cannot be written to")]
+    [InlineData("set(severity_text['a'], 1)", "severity_text cannot be indexed")]
+    [InlineData("set(cache[1.5], 1)", "a key must be a string or an integer")]
+    [InlineData("set(Split(body, ',')[0], 1)", "the target is not writable")]
     [InlineData("set(body, 1) where 'yes'", "a string is not a condition, at character 20")]
-    [InlineData("set(body, 1) where IsRootSpan()", "IsRootSpan needs the context span")]
-    [InlineData("convert_sum_to_gauge()", "convert_sum_to_gauge needs the context metric")]
+    [InlineData("set(body, 1) where IsRootSpan()", "IsRootSpan requires the context span")]
+    [InlineData("convert_sum_to_gauge()", "convert_sum_to_gauge requires the context metric")]
     [InlineData("set(body, [1, 2)", "] is missing")]
     [InlineData("set(body, 1", ") is missing")]
     public void What_cannot_be_right_for_any_record_is_refused(string statement, string message)
@@ -60,7 +60,7 @@ public sealed class OttlMistakeTests
         var fault = Assert.Throws<OttlException>(
             () => OttlRig.Parse("set(body, " + string.Concat(Enumerable.Repeat(opening, 50_000))));
 
-        Assert.StartsWith("more than 64 expressions are within each other", fault.Message, StringComparison.Ordinal);
+        Assert.StartsWith("expressions are nested more than 64 deep", fault.Message, StringComparison.Ordinal);
     }
 
     [Theory]

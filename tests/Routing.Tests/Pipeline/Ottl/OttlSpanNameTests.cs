@@ -43,8 +43,8 @@ public sealed class OttlSpanNameTests
     }
 
     [Theory]
-    [InlineData(OttlContext.Log, "1.37.0", "set_semconv_span_name needs the context span")]
-    [InlineData(OttlContext.Span, "1.20.0", "the version of the conventions is missing: from \"1.37.0\" on")]
+    [InlineData(OttlContext.Log, "1.37.0", "set_semconv_span_name requires the context span")]
+    [InlineData(OttlContext.Span, "1.20.0", "expected a semantic conventions version, \"1.37.0\" or later")]
     public void Where_it_cannot_work_it_is_refused(OttlContext context, string version, string message)
     {
         var fault = Assert.Throws<OttlException>(

@@ -110,18 +110,18 @@ public sealed class OttlStatementTests
     }
 
     [Theory]
-    [InlineData("set(attributes[\"a\"])", "set needs value, at character 1")]
+    [InlineData("set(attributes[\"a\"])", "set requires value, at character 1")]
     [InlineData("sett(body, 1)", "the function sett is not supported (did you mean \"set\"?), at character 1")]
     [InlineData("set(body, Conkat([], \"\"))", "the function Conkat is not supported (did you mean \"Concat\"?)")]
-    [InlineData("set(\"a\", 1)", "this cannot be written to, at character 5")]
+    [InlineData("set(\"a\", 1)", "the target is not writable, at character 5")]
     [InlineData("set(span.name, 1)", "span cannot be reached from the context log, at character 5")]
-    [InlineData("set(nothing, 1)", "nothing is not a field of log that Weir knows, at character 5")]
-    [InlineData("replace_pattern(body, \"(\", \"\")", "the pattern is wrong")]
-    [InlineData("replace_match(body, \"{a\", \"\")", "the pattern is wrong")]
-    [InlineData("set(body, Decode(body, \"klingon\"))", "this is no encoding that Weir knows, at character 24")]
-    [InlineData("set(body, ExtractGrokPatterns(body, \"%{NO}\"))", "the pattern is wrong: there is no pattern NO")]
-    [InlineData("set(body, \"x)", "the string at character 11 does not end")]
-    [InlineData("set(body, 1) when true", "nothing may follow here, at character 14")]
+    [InlineData("set(nothing, 1)", "nothing is not a supported field of log, at character 5")]
+    [InlineData("replace_pattern(body, \"(\", \"\")", "invalid pattern")]
+    [InlineData("replace_match(body, \"{a\", \"\")", "invalid pattern")]
+    [InlineData("set(body, Decode(body, \"klingon\"))", "unsupported encoding, at character 24")]
+    [InlineData("set(body, ExtractGrokPatterns(body, \"%{NO}\"))", "invalid pattern: there is no pattern NO")]
+    [InlineData("set(body, \"x)", "unterminated string at character 11")]
+    [InlineData("set(body, 1) when true", "unexpected trailing input, at character 14")]
     public void A_mistake_is_named_with_its_place(string statement, string message)
     {
         var fault = Assert.Throws<OttlException>(() => OttlStatement.Parse(statement, OttlContext.Log));
@@ -152,7 +152,7 @@ public sealed class OttlStatementTests
 
         new OttlWalk(OtlpSignal.Logs).ForEach(request, OttlContext.Log, record => faults.Add(statement.Run(record)));
 
-        Assert.Equal(["the text is no JSON object or list"], faults);
+        Assert.Equal(["the text is not a JSON object or list"], faults);
         Assert.Single(OtlpValue.ReadMap(RecordOf(request), 6));
     }
 

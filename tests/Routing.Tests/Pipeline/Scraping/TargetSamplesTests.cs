@@ -171,7 +171,7 @@ public sealed class TargetSamplesTests
     [InlineData("{x=\"1\"} 1", "it has no name: {x=\"1\"}")]
     [InlineData("a.b 1", "\"a.b\" is not a name unless metric_name_validation_scheme is \"utf8\": a.b")]
     [InlineData("a{b=\"\u00ff\"} 1", "a label is not UTF-8: a{b=\"\ufffd\"}")]
-    [InlineData("a{b=\"1\",c=\"2\",d=\"3\"} 1", "label_limit exceeded: 6 labels, not 5 at the most")]
+    [InlineData("a{b=\"1\",c=\"2\",d=\"3\"} 1", "label_limit exceeded: 6 labels, the limit is 5")]
     [InlineData("a{long_name=\"1\"} 1", "label_name_length_limit exceeded: long_name has more than 8 bytes")]
     [InlineData("a{b=\"0123456789\"} 1", "label_value_length_limit exceeded: b has more than 9 bytes")]
     [InlineData("a 1\nb 1\nc 1", "sample_limit exceeded: more than 2 samples")]

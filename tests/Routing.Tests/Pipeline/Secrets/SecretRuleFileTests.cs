@@ -89,13 +89,14 @@ public sealed class SecretRuleFileTests
     }
 
     [Theory]
-    [InlineData("", "it has no rules; [extend] with useDefault = true takes the built-in ones")]
+    [InlineData("", "it has no rules; [extend] with useDefault = true adds the built-in ones")]
     [InlineData("[[rules]]\nregex = 'a'", "a rule has no id")]
     [InlineData("[[rules]]\nid = 'x'", "rule \"x\" has no regex")]
     [InlineData("[[rules]]\nid = 'x'\nregex = '('", "x: error parsing regexp: missing closing ): `(`")]
-    [InlineData("[[rules]]\nid = 'x'\nregex = 'a'\nentropy = 'high'", "\"entropy\" is no such number")]
+    [InlineData("[[rules]]\nid = 'x'\nregex = 'a'\nentropy = 'high'",
+        "\"entropy\" must be a number from 0 to below 1000")]
     [InlineData("[[rules]]\nid = 'x'\nregex = 'a'\n[[rules.allowlists]]\nregexTarget = 'file'\nregexes = ['a']",
-        "rule \"x\": regexTarget \"file\" is none of secret, match and line")]
+        "rule \"x\": regexTarget \"file\" must be secret, match or line")]
     [InlineData("[extend]\npath = 'other.toml'", "extend.path is not supported: write the rules into one file")]
     [InlineData("[[rules]\n", "line 1: Expected `]]`")]
     [InlineData("\na = 1\na = 2", "line 3: ")]
@@ -108,7 +109,7 @@ public sealed class SecretRuleFileTests
 
     [Fact]
     public void A_pattern_in_the_wrong_quotes_is_told_the_right_ones() =>
-        Assert.EndsWith("patterns stand in ''' … '''", Error("a = \"\\d\""), StringComparison.Ordinal);
+        Assert.EndsWith("enclose patterns in ''' … '''", Error("a = \"\\d\""), StringComparison.Ordinal);
 
     [Fact]
     public void Deep_nesting_is_refused() => Assert.Contains(

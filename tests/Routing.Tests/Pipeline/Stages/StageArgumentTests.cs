@@ -202,7 +202,7 @@ public sealed class StageArgumentTests
             "stage.limit {\n rate = 1\n burst = 1\n drop = true\n by_label_name = \"a\"\n max_distinct_labels = 5\n}"));
 
         Assert.Equal((DiagnosticSeverity.Warning, "no-effect", 8), (found.Severity, found.Code, found.Place.Line));
-        Assert.Equal("max_distinct_labels: less than 10000 counts as that", found.Message);
+        Assert.Equal("max_distinct_labels: values below 10000 are rounded up", found.Message);
     }
 
     [Theory]
