@@ -15,7 +15,7 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
     private const string OfHost = "system";
     private const string OfDocker = "docker";
 
-    /// <summary>In their order: the first that knows an attribute sets it.</summary>
+    /// <summary>Detectors to run, in order. The first to detect an attribute sets it.</summary>
     [Argument("detectors")]
     public IReadOnlyList<string> Detectors { get; init; } = [OfVariable];
 
@@ -23,7 +23,7 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
     [Argument("override")]
     public bool Overrides { get; init; } = true;
 
-    /// <summary>Longest wait for a name server.</summary>
+    /// <summary>Timeout for DNS lookups.</summary>
     [Argument("timeout")]
     [Range(Min = "1ms", Max = "1m")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -65,8 +65,8 @@ public sealed record ResourceDetectionOptions : IProcessorOptions, IValidated
         foreach (var detector in Detectors)
         {
             if (detector is not (OfVariable or OfHost or OfDocker))
-                problems.Add("detectors", $"Weir does not ask \"{detector}\"",
-                    "use env, system or docker, and set what else is wanted in OTEL_RESOURCE_ATTRIBUTES");
+                problems.Add("detectors", $"the detector \"{detector}\" is not supported",
+                    "use env, system or docker, and set other attributes in OTEL_RESOURCE_ATTRIBUTES");
         }
     }
 
@@ -138,12 +138,12 @@ public record DetectorOptions
 /// <summary>Block <c>system</c>.</summary>
 public sealed record SystemDetectorOptions : DetectorOptions
 {
-    /// <summary><c>dns</c>, <c>lookup</c> and <c>cname</c> ask name servers; <c>os</c> does not.</summary>
+    /// <summary><c>dns</c>, <c>lookup</c> and <c>cname</c> query DNS; <c>os</c> does not.</summary>
     [Argument("hostname_sources")]
     public IReadOnlyList<string> HostNameSources { get; init; } = ["dns", "os"];
 }
 
-/// <summary>Block <c>resource_attributes</c>: what is told of a host.</summary>
+/// <summary><c>resource_attributes</c> selects the host attributes to add.</summary>
 public sealed record DetectedAttributeOptions
 {
     [Block("host.name")]
@@ -162,7 +162,7 @@ public sealed record DetectedAttributeOptions
     public DetectedAttributeSwitch OsDescription { get; init; } = new();
 }
 
-/// <summary>Whether an attribute is told.</summary>
+/// <summary>Whether the attribute is added.</summary>
 public sealed record DetectedAttributeSwitch
 {
     [Argument("enabled")]

@@ -71,7 +71,7 @@ internal sealed class NodeService(
                     await searches.AnswerAsync(self.Name, request.SearchLines, cancel),
                 _ when Extensions.TryGetValue(request.WhatCase, out var extension) =>
                     await extension.AnswerAsync(request, cancel),
-                _ => new NodeAnswer($"node {self.Name} does not know this request", default),
+                _ => new NodeAnswer($"node {self.Name} does not support this request", default),
             };
         }
         catch (Exception failure) when (failure is IOException or LogQlException)
@@ -99,7 +99,7 @@ internal sealed class NodeService(
     private async ValueTask<NodeAnswer> ReadLedgerAsync(ReadLedger wanted, CancellationToken cancel)
     {
         if (!Enum.TryParse<LedgerGrouping>(wanted.By, ignoreCase: true, out var by))
-            return new NodeAnswer($"node {self.Name} does not add up the ledger by {wanted.By}", default);
+            return new NodeAnswer($"node {self.Name} cannot group the ledger by {wanted.By}", default);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(wanted.SinceMs);
         // In this order: what the broker does not hold any more has been noted.
         var empty = wanted.LooksAtBroker && shards is not null ? await shards.CountEmptyAsync(cancel) : null;
@@ -131,7 +131,7 @@ internal sealed class NodeService(
         var found = await spool.ListDeadLettersAsync(id - 1, 1, cancel);
         return found.Count > 0 && found[0].Id == id
             ? Answer(DeadLetterContent.Of(self.Id, found[0], wanted.From))
-            : new NodeAnswer($"node {self.Name} keeps no dead letter {id}", default);
+            : new NodeAnswer($"node {self.Name} has no dead letter {id}", default);
     }
 
     /// <summary>As much as can be done before the asker stops waiting.</summary>
@@ -154,7 +154,7 @@ internal sealed class NodeService(
         var source = running().FirstOrDefault(component => component.Id == wanted.Component)?.Component;
         return source is IFileRestarts files && files.TryRestart(wanted.Path, wanted.AtEnd)
             ? Answer(new FileRestartAnswer(wanted.Component, wanted.Path))
-            : new NodeAnswer($"node {self.Name}: {wanted.Component} reads no file {wanted.Path}", default);
+            : new NodeAnswer($"node {self.Name}: {wanted.Component} does not read {wanted.Path}", default);
     }
 
     private NodeAnswer Details()

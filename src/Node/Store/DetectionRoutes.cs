@@ -64,7 +64,7 @@ internal sealed class DetectionRoutes(LogStore store, StoreReader reader, TimePr
         try
         {
             if (LogQlParser.Parse(request.Query) is not LogQuery query)
-                throw new LogQlException(request.Query, 0, "fields are detected in lines, not in numbers");
+                throw new LogQlException(request.Query, 0, "field detection requires a log query");
             var lines = new LineSelection(isForward: false, await NumberAsync(context, LinesDefault, "line_limit"));
             var entries = new EntryQuery(query, request.From, request.To) { DetectsLevel = request.DetectsLevel };
             reader.Select(StoreRoutes.TenantOf(context), entries, lines, context.RequestAborted);

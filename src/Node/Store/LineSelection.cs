@@ -37,7 +37,7 @@ internal sealed class LineSelection(bool isForward, int limit)
         _bytes += Encoding.UTF8.GetByteCount(entry.Line);
         if (_kept.Count > limit) RemoveLast();
         if (_bytes > BytesMax)
-            throw new StoreLimitException($"the lines found have more than {BytesMax} bytes: ask for a lower limit");
+            throw new StoreLimitException($"the result exceeds {BytesMax} bytes: use a lower limit");
     }
 
     /// <summary>Streams in the order of their first entry, each with its entries in order.</summary>

@@ -34,7 +34,7 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         LabelReplaceQuery replace => SeriesAggregation.Replace(replace, Evaluate(replace.Inner, steps)),
         VectorQuery vector => [Constant(vector.Value, steps.Count)],
         BinaryQuery binary => EvaluateBinary(binary, steps),
-        _ => throw new InvalidOperationException("a log query has no numbers"),
+        _ => throw new InvalidOperationException("expected a metric query, found a log query"),
     };
 
     /// <summary>The instants of a range query.</summary>
@@ -75,14 +75,14 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     {
         if (++_series > SeriesMax)
         {
-            throw new StoreLimitException($"the query counts more than {SeriesMax} series: "
-                + "select fewer streams, or keep fewer labels");
+            throw new StoreLimitException($"the query produces more than {SeriesMax} series: select fewer streams, or "
+                + "keep fewer labels");
         }
 
         if ((_values += steps) > ValuesMax)
         {
-            throw new StoreLimitException($"the query has more than {ValuesMax} values ({_series} series and more, "
-                + $"{steps} steps): ask for fewer steps, or select fewer streams");
+            throw new StoreLimitException($"the query has more than {ValuesMax} values ({_series} series or more, "
+                + $"{steps} steps): use fewer steps, or select fewer streams");
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class QueryGate(TimeProvider time)
             if (Interlocked.Increment(ref _admitted) > AdmittedMax)
             {
                 await AdminServer.TextAsync(context, StatusCodes.Status429TooManyRequests,
-                    $"the store has {AdmittedMax} queries already: ask again later");
+                    $"the store already has {AdmittedMax} queries: retry later");
                 return;
             }
 
@@ -42,7 +42,7 @@ internal sealed class QueryGate(TimeProvider time)
             if (left.IsCancellationRequested || context.Response.HasStarted) return;
             context.RequestAborted = left;
             await AdminServer.TextAsync(context, StatusCodes.Status504GatewayTimeout,
-                $"the query took more than {TimeMax.TotalSeconds:0} s: ask for a shorter range, or fewer streams");
+                $"the query took more than {TimeMax.TotalSeconds:0} s: use a shorter range, or fewer streams");
         }
         finally
         {

@@ -8,7 +8,7 @@ namespace Weir.Node.Store;
 /// <summary>Parameters of a query, from the URL or a form. Times are ns since the epoch; -1 where malformed.</summary>
 internal sealed class QueryRequest
 {
-    public const string MalformedTime = "start, end, time and since are seconds, nanoseconds, RFC 3339 or a duration";
+    public const string MalformedTime = "start, end, time and since accept seconds, nanoseconds, RFC 3339 or durations";
 
     /// <summary>Steps that a range is cut into where the request names no step.</summary>
     private const int StepsDefault = 250;
@@ -71,15 +71,15 @@ internal sealed class QueryRequest
     {
         Limit = limitDefault;
         if (!TryCheckRange(out fault)) return false;
-        fault = Step <= 0 ? "step is a number of seconds or a duration, more than nothing"
+        fault = Step <= 0 ? "step must be a positive number of seconds or duration"
             : (To - From) / Step > MetricEvaluation.StepsMax
                 ? $"the range has more than {MetricEvaluation.StepsMax} steps"
-            : _direction is not ("" or "forward" or "backward") ? "direction is forward or backward"
+            : _direction is not ("" or "forward" or "backward") ? "direction must be forward or backward"
             : "";
         if (fault.Length > 0 || _limit.Length == 0) return fault.Length == 0;
         if (int.TryParse(_limit, NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
             && limit > 0 && limit <= limitMax) Limit = limit;
-        else fault = $"limit is a number up to {limitMax}";
+        else fault = $"limit must be a number up to {limitMax}";
         return fault.Length == 0;
     }
 

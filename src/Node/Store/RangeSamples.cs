@@ -19,7 +19,7 @@ internal sealed class RangeSamples(RangeQuery query, IReadOnlyList<long> steps, 
     {
         if (double.IsNaN(entry.Number)) return;
         if (++_numbers > NumbersMax)
-            throw new StoreLimitException($"the query reads more than {NumbersMax} numbers: ask for a shorter range");
+            throw new StoreLimitException($"the query reads more than {NumbersMax} numbers: use a shorter range");
         var labels = query.By is null ? entry.Labels : StoreSeries.Group(entry.Labels, query.By, query.IsWithout);
         var key = StoreSeries.KeyOf(labels);
         if (!_series.TryGetValue(key, out var series))

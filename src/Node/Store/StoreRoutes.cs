@@ -57,7 +57,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         new LokiPatternRoutes(new StoreSearch(store, labelSets), time).Map(queries);
         new TailRoutes(_tails, reader).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-            $"the embedded store does not answer {context.Request.Path}: query Loki for it"));
+            $"the embedded store does not support {context.Request.Path}: query Loki for it"));
     }
 
     private static Action<Utf8JsonWriter> WriteNone(string what) => json =>
@@ -77,7 +77,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         try
         {
             var tenant = TenantOf(context);
-            if (!IsTenant(tenant)) throw new PushException("X-Scope-OrgID is no tenant");
+            if (!IsTenant(tenant)) throw new PushException("X-Scope-OrgID is not a valid tenant");
             using var share = _budget.Open();
             var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
             var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.Ordinal) == true;

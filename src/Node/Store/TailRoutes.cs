@@ -16,7 +16,7 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader) : IAdminRoutes
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await LokiAnswer.RefuseAsync(context, "tail speaks over a web socket");
+            await LokiAnswer.RefuseAsync(context, "tail requires a WebSocket connection");
             return;
         }
 
@@ -24,7 +24,7 @@ internal sealed class TailRoutes(TailHub hub, StoreReader reader) : IAdminRoutes
         {
             var parameters = await LokiAnswer.ParametersAsync(context, "query");
             if (LogQlParser.Parse(parameters.Count > 0 ? parameters[0] : "") is not LogQuery query)
-                await LokiAnswer.RefuseAsync(context, "tail follows lines, not numbers");
+                await LokiAnswer.RefuseAsync(context, "tail does not support metric queries");
             else await FollowAsync(context, query);
         }
         catch (LogQlException malformed)

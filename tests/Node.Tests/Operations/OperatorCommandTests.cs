@@ -102,7 +102,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Equal((0, true, 0, 1), (paused, isPaused, resumed, unknown));
         Assert.False(rig.Delivery.Pauses.IsPaused(lane));
         Assert.Equal($"lane {lane} is paused on all nodes\nlane {lane} is resumed\n", Output.ToString());
-        Assert.Contains("answers 404: no lane nothing is known", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("returned 404: lane nothing not found", Errors.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         await rig.Stopped.Task.WaitAsync(Signals.Patience);
 
         Assert.Equal((1, 0), (unknown, named));
-        Assert.Contains("no node elsewhere is alive", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("node elsewhere is unknown or offline", Errors.ToString(), StringComparison.Ordinal);
         Assert.Equal($"node {Host} is draining and will stop\n", Output.ToString());
     }
 
@@ -227,7 +227,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Contains($"weir lanes discard {lane}", shown.Health.Message, StringComparison.Ordinal);
         if (expected == 0)
         {
-            Assert.Equal($"1 entries of lane {lane} are discarded\n", Output.ToString());
+            Assert.Equal($"1 entries of lane {lane} were discarded\n", Output.ToString());
             Assert.Empty(rig.Part.Shown);
         }
         else Assert.Single(rig.Part.Shown);
@@ -251,7 +251,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Matches(@"(?m)^web-1@a +alive ", Output.ToString());
         Assert.Matches(@"(?m)^db-1 +alive ", Output.ToString());
         Assert.Equal(3, Errors.ToString().Split(
-            "2 nodes are named web-1: give one of web-1@a, web-1@b", StringSplitOptions.None).Length - 1);
+            "2 nodes are named web-1: specify one of web-1@a, web-1@b", StringSplitOptions.None).Length - 1);
     }
 
     [Fact]
@@ -274,8 +274,8 @@ public sealed class OperatorCommandTests : OperatorTrial
     }
 
     [Theory]
-    [InlineData("tail", "{job=", "answers 400: selector: parse error")]
-    [InlineData("nodes", "nobody", "answers 404: no node nobody is alive")]
+    [InlineData("tail", "{job=", "returned 400: selector: parse error")]
+    [InlineData("nodes", "nobody", "returned 404: node nobody is unknown or offline")]
     public async Task What_the_node_refuses_is_said_in_a_line(string command, string argument, string expected)
     {
         await using var rig = await ClusterRig.StartAsync();
@@ -308,15 +308,15 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Equal((1, 0, 1, 1), (without, with, wrong, missing));
         var errors = Errors.ToString().TrimEnd().Split('\n');
         Assert.Contains(
-            "asks for its token: give --token-file, or set WEIR_TOKEN", errors[0], StringComparison.Ordinal);
-        Assert.EndsWith("the given one is wrong", errors[1], StringComparison.Ordinal);
+            "requires a token: use --token-file, or set WEIR_TOKEN", errors[0], StringComparison.Ordinal);
+        Assert.EndsWith("the supplied token is invalid", errors[1], StringComparison.Ordinal);
         Assert.Contains("Could not find file", errors[2], StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("status", "127.0.0.1:1", 1, "weir: no node answers at 127.0.0.1:1: ")]
+    [InlineData("status", "127.0.0.1:1", 1, "weir: cannot reach a node at 127.0.0.1:1: ")]
     [InlineData("status", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
-    [InlineData("health", "127.0.0.1:1", 1, "weir: no node answers at 127.0.0.1:1: ")]
+    [InlineData("health", "127.0.0.1:1", 1, "weir: cannot reach a node at 127.0.0.1:1: ")]
     [InlineData("health", "http://", 2, "weir: --addr http://: expected an address such as 127.0.0.1:12345")]
     public async Task A_node_that_is_not_there_is_named(
         string command, string address, int exitCode, string expected)

@@ -35,7 +35,7 @@ internal sealed class BackendResolver(
     {
         var file = environment("KUBECONFIG") ?? "";
         if (file.Length == 0 && string.IsNullOrEmpty(environment("KUBERNETES_SERVICE_HOST")))
-            throw new ComponentException("there is no cluster: run Weir in a pod, or set the variable KUBECONFIG");
+            throw new ComponentException("no Kubernetes cluster found: run Weir in a pod, or set KUBECONFIG");
         return new KubernetesApi(
             KubernetesServer.Of(new KubernetesClientOptions { KubeconfigFile = file }, environment), time);
     }
@@ -72,14 +72,14 @@ internal sealed class BackendResolver(
             catch (TimeoutException)
             {
                 late = lookup;
-                resolution = Failed($"no answer within {GoDuration.Format(options.Timeout)}");
+                resolution = Failed($"no response within {GoDuration.Format(options.Timeout)}");
             }
 
             await found(resolution);
         }
 
         Resolution Failed(string why) =>
-            new(null, $"{options.Hostname} cannot be looked up: {why}; check hostname and the name servers");
+            new(null, $"cannot resolve {options.Hostname}: {why}; check hostname and the name servers");
     }
 
     private async Task FollowServiceAsync(
@@ -119,7 +119,7 @@ internal sealed class BackendResolver(
                 await Task.Delay(BurstPause, time, either);
                 await found(watch.Problem is [_, ..] problem
                     ? new Resolution(null, $"the pods of the Service {space}/{name} cannot be read: {problem}; Weir "
-                        + "needs the API server, and the rights to list and watch endpointslices")
+                        + "needs the API server, and permission to list and watch endpointslices")
                     : new Resolution(BackendsOf(watch.Objects, options, $"{name}.{space}"),
                         $"the Service {space}/{name} has no ready pod"
                         + (options.ReturnsHostnames ? " with a host name" : "")));

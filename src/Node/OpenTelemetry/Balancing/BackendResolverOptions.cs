@@ -27,11 +27,11 @@ public sealed record BackendResolverOptions : IValidated
         object?[] given = [Static, Dns, Kubernetes];
         if (CloudMap is not null)
         {
-            problems.Add("aws_cloud_map", "Weir does not ask the API of AWS Cloud Map",
-                "give the namespace DNS records, and write dns { hostname = \"SERVICE.NAMESPACE\" }");
+            problems.Add("aws_cloud_map", "the AWS Cloud Map API is not supported",
+                "add DNS records to the namespace, and use dns { hostname = \"SERVICE.NAMESPACE\" }");
         }
         else if (given.Count(one => one is not null) != 1)
-            problems.AddToBlock("it needs exactly one of the blocks static, dns and kubernetes");
+            problems.AddToBlock("requires exactly one of the blocks static, dns and kubernetes");
     }
 }
 
@@ -49,11 +49,11 @@ public sealed record StaticBackendOptions : IValidated
         for (var i = 0; i < Hostnames.Count; i++)
         {
             if (!BackendAddress.IsValid(Hostnames[i]))
-                problems.Add("hostnames", $"element {i + 1} is not a backend", "write HOST or HOST:PORT");
+                problems.Add("hostnames", $"element {i + 1} is not a valid backend", "use HOST or HOST:PORT");
         }
 
         if (Hostnames.Count > BackendAddress.BackendsMax)
-            problems.Add("hostnames", $"there are more than {BackendAddress.BackendsMax}");
+            problems.Add("hostnames", $"at most {BackendAddress.BackendsMax} backends are allowed");
         if (Hostnames.Count == 0) problems.Warn("hostnames", "it is empty, so everything waits in the spool");
     }
 }
@@ -63,11 +63,11 @@ public sealed record DnsBackendOptions : IValidated
 {
     private const int NameLengthMax = 254;
 
-    /// <summary>Looked up as the system does it: with <c>/etc/hosts</c> and the search domains.</summary>
+    /// <summary>Host name, resolved by the system resolver, including <c>/etc/hosts</c> and search domains.</summary>
     [Argument("hostname", Required = true)]
     public string Hostname { get; init; } = "";
 
-    /// <summary>Of each address.</summary>
+    /// <summary>Port to use with each address.</summary>
     [Argument("port")]
     public string Port { get; init; } = "4317";
 
@@ -77,7 +77,7 @@ public sealed record DnsBackendOptions : IValidated
     [Range(Min = "1ms")]
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Longest wait for an answer. Without one, the backends stay as they are.</summary>
+    /// <summary>Lookup timeout. After a timeout, the previous backends stay in use.</summary>
     [Argument("timeout")]
     [Wait]
     [Range(Min = "1ms")]
@@ -87,7 +87,7 @@ public sealed record DnsBackendOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Hostname.Length > NameLengthMax || Uri.CheckHostName(Hostname) == UriHostNameType.Unknown)
-            problems.Add("hostname", "it is not a valid host name", "write it without scheme and port");
+            problems.Add("hostname", "it is not a valid host name", "omit the scheme and port");
         if (Port.Length > 0
             && !(ushort.TryParse(Port, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0))
             problems.Add("port", "it must be a number from 1 to 65535");
@@ -105,7 +105,7 @@ public sealed record KubernetesBackendOptions : IValidated
     [Argument("ports")]
     public IReadOnlyList<int> Ports { get; init; } = [BackendAddress.DefaultPort];
 
-    /// <summary>Has no effect: a request to the API server has 30 s, and is repeated without end.</summary>
+    /// <summary>Has no effect: requests to the API server time out after 30 s and are retried indefinitely.</summary>
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -118,13 +118,13 @@ public sealed record KubernetesBackendOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Uri.CheckHostName(Service) != UriHostNameType.Dns)
-            problems.Add("service", "it is no name of a Service", "write NAME or NAME.NAMESPACE");
+            problems.Add("service", "it is not a valid Service name", "use NAME or NAME.NAMESPACE");
         if (Ports.Any(port => port is < 1 or > ushort.MaxValue))
             problems.Add("ports", "each must be from 1 to 65535");
     }
 }
 
-/// <summary>The block has no effect: it is refused, because Weir does not ask the API of AWS Cloud Map.</summary>
+/// <summary>The block has no effect: it is rejected, because the AWS Cloud Map API is not supported.</summary>
 public sealed record CloudMapOptions
 {
     [Argument("namespace")]

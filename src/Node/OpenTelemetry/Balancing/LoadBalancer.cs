@@ -89,10 +89,10 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
             var backends = all[..Math.Min(all.Length, BackendAddress.BackendsMax)];
             if (!backends.SequenceEqual(_backends)) await SetBackendsAsync(options, backends);
             Events.Metrics.Counter("otelcol_loadbalancer_num_resolutions_total",
-                "Times that the backends were looked up.", "component_id", "resolver", "success")
+                "Number of backend resolutions.", "component_id", "resolver", "success")
                 .With(Id, options.Resolver.Kind, found.Backends is null ? "false" : "true").Increment();
             var trouble = backends.Length == 0 ? NoBackend(found.Problem)
-                : found.Backends is null ? new Trouble(HealthState.Degraded, $"the backends stay: {found.Problem}")
+                : found.Backends is null ? new Trouble(HealthState.Degraded, $"backends unchanged: {found.Problem}")
                 : all.Length > backends.Length ? new Trouble(HealthState.Degraded,
                     $"only {backends.Length} of {all.Length} backends are used: spread them over several exporters")
                 : null;
@@ -129,7 +129,7 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
             new LogField("removed", string.Join(' ', _backends.Except(backends))));
         _backends = backends;
         Events.Metrics.Counter("otelcol_loadbalancer_num_backend_updates_total",
-            "Times that the backends have changed.", "component_id", "resolver").With(Id, kind).Increment();
+            "Number of changes to the list of backends.", "component_id", "resolver").With(Id, kind).Increment();
     }
 
     /// <summary>Without a backend, that is what ails the lanes too.</summary>

@@ -5,12 +5,14 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Balancing;
 
-/// <summary><c>otelcol.exporter.loadbalancing</c> spreads logs, metrics and traces over several backends, by OTLP over
-/// gRPC. What belongs together goes to the same one.</summary>
+/// <summary>
+/// <c>otelcol.exporter.loadbalancing</c> spreads logs, metrics and traces over several backends, using OTLP over gRPC.
+/// Records with the same routing key go to the same backend.
+/// </summary>
 [Component("otelcol.exporter.loadbalancing", Exports = typeof(TelemetryExports))]
 public sealed record LoadBalancingOptions : IValidated
 {
-    /// <summary>What records have in common that go to one backend.</summary>
+    /// <summary>Property of a record that selects its backend.</summary>
     [Argument("routing_key")]
     public RoutingKey RoutingKey { get; init; }
 
@@ -31,7 +33,7 @@ public sealed record LoadBalancingOptions : IValidated
     [Block("protocol")]
     public BackendProtocolOptions Protocol { get; init; } = new();
 
-    /// <summary>Has no effect: what waits for a backend that is gone always goes to the others.</summary>
+    /// <summary>Has no effect: the backlog of a removed backend always moves to the other backends.</summary>
     [Block("retry_on_failure")]
     public OtlpRetryOptions? Retry { get; init; }
 
@@ -49,7 +51,7 @@ public sealed record LoadBalancingOptions : IValidated
     }
 }
 
-/// <summary>How backends are spoken to.</summary>
+/// <summary>Protocol used to send to the backends.</summary>
 public sealed record BackendProtocolOptions
 {
     [Block("otlp")]
@@ -59,7 +61,7 @@ public sealed record BackendProtocolOptions
 /// <summary>The settings of each backend.</summary>
 public sealed record BackendOtlpOptions
 {
-    /// <summary>Longest wait for an answer; 0: without end.</summary>
+    /// <summary>Request timeout; 0 for no limit.</summary>
     [Argument("timeout")]
     [Wait]
     [Range(Min = "0s")]

@@ -12,7 +12,7 @@ internal static class OtlpAnswer
 {
     /// <summary>For a success whose message cannot be read: it may tell of rejected records.</summary>
     public static PushAnswer Unreadable { get; } = new(
-        PushOutcome.Answered, OtlpAnswers.PartialSuccess, default, "its answer cannot be read: some may be rejected");
+        PushOutcome.Answered, OtlpAnswers.PartialSuccess, default, "invalid response: some data may be rejected");
 
     /// <summary>What the message of a success says.</summary>
     /// <returns>Null when all records were taken.</returns>

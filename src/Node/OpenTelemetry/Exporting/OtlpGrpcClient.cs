@@ -47,7 +47,7 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
         Func<bool>? mayLeave = null) =>
         OtlpBody.Unpack(body, _compression, isFramed: true) is { } packed
             ? await _exchange.SendAsync([packed], tenant, ReadAsync, mayLeave, cancel, packed.Array)
-            : new PushAnswer(PushOutcome.Answered, (int)HttpStatusCode.BadRequest, default, "a damaged fragment");
+            : new PushAnswer(PushOutcome.Answered, (int)HttpStatusCode.BadRequest, default, "corrupt fragment");
 
     /// <inheritdoc/>
     public ValueTask<PushAnswer> PushPlainAsync(
@@ -96,7 +96,7 @@ internal sealed class OtlpGrpcClient : IPlainPushClient
         if (!int.TryParse(ValueOf(headers, "grpc-status"), out var code))
         {
             return response.IsSuccessStatusCode
-                ? new(PushOutcome.Unknown, 0, default, "the answer ended without a grpc-status")
+                ? new(PushOutcome.Unknown, 0, default, "the response ended without a grpc-status")
                 : new(PushOutcome.Answered, (int)response.StatusCode, PushExchange.RetryAfter(response),
                     PushExchange.TextOf(bytes));
         }

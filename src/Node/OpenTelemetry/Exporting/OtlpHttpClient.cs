@@ -35,7 +35,7 @@ internal sealed class OtlpHttpClient(OtlpEndpointOptions endpoint, TimeProvider 
         Func<bool>? mayLeave = null) =>
         OtlpBody.Unpack(body, endpoint.Compression, isFramed: false) is { } packed
             ? await _exchange.SendAsync([packed], tenant, ReadAsync, mayLeave, cancel, packed.Array)
-            : new PushAnswer(PushOutcome.Answered, (int)HttpStatusCode.BadRequest, default, "a damaged fragment");
+            : new PushAnswer(PushOutcome.Answered, (int)HttpStatusCode.BadRequest, default, "corrupt fragment");
 
     /// <inheritdoc/>
     public ValueTask<PushAnswer> PushPlainAsync(

@@ -80,9 +80,9 @@ internal static class BodyEncoding
         }
     }
 
-    private static InvalidDataException Malformed() => new("a block or its checksum is wrong");
+    private static InvalidDataException Malformed() => new("invalid block or checksum");
 }
 
 /// <summary>A request is packed in what the listener does not read.</summary>
 internal sealed class UnknownEncodingException(string encoding)
-    : Exception($"the encoding {encoding} is not known: use one of {BodyEncoding.Supported}, or none");
+    : Exception($"the encoding {encoding} is not supported: use one of {BodyEncoding.Supported}, or none");

@@ -38,7 +38,7 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         }
         catch (InvalidDataException malformed)
         {
-            throw new PushException($"the body is no valid {encoding}: {malformed.Message}");
+            throw new PushException($"the body is not valid {encoding}: {malformed.Message}");
         }
     }
 

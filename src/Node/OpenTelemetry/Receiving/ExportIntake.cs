@@ -23,7 +23,7 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
     };
 
     private readonly MetricFamily _answers = host.Events.Metrics.Counter(
-        "weir_otlp_answers_total", "Requests by what they were answered.", "component_id", "protocol", "status");
+        "weir_otlp_answers_total", "Requests by response status.", "component_id", "protocol", "status");
 
     public TimeProvider Time => host.Time;
 
@@ -55,16 +55,16 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
 
     private static (Metric, Metric) MetricsOf(IComponentHost host, string records) => (
         host.Events.Metrics.Counter($"otelcol_receiver_accepted_{records}_total",
-            "What was taken: the spool has it.", "component_id").With(host.Id),
+            "Items accepted and stored in the spool.", "component_id").With(host.Id),
         host.Events.Metrics.Counter($"otelcol_receiver_refused_{records}_total",
-            "What was put off: its sender keeps it.", "component_id").With(host.Id));
+            "Items not accepted, which the sender must retry.", "component_id").With(host.Id));
 
     private async ValueTask<RpcStatus> TakeAsync(
         OtlpSignal signal, ExportBody body, ExportFacts facts, TimeSpan? timeout, IPAddress? sender,
         RequestMetadata? metadata, CancellationToken gone)
     {
         if (host.Events.SpoolTrouble is { } trouble)
-            return new RpcStatus(RpcCode.ResourceExhausted, $"the spool takes nothing: {trouble}", RetryAfter);
+            return new RpcStatus(RpcCode.ResourceExhausted, $"the spool cannot accept data: {trouble}", RetryAfter);
         if (host.Events.HeldSources.Backlogged.TryGetValue(host.Id, out var full))
             return new RpcStatus(RpcCode.ResourceExhausted, $"the backlog of {full} is full", RetryAfter);
         var digest = intake.DigestOf(RequestHeaders.IdentityOf(metadata), "otlp", signal.ToString(), body.Bytes);
@@ -84,13 +84,13 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
             {
                 batch.Dispose();
                 share.Dispose();
-                return new RpcStatus(RpcCode.Unavailable, "too many requests wait for the pipeline", RetryAfter);
+                return new RpcStatus(RpcCode.Unavailable, "too many requests are waiting for the pipeline", RetryAfter);
             }
         }
 
         var wait = timeout < DurableTimeout ? timeout.Value : DurableTimeout;
         if (!await IsDurableAsync(push, wait, gone))
-            return new(RpcCode.Unavailable, "the pipeline does not keep up: it is not durable yet", RetryAfter);
+            return new(RpcCode.Unavailable, "the pipeline is too slow: the data is not stored yet", RetryAfter);
         // Not to be repeated: the other destinations have stored it.
         return push.Batches is [TelemetryBatch { Metadata.Refusal: { } refusal }]
             ? new RpcStatus(RpcCode.InvalidArgument, refusal) : new RpcStatus(RpcCode.Ok, "");

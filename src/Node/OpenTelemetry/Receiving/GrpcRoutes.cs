@@ -24,7 +24,7 @@ internal sealed class GrpcRoutes(
         }
 
         routes.MapFallback("{*path}", context => EndAsync(
-            context, intake, new RpcStatus(RpcCode.Unimplemented, $"nothing here takes {context.Request.Path}")));
+            context, intake, new RpcStatus(RpcCode.Unimplemented, $"no handler for {context.Request.Path}")));
     }
 
     private async Task AnswerAsync(HttpContext context, OtlpSignal signal)
@@ -85,14 +85,14 @@ internal sealed class GrpcRoutes(
         var header = new byte[GrpcFrame.HeaderBytes];
         if (await request.Body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancel)
             < header.Length || !GrpcFrame.TryRead(header, out var frame))
-            throw new PushException("the body is no message of gRPC");
+            throw new PushException("the body is not a gRPC message");
         long bytesMax = options.BytesMax;
         if (frame.Length > bytesMax) throw new BodyTooLargeException(bytesMax);
         var encoding = frame.IsCompressed ? request.Headers["grpc-encoding"].ToString() : "";
         await body.ReadAsync(
             new LimitedStream(request.Body, frame.Length), frame.Length, encoding, bytesMax, cancel);
         if (!frame.IsCompressed && body.Bytes.Length != frame.Length)
-            throw new PushException("the message is shorter than it says");
+            throw new PushException("the message is shorter than its declared length");
     }
 
     /// <summary>Whether a client of gRPC sent it.</summary>

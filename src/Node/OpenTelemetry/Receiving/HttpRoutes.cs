@@ -16,7 +16,7 @@ internal sealed class HttpRoutes(
     private const string Json = "application/json";
 
     private static readonly RpcStatus Misdirected = new(RpcCode.Unimplemented,
-        "this port takes OTLP over HTTP: gRPC has a port of its own, usually 4317");
+        "this port accepts OTLP over HTTP: gRPC uses a separate port, usually 4317");
 
     private static readonly TimeSpan ReadTimeoutDefault = TimeSpan.FromMinutes(1);
 
@@ -39,7 +39,7 @@ internal sealed class HttpRoutes(
         routes.MapFallback("{*path}", context => GrpcRoutes.IsCall(context.Request)
             ? GrpcRoutes.EndAsync(context, intake, Misdirected)
             : CountAsync(context, AdminServer.TextAsync(
-                context, StatusCodes.Status404NotFound, $"404 nothing here takes {context.Request.Path}")));
+                context, StatusCodes.Status404NotFound, $"404 no handler for {context.Request.Path}")));
     }
 
     private Task AnswerAsync(HttpContext context, OtlpSignal signal)
@@ -107,7 +107,7 @@ internal sealed class HttpRoutes(
             if (!options.Takes(encoding))
             {
                 return new RpcStatus(
-                    RpcCode.Unimplemented, $"the encoding \"{encoding}\" is not among compression_algorithms");
+                    RpcCode.Unimplemented, $"the encoding \"{encoding}\" is not listed in compression_algorithms");
             }
 
             await body.ReadAsync(

@@ -17,11 +17,11 @@ internal sealed class ListenerAccess
     {
         if (handler is null) return;
         _server = handler.Server ?? throw new IOException(
-            "auth names a handler that only clients can use: name one of otelcol.auth.basic or otelcol.auth.bearer");
+            "auth refers to a client-only handler: use otelcol.auth.basic or otelcol.auth.bearer");
         if (_server.Username.Length > 0)
             _basic = new HttpBasicOptions { Username = _server.Username, Password = _server.Password };
         else if (_server.Token.IsEmpty)
-            throw new IOException("auth names a handler with an empty token: give it one");
+            throw new IOException("auth refers to a handler with an empty token: set its token");
         else _token = RequestCredentials.HashOf(_server.Token.Reveal());
     }
 

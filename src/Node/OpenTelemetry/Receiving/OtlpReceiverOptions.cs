@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
-/// <summary><c>otelcol.receiver.otlp</c> takes logs, metrics and traces by OTLP, over gRPC and HTTP.</summary>
+/// <summary><c>otelcol.receiver.otlp</c> receives OTLP logs, metrics and traces over gRPC and HTTP.</summary>
 [Component("otelcol.receiver.otlp")]
 public sealed record OtlpReceiverOptions : IValidated
 {
@@ -34,7 +34,7 @@ public sealed record OtlpReceiverOptions : IValidated
         void Check(string block, string? endpoint)
         {
             if (endpoint is not null && !ListenAddress.TryParse(endpoint, out _))
-                problems.Add(block, $"\"{endpoint}\" is not an endpoint", "write HOST:PORT, such as 0.0.0.0:4317");
+                problems.Add(block, $"\"{endpoint}\" is not an endpoint", "use HOST:PORT, such as 0.0.0.0:4317");
         }
     }
 }
@@ -52,7 +52,7 @@ public sealed record GrpcListenerOptions
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
-    /// <summary>Largest request, unpacked; 0 stands for the default.</summary>
+    /// <summary>Maximum uncompressed request size; 0 means the default.</summary>
     [Argument("max_recv_msg_size")]
     [Range(Min = "0B", Max = "256MiB")]
     public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
@@ -60,11 +60,11 @@ public sealed record GrpcListenerOptions
     [Block("tls")]
     public ListenerTlsOptions? Tls { get; init; }
 
-    /// <summary>Has no effect: the listener speaks TCP, and <c>endpoint</c> says which version of IP.</summary>
+    /// <summary>Has no effect: the listener uses TCP, and <c>endpoint</c> determines the IP version.</summary>
     [Argument("transport")]
     public string Transport { get; init; } = "tcp";
 
-    /// <summary>Requests at once on one connection; 0 stands for 100.</summary>
+    /// <summary>Maximum concurrent requests per connection; 0 means 100.</summary>
     [Argument("max_concurrent_streams")]
     public int StreamsMax { get; init; }
 
@@ -72,12 +72,14 @@ public sealed record GrpcListenerOptions
     [Argument("read_buffer_size")]
     public ByteSize ReadBufferSize { get; init; }
 
-    /// <summary>Has no effect: answers are a few bytes.</summary>
+    /// <summary>Has no effect: responses are a few bytes.</summary>
     [Argument("write_buffer_size")]
     public ByteSize WriteBufferSize { get; init; }
 
-    /// <summary>The headers of a request go with it, for <c>from_context</c> of <c>otelcol.auth.headers</c>. Those that
-    /// may hold a secret do not.</summary>
+    /// <summary>
+    /// Propagates request headers, for <c>from_context</c> of <c>otelcol.auth.headers</c>. Headers that may contain a
+    /// secret are excluded.
+    /// </summary>
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
@@ -87,7 +89,7 @@ public sealed record GrpcListenerOptions
     internal long BytesMax => MessageSizeMax.Bytes > 0 ? MessageSizeMax.Bytes : BytesDefault;
 }
 
-/// <summary><c>keepalive</c> says how long connections are kept.</summary>
+/// <summary><c>keepalive</c> sets how long connections are kept.</summary>
 public sealed record ListenerKeepAliveOptions
 {
     [Block("server_parameters")]
@@ -97,37 +99,38 @@ public sealed record ListenerKeepAliveOptions
     public KeepAlivePolicyOptions? Policy { get; init; }
 }
 
-/// <summary><c>server_parameters</c> ends idle, old and dead connections.</summary>
+/// <summary><c>server_parameters</c> closes idle, old and dead connections.</summary>
 public sealed record KeepAliveParameterOptions
 {
-    /// <summary>A connection without a request for this long is closed; 0 stands for 2 minutes.</summary>
+    /// <summary>A connection without a request for this long is closed; 0 means 2 minutes.</summary>
     [Argument("max_connection_idle")]
     [Wait]
     public TimeSpan ConnectionIdleMax { get; init; }
 
-    /// <summary>A connection of this age takes no more requests, so its client connects anew; 0 for never.</summary>
+    /// <summary>
+    /// Age at which a connection stops accepting requests, so that the client reconnects; 0 for no limit.
+    /// </summary>
     [Argument("max_connection_age")]
     [Wait]
     public TimeSpan ConnectionAgeMax { get; init; }
 
-    /// <summary>How long its last requests may take then; 0 for no limit.</summary>
+    /// <summary>Time allowed for pending requests after that age; 0 for no limit.</summary>
     [Argument("max_connection_age_grace")]
     [Wait]
     public TimeSpan ConnectionAgeGrace { get; init; }
 
-    /// <summary>Silence after which a client is pinged, at least 1 s; 0 for never.</summary>
+    /// <summary>Idle time after which a client is pinged, at least 1 s; 0 for never.</summary>
     [Argument("time")]
     [Wait]
     public TimeSpan Time { get; init; }
 
-    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 20 s. Then the connection is closed.</summary>
+    /// <summary>Ping timeout, after which the connection is closed. At least 1 s; 0 means 20 s.</summary>
     [Argument("timeout")]
     [Wait]
     public TimeSpan Timeout { get; init; }
 }
 
-/// <summary>The block has no effect, and is warned of: Weir answers every ping and sends no client away for
-/// it.</summary>
+/// <summary>The block has no effect and causes a warning: Weir never disconnects a client for its pings.</summary>
 public sealed record KeepAlivePolicyOptions : IValidated
 {
     [Argument("min_time")]
@@ -157,36 +160,36 @@ public sealed record HttpListenerOptions : IValidated
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
-    /// <summary>Where logs are taken.</summary>
+    /// <summary>URL path for logs.</summary>
     [Argument("logs_url_path")]
     public string LogsPath { get; init; } = "/v1/logs";
 
-    /// <summary>Where metrics are taken.</summary>
+    /// <summary>URL path for metrics.</summary>
     [Argument("metrics_url_path")]
     public string MetricsPath { get; init; } = "/v1/metrics";
 
-    /// <summary>Where traces are taken.</summary>
+    /// <summary>URL path for traces.</summary>
     [Argument("traces_url_path")]
     public string TracesPath { get; init; } = "/v1/traces";
 
-    /// <summary>Largest request, unpacked; 0 stands for the default.</summary>
+    /// <summary>Maximum uncompressed request size; 0 means the default.</summary>
     [Argument("max_request_body_size")]
     [Range(Min = "0B", Max = "256MiB")]
     public ByteSize MessageSizeMax { get; init; } = new(BytesDefault);
 
-    /// <summary>Longest time for the head of a request; 0 stands for 30 s.</summary>
+    /// <summary>Timeout for reading request headers; 0 means 30 s.</summary>
     [Argument("read_header_timeout")]
     [Wait]
     [Range(Min = "0s")]
     public TimeSpan HeadTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Longest time for a whole request; 0 stands for a minute.</summary>
+    /// <summary>Timeout for reading a whole request; 0 means 1 minute.</summary>
     [Argument("read_timeout")]
     [Wait]
     [Range(Min = "0s")]
     public TimeSpan ReadTimeout { get; init; }
 
-    /// <summary>A connection without a request for this long is closed; 0 stands for 2 minutes.</summary>
+    /// <summary>A connection without a request for this long is closed; 0 means 2 minutes.</summary>
     [Argument("idle_timeout")]
     [Wait]
     [Range(Min = "0s")]
@@ -198,12 +201,14 @@ public sealed record HttpListenerOptions : IValidated
     [Block("tls")]
     public ListenerTlsOptions? Tls { get; init; }
 
-    /// <summary>Longest wait for the spool before the sender is put off. It is 8 s at the most, and with 0.</summary>
+    /// <summary>How long to wait for the spool before telling the sender to retry. At most 8 s; 0 means 8 s.</summary>
     [Argument("write_timeout")]
     public TimeSpan WriteTimeout { get; init; }
 
-    /// <summary>The headers of a request go with it, for <c>from_context</c> of <c>otelcol.auth.headers</c>. Those that
-    /// may hold a secret do not.</summary>
+    /// <summary>
+    /// Propagates request headers, for <c>from_context</c> of <c>otelcol.auth.headers</c>. Headers that may contain a
+    /// secret are excluded.
+    /// </summary>
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
@@ -211,7 +216,7 @@ public sealed record HttpListenerOptions : IValidated
     [Argument("keep_alives_enabled")]
     public bool KeepsAlive { get; init; } = true;
 
-    /// <summary>Encodings that are taken; "" stands for none. When it is empty, all that Weir knows.</summary>
+    /// <summary>Accepted encodings; "" means uncompressed. An empty list accepts all supported encodings.</summary>
     [Argument("compression_algorithms")]
     public IReadOnlyList<string> Compressions { get; init; } = [];
 
@@ -225,7 +230,7 @@ public sealed record HttpListenerOptions : IValidated
         {
             if (path.Length == 0 || path.AsSpan().ContainsAny('{', '}', '?')
                 || path.Contains("//", StringComparison.Ordinal))
-                problems.Add(name, $"\"{path}\" is not a path", "write /v1/logs, for example");
+                problems.Add(name, $"\"{path}\" is not a path", "use /v1/logs, for example");
         }
     }
 
@@ -234,22 +239,22 @@ public sealed record HttpListenerOptions : IValidated
         || Compressions.Any(allowed => BodyEncoding.NameOf(allowed) == BodyEncoding.NameOf(encoding));
 }
 
-/// <summary>Block <c>cors</c>: which pages of browsers may send.</summary>
+/// <summary><c>cors</c> configures cross-origin requests from browsers.</summary>
 public sealed record CorsOptions
 {
-    /// <summary>As <c>https://app.example</c>; <c>*</c> stands for any characters.</summary>
+    /// <summary>Allowed origins, such as <c>https://app.example</c>; <c>*</c> is a wildcard.</summary>
     [Argument("allowed_origins")]
     public IReadOnlyList<string> Origins { get; init; } = [];
 
-    /// <summary>Beside those that the SDKs for browsers send; <c>*</c> for all.</summary>
+    /// <summary>Allowed headers, in addition to those that browser SDKs send; <c>*</c> allows all.</summary>
     [Argument("allowed_headers")]
     public IReadOnlyList<string> Headers { get; init; } = [];
 
-    /// <summary>Headers of the answer that a page may read, such as <c>Retry-After</c>.</summary>
+    /// <summary>Response headers that a web page may read, such as <c>Retry-After</c>.</summary>
     [Argument("exposed_headers")]
     public IReadOnlyList<string> ExposedHeaders { get; init; } = [];
 
-    /// <summary>Seconds that a browser remembers the answer; 0 leaves it to the browser.</summary>
+    /// <summary>Seconds that a browser caches a preflight response; 0 uses the browser's default.</summary>
     [Argument("max_age")]
     public int AgeMax { get; init; }
 }
@@ -261,7 +266,7 @@ public sealed record ListenerTlsOptions : IValidated
     [Argument("cert_file")]
     public string CertificateFile { get; init; } = "";
 
-    /// <summary>The same in PEM format.</summary>
+    /// <summary>The certificate in PEM format.</summary>
     [Argument("cert_pem")]
     public string CertificatePem { get; init; } = "";
 
@@ -269,11 +274,11 @@ public sealed record ListenerTlsOptions : IValidated
     [Argument("key_file")]
     public string KeyFile { get; init; } = "";
 
-    /// <summary>The same in PEM format.</summary>
+    /// <summary>The key in PEM format.</summary>
     [Argument("key_pem")]
     public Secret KeyPem { get; init; } = new("");
 
-    /// <summary>With it clients must show a certificate of these authorities.</summary>
+    /// <summary>CA file for mTLS. When set, clients must present a certificate issued by one of these CAs.</summary>
     [Argument("client_ca_file")]
     public string ClientAuthoritiesFile { get; init; } = "";
 
@@ -293,12 +298,13 @@ public sealed record ListenerTlsOptions : IValidated
     [Argument("ca_pem")]
     public string AuthoritiesPem { get; init; } = "";
 
-    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the cipher
-    /// suites.</summary>
+    /// <summary>
+    /// Has no effect and causes a warning: the system's OpenSSL configuration chooses the cipher suites.
+    /// </summary>
     [Argument("cipher_suites")]
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
-    /// <summary>Has no effect, and is warned of: the system's OpenSSL configuration chooses the curves.</summary>
+    /// <summary>Has no effect and causes a warning: the system's OpenSSL configuration chooses the curves.</summary>
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 

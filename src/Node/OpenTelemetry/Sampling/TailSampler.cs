@@ -132,8 +132,8 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             said = _isFull;
             if (_isFull)
             {
-                Host.Report(HealthState.Unhealthy, "spans of undecided traces fill half of the spool, and senders "
-                    + "wait: give the spool more room, or set a shorter decision_wait");
+                Host.Report(HealthState.Unhealthy, "spans of undecided traces fill half of the spool, which causes "
+                    + "backpressure: increase the spool size, or reduce decision_wait");
             }
             else Host.Report(HealthState.Healthy, "sampling");
         }
@@ -174,21 +174,21 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             Func<bool>? mayLeave = null)
         {
             if (BatchOf(body) is not { } batch)
-                return Answer(HttpStatusCode.BadRequest, "a damaged fragment");
+                return Answer(HttpStatusCode.BadRequest, "corrupt fragment");
             var digest = owner._intake.DigestOf("", owner.Id, "", batch.Request);
             var push = owner._intake.Join(digest);
             if (push is null)
             {
                 push = new ReceivedPush(digest, [batch], PushShare.None, batch.Count, unwanted: 0);
                 if (!await IsPostedAsync(push, batch, cancel))
-                    return new PushAnswer(PushOutcome.NotSent, 0, default, "too many decisions wait for the pipeline");
+                    return new PushAnswer(PushOutcome.NotSent, 0, default, "too many decisions are queued");
             }
             else batch.Dispose();
 
             try
             {
                 return await push.Outcome.WaitAsync(cancel) ? Answer(HttpStatusCode.OK, "")
-                    : new PushAnswer(PushOutcome.NotSent, 0, default, "the spans that are kept could not be stored");
+                    : new PushAnswer(PushOutcome.NotSent, 0, default, "the sampled spans could not be stored");
             }
             catch (OperationCanceledException)
             {

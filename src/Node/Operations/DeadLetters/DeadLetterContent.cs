@@ -55,9 +55,9 @@ internal sealed record DeadLetterContent(
     {
         var block = letter.Body.Span;
         if (!SnappyDecoder.TryGetUncompressedLength(block, out var length) || length > RequestBytesMax)
-            return "not a fragment's body";
+            return "invalid fragment body";
         var request = new byte[length];
-        if (!SnappyDecoder.TryDecompress(block, request, out _)) return "its compression is damaged";
+        if (!SnappyDecoder.TryDecompress(block, request, out _)) return "its compressed data is damaged";
         return FragmentKinds.Of(letter.Lane.Destination) switch
         {
             FragmentKind.LokiPush => ReadLines(request, page),

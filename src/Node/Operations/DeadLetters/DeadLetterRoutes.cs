@@ -86,7 +86,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
                 if (page.HasUnread)
                 {
                     missing.Add(
-                        $"{Broker}: there are more dead letters than can be read at once: ask again for others");
+                        $"{Broker}: too many dead letters to read at once: repeat the request to see others");
                 }
             }
         }
@@ -139,7 +139,7 @@ internal sealed class DeadLetterRoutes(Participation cluster, ClusterDeadLetters
             else
             {
                 await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                    "the broker keeps no such dead letter: /api/v1/deadletters lists all");
+                    "dead letter not found in the broker: see /api/v1/deadletters");
             }
         }
         catch (IOException failure)

@@ -97,7 +97,7 @@ internal static class DeadLettersCommand
 
         client.Output.WriteLine(JsonText.Write(content));
         if (content.Omitted > 0)
-            client.Errors.WriteLine($"weir: {content.Omitted} entries are left out: the node is of an older version");
+            client.Errors.WriteLine($"weir: {content.Omitted} entries are omitted: the node runs an older version");
         return ExitCodes.Done;
     }
 
@@ -157,7 +157,7 @@ internal static class DeadLettersCommand
         var several = letters.GroupBy(letter => letter.Id).FirstOrDefault(group => group.Count() > 1);
         if (several is null) return;
         var names = await client.GetNamesAsync(cancel);
-        throw new AdminRefusalException($"several nodes have a dead letter {several.Key}: name one of them, "
+        throw new AdminRefusalException($"several nodes have a dead letter {several.Key}: specify "
             + string.Join(" or ", several.Select(letter => $"--node {names.Of(letter.Node)}")));
     }
 

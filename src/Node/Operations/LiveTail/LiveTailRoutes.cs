@@ -47,7 +47,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             && linesPerSecond > 0))
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                $"lines_per_second={rate}: give a whole number above 0, or leave it out");
+                $"lines_per_second={rate}: expected a positive integer");
             return;
         }
 
@@ -57,7 +57,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
                 query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
                 (feed, cancel) => SendAsync(context, feed, cancel), context.RequestAborted)) return;
             await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
-                $"{TailLimits.FeedsMax} tails are open on this node: end one, or ask another node");
+                $"{TailLimits.FeedsMax} tails are open on this node: close one, or use another node");
         }
         catch (OperationCanceledException)
         {

@@ -48,7 +48,7 @@ internal sealed class AlloyRoutes(Func<IReadOnlyList<ComponentState>> components
     {
         var all = components();
         return all.FirstOrDefault(component => component.Id == id) is not { } found
-            ? AdminServer.TextAsync(context, StatusCodes.Status404NotFound, $"no component {id} runs")
+            ? AdminServer.TextAsync(context, StatusCodes.Status404NotFound, $"component {id} not found")
             : AdminServer.JsonAsync(
                 context,
                 Describe(found, all) with

@@ -27,7 +27,7 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
             return components().FirstOrDefault(component => component.Id == id) is { } found
                 ? AnswerAsync(context, json => Write(json, found))
                 : AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                    $"no component {id} runs: /api/v1/components lists all");
+                    $"component {id} not found: see /api/v1/components");
         });
     }
 

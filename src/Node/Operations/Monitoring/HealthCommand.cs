@@ -35,13 +35,13 @@ internal static class HealthCommand
             catch (HttpRequestException unreachable)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    $"weir: no node answers at {given}: {FailureText.Of(unreachable)}");
+                    $"weir: cannot reach a node at {given}: {FailureText.Of(unreachable)}");
                 return ExitCodes.Failed;
             }
             catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    $"weir: no answer from {given} in {Patience.TotalSeconds} s");
+                    $"weir: no response from {given} in {Patience.TotalSeconds} s");
                 return ExitCodes.Failed;
             }
         });

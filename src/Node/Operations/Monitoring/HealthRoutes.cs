@@ -30,7 +30,7 @@ internal sealed class HealthRoutes(
         return (unhealthy.Count, degraded.Count) switch
         {
             (0, 0) => AdminServer.TextAsync(context, StatusCodes.Status200OK, "All components are healthy."),
-            (0, _) => AdminServer.TextAsync(context, StatusCodes.Status200OK, List("work, but look at them", degraded)),
+            (0, _) => AdminServer.TextAsync(context, StatusCodes.Status200OK, List("degraded", degraded)),
             _ => AdminServer.TextAsync(
                 context, StatusCodes.Status500InternalServerError, List("unhealthy", unhealthy)),
         };

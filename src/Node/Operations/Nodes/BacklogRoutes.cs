@@ -52,7 +52,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         {
             await RejectAsync(context,
                 $"the endpoint {used.Endpoint} is configured on node {cluster.Members.Names.Of(used.Node)}, which "
-                + "sends what the lane holds: only orphaned lanes can be discarded"
+                + "delivers the lane's backlog: only orphaned lanes can be discarded"
                 + (view.Broker is null ? ", unless you add --force" : " in a fleet with RabbitMQ"));
             return;
         }
@@ -76,7 +76,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         {
             await RejectAsync(context, view.Broker is not null ? "lanes cannot be moved in a fleet with RabbitMQ"
                 : endpoints.Count == 0 ? $"{lane.Destination} has no other endpoint: add one to its configuration"
-                : $"name an endpoint of {lane.Destination}: {string.Join(", ", endpoints.Select(one => one.Name))}");
+                : $"specify an endpoint of {lane.Destination}: {string.Join(", ", endpoints.Select(one => one.Name))}");
             return;
         }
 

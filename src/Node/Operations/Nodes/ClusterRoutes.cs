@@ -82,7 +82,7 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
         [.. new ClusterView(cluster.Members.All, cluster.Pauses).Lanes.Where(lane => lane.Id == id)];
 
     public static Task UnknownAsync(HttpContext context, string lane) => AdminServer.TextAsync(
-        context, StatusCodes.Status404NotFound, $"no lane {lane} is known: /api/v1/cluster lists all");
+        context, StatusCodes.Status404NotFound, $"lane {lane} not found: see /api/v1/cluster");
 
     private async Task RetryAsync(HttpContext context)
     {

@@ -123,11 +123,11 @@ internal static class LanesCommand
                 if (done.Errors.Count > 0)
                 {
                     throw new AdminRefusalException(
-                        $"{entries} entries of lane {lane} are discarded, but {string.Join("; ", done.Errors)}");
+                        $"{entries} entries of lane {lane} were discarded, but {string.Join("; ", done.Errors)}");
                 }
             }
 
-            client.Output.WriteLine($"{entries} entries of lane {lane} are discarded");
+            client.Output.WriteLine($"{entries} entries of lane {lane} were discarded");
             return ExitCodes.Done;
         }, cancel));
         return command;
@@ -141,7 +141,7 @@ internal static class LanesCommand
                 $"this permanently deletes the backlog of lane {lane}: add --yes to confirm");
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
-        if (held.Count == 0) throw new AdminRefusalException($"no lane {lane} is known: `weir lanes` lists all");
+        if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
         return await Confirmation.AskAsync(
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
             + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? This cannot be undone.",

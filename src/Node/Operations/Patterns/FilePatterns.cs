@@ -29,7 +29,7 @@ internal sealed class FilePatterns(Stream input, LogFilter filter, CancellationT
     /// <param name="isReadTwice">A pipe is then copied to a temporary file.</param>
     public static Stream Open(string path, bool isReadTwice)
     {
-        if (Directory.Exists(path)) throw new IOException("it is a directory; give one file");
+        if (Directory.Exists(path)) throw new IOException("it is a directory; specify a file");
         var opened = path == "-" ? Console.OpenStandardInput()
             : new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0);
         if (opened.CanSeek || !isReadTwice) return opened;

@@ -95,8 +95,8 @@ internal sealed class PatternsCommand
             return $"--limit must be between 1 and {PatternTable.PatternsMax}";
         if (parsed.GetValue(_keep) is not (> 0 and < 1)) return "--keep must be above 0 and below 1, such as 0.1";
         if (parsed.GetValue(_file) is "") return "--file needs a path, or - for standard input";
-        if (Has(_keep) && !Has(_sample)) return "--keep needs --sample";
-        if (Has(_ids) && !Has(_file)) return "--ids needs --file";
+        if (Has(_keep) && !Has(_sample)) return "--keep requires --sample";
+        if (Has(_ids) && !Has(_file)) return "--ids requires --file";
         return FindConflict(_file, _since, _until, _node, _tenant, _live, _seconds) ?? FindConflict(_drop, _sample)
             ?? FindConflict(_ids, _drop, _sample, _json) ?? FindConflict(_live, _since, _until);
     }

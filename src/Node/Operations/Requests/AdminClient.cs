@@ -143,8 +143,8 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             {
                 var path = answer.RequestMessage?.RequestUri?.AbsolutePath;
                 throw new AdminRefusalException(
-                    $"the server at {http.BaseAddress} does not know {path}: it is a node of an older version, or no "
-                    + "Weir node; upgrade it, or give --addr of a newer one")
+                    $"the server at {http.BaseAddress} does not support {path}: it runs an older version or is not a "
+                    + "Weir node; upgrade it, or set --addr to a newer node")
                 {
                     IsUnknownRoute = true,
                 };
@@ -152,9 +152,9 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
 
             throw new AdminRefusalException(answer.StatusCode == HttpStatusCode.Unauthorized
                 && !text.Contains(AdminAccess.ShutText, StringComparison.Ordinal)
-                ? $"the node at {http.BaseAddress} asks for its token: give --token-file, or set {AdminToken.Variable}"
-                    + (http.DefaultRequestHeaders.Authorization is null ? "" : "; the given one is wrong")
-                : $"the node at {http.BaseAddress} answers {(int)answer.StatusCode}: {text}");
+                ? $"the node at {http.BaseAddress} requires a token: use --token-file, or set {AdminToken.Variable}"
+                    + (http.DefaultRequestHeaders.Authorization is null ? "" : "; the supplied token is invalid")
+                : $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}");
         }
     }
 
@@ -239,14 +239,14 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             catch (HttpRequestException untrusted)
                 when (untrusted.HttpRequestError == HttpRequestError.SecureConnectionError)
             {
-                await streams.Error.WriteLineAsync($"weir: {asked}: {FailureText.Of(untrusted)}: "
-                    + "where it has a certificate of your own, set SSL_CERT_FILE to the file of its authority");
+                await streams.Error.WriteLineAsync($"weir: {asked}: {FailureText.Of(untrusted)}: if the node uses your "
+                    + "own certificate, set SSL_CERT_FILE to its CA file");
             }
             catch (HttpRequestException unreachable)
             {
                 await streams.Error.WriteLineAsync(
-                    $"weir: no node answers at {asked}: {FailureText.Of(unreachable)}: see whether weir runs; "
-                    + "if it listens elsewhere, as its log says, give --addr HOST:PORT");
+                    $"weir: cannot reach a node at {asked}: {FailureText.Of(unreachable)}: check that weir is running; "
+                    + "if its log shows another address, use --addr HOST:PORT");
             }
             catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
             {
@@ -254,7 +254,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
             catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
             {
-                await streams.Error.WriteLineAsync($"weir: the node at {asked} takes too long to answer");
+                await streams.Error.WriteLineAsync($"weir: the request to the node at {asked} timed out");
             }
 
             return failure;

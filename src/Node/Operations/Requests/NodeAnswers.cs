@@ -99,8 +99,8 @@ internal static class NodeAnswers
         problem = found.Count switch
         {
             1 => "",
-            0 => $"no node {node} is alive: `weir nodes` lists all",
-            _ => $"{found.Count} nodes are named {node}: give one of {string.Join(", ", found.Select(names.Of))}",
+            0 => $"node {node} is unknown or offline: see `weir nodes`",
+            _ => $"{found.Count} nodes are named {node}: specify one of {string.Join(", ", found.Select(names.Of))}",
         };
         return id is not null;
     }

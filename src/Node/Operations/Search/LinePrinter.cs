@@ -57,7 +57,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         var reach = answer.Searched;
         foreach (var missing in reach.Missing) Say($"the result is partial: {missing}");
         if (reach.IsHostAlone)
-            Say("only this host was searched: for the fleet, give the token of `weir cluster token --operator`");
+            Say("only this host was searched: for the fleet, use a token from `weir cluster token --operator`");
         if (isFollowed) return;
         if (answer.HasMore) Say($"these are the newest {answer.Lines.Count} lines: --limit and --until show more");
         if (answer.Lines.Count == 0 && reach.Stores < reach.Nodes)

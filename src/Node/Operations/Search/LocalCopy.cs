@@ -143,7 +143,7 @@ internal sealed class LocalCopy : IAsyncDisposable
         CountLeftOut(reason, piece?.Facts.Entries ?? 0);
         if (_warnedAt is { } at && _time.GetElapsedTime(at) < ExpireEvery) return;
         _warnedAt = _time.GetTimestamp();
-        _events.Log.Write(LogSeverity.Warn, "store", "lines are left out of the local copy; their delivery goes on",
+        _events.Log.Write(LogSeverity.Warn, "store", "the local copy skipped lines; delivery is not affected",
             new LogField("error", cause));
     }
 

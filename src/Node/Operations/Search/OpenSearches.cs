@@ -64,8 +64,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
             : order.Buckets > 0
             ? order is { Buckets: <= SearchLimits.BucketsMax + 1, Step: > 0, BucketsFrom: >= 0 }
             : order.Limit is > 0 and <= SearchLimits.LinesMax;
-        return !isKnown || order.From < 0 ? "does not know such a search"
-            : _open.Count >= SearchLimits.OpenMax ? $"has {SearchLimits.OpenMax} searches already: try again" : null;
+        return !isKnown || order.From < 0 ? "does not support this search"
+            : _open.Count >= SearchLimits.OpenMax ? $"already has {SearchLimits.OpenMax} searches: try again" : null;
     }
 
     private Open Start(SearchLines order)

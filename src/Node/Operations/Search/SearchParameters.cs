@@ -54,14 +54,14 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         "" => standard,
         var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number > 0 && number <= most => number,
-        var text => throw new InvalidDataException($"{name}={text}: give a whole number from 1 to {most}"),
+        var text => throw new InvalidDataException($"{name}={text}: expected an integer from 1 to {most}"),
     };
 
     public bool ReadIsForward() => this["direction"] switch
     {
         "" or "backward" => false,
         "forward" => true,
-        var text => throw new InvalidDataException($"direction={text}: give forward or backward"),
+        var text => throw new InvalidDataException($"direction={text}: expected forward or backward"),
     };
 
     /// <summary>The nodes that are meant. One that is gone counts, unless another one has its name now.</summary>
@@ -75,6 +75,6 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
                 && (wanted.Length == 0 || wanted == one.Id || wanted == one.State.Name || wanted == names.Of(one.Id))),
         ];
         return meant.Length > 0 || wanted.Length == 0
-            ? meant : throw new InvalidDataException($"no node {wanted} is known: `weir nodes` lists all");
+            ? meant : throw new InvalidDataException($"node {wanted} not found: see `weir nodes`");
     }
 }

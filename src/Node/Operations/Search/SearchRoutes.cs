@@ -86,7 +86,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
     private static async Task<LinesAnswer> FindAroundAsync(
         SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
-        var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: give the timestamp of a line");
+        var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: pass the timestamp of a line");
         var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5, SearchLimits.ContextMax));
         Task<LinesAnswer> ReadAsync(long from, long to, int limit) => fleet.FindAsync(new SearchLines
         {
@@ -106,7 +106,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
     {
         var labels = new List<Label>();
         if (!LabelText.TryParse(Encoding.UTF8.GetBytes(stream), labels, out var fault))
-            throw new InvalidDataException($"stream: {fault}: give the labels of a line, {{service=\"api\"}}");
+            throw new InvalidDataException($"stream: {fault}: specify the labels of a line, {{service=\"api\"}}");
         labels.RemoveAll(label => LineLevels.IsField(label.Name) || label is ("stream", "stdout" or "stderr"));
         var text = new ArrayBufferWriter<byte>();
         LabelText.Write([.. labels], text);

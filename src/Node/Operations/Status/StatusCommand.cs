@@ -161,7 +161,7 @@ internal static class StatusCommand
                 // A writer would tell how much lies with the broker.
                 table.Add(
                     destination.Id, Readable.Unknown, Readable.Unknown, Readable.Unknown,
-                    new Cell("NO WRITER DEFINES IT: its fragments wait", Tone.Bad));
+                    new Cell("NO WRITER DEFINES IT: its data is buffered", Tone.Bad));
                 continue;
             }
 

@@ -28,5 +28,5 @@ internal sealed class RefusingSerializer : Serializer
         throw new SerializationException($"{obj.GetType().Name} has no serializer: bind it to one");
 
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException("a message came as JSON, which Weir does not read");
+        throw new SerializationException("received a JSON message, which is not supported");
 }

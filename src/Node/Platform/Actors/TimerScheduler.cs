@@ -67,7 +67,7 @@ internal sealed class TimerScheduler(Config settings, ILoggingAdapter log) : Sch
             }
             catch (Exception fault)
             {
-                Log.Error(fault, "a scheduled action faulted");
+                Log.Error(fault, "a scheduled action failed");
             }
 
             if (interval is null) return;

@@ -19,7 +19,7 @@ internal static class CertificateChain
         }
         catch (ArgumentException otherKey)
         {
-            throw new CryptographicException("the key is not that of the certificate", otherKey);
+            throw new CryptographicException("the key does not match the certificate", otherKey);
         }
     }
 }

@@ -43,7 +43,7 @@ internal readonly record struct FileFacts(
         if (LibC.Statx((int)handle.DangerousGetHandle(), "", LibC.AtEmptyPath, LibC.StatxBasicAndBirth, &buffer) == 0)
             return From(buffer);
         var reason = FileErrors.Text(Marshal.GetLastPInvokeError());
-        throw new IOException($"the state of an open file cannot be read: {reason}");
+        throw new IOException($"cannot stat an open file: {reason}");
     }
 
     private static FileFacts From(in StatxBuffer buffer) => new(
@@ -78,7 +78,7 @@ internal static class FileErrors
         LibC.ErrorFilesOpenByProcess =>
             "the process has no descriptors left; raise its limit of open files (ulimit -n)",
         ErrorFilesOpenBySystem => "no file descriptors are left; raise ulimit -n, or the sysctl fs.file-max",
-        LibC.ErrorIsDirectory => "it is a directory; name the files in it with a glob in local.file_match",
+        LibC.ErrorIsDirectory => "it is a directory; select the files in it with a glob in local.file_match",
         _ => Marshal.GetPInvokeErrorMessage(error),
     };
 }

@@ -94,9 +94,9 @@ public sealed unsafe class FileWatches : IDisposable
     internal static string DescribeFailure(int error) => error switch
     {
         LibC.ErrorNoSpace =>
-            "inotify has no watch left: files without one are polled; raise fs.inotify.max_user_watches",
+            "inotify watch limit reached: unwatched files are polled; raise fs.inotify.max_user_watches",
         LibC.ErrorFilesOpenByProcess =>
-            "inotify has no instance left: all files are polled; raise fs.inotify.max_user_instances and restart weir",
+            "inotify instance limit reached: polling all files; raise fs.inotify.max_user_instances and restart weir",
         _ => "inotify is not available: all files are polled",
     };
 

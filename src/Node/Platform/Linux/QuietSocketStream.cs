@@ -106,7 +106,7 @@ internal sealed class QuietSocketStream(Socket socket) : Stream
         }
     }
 
-    private static IOException Closed() => new("the connection was closed here");
+    private static IOException Closed() => new("the connection was closed locally");
 
     private static IOException Broken(SocketError error)
     {

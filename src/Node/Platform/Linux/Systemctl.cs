@@ -10,7 +10,7 @@ internal static class Systemctl
     public static async Task<string> ControlAsync(string verb, string unit)
     {
         var (isDone, text) = await RunAsync(verb, unit);
-        return isDone ? "" : $"{text}\n`journalctl -u {unit}` says more";
+        return isDone ? "" : $"{text}\nsee `journalctl -u {unit}` for details";
     }
 
     /// <returns>Its output, or its errors where it failed.</returns>

@@ -57,7 +57,7 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
     {
         var field = Take();
         return TryParse(field, out var number) ? number : throw new InvalidDataException(
-            field.IsEmpty ? "a number is missing" : $"\"{Encoding.UTF8.GetString(field)}\" is no number");
+            field.IsEmpty ? "a number is missing" : $"\"{Encoding.UTF8.GetString(field)}\" is not a number");
     }
 
     /// <summary>Passes over fields.</summary>
@@ -72,7 +72,7 @@ internal ref struct TextFields(ReadOnlySpan<byte> text)
     {
         var field = Take();
         if (Utf8Parser.TryParse(field, out ulong number, out var used, 'x') && used == field.Length) return number;
-        throw new InvalidDataException($"\"{Encoding.UTF8.GetString(field)}\" is no hexadecimal number");
+        throw new InvalidDataException($"\"{Encoding.UTF8.GetString(field)}\" is not a hexadecimal number");
     }
 
     /// <param name="text">A whole number, without blanks: decimal, or hexadecimal after <c>0x</c>.</param>

@@ -33,7 +33,7 @@ internal static class TextFile
         for (int read; (read = stream.Read(buffer)) > 0;)
         {
             if (content.Length + read > BytesMax)
-                throw new IOException($"the text has more than {BytesMax >> 20} MiB; it is no configuration");
+                throw new IOException($"the text exceeds the configuration size limit of {BytesMax >> 20} MiB");
             content.Write(buffer, 0, read);
         }
 

@@ -32,7 +32,7 @@ internal static class JsonText
 
     /// <exception cref="JsonException">It is something else.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, JsonSerializerOptions? options = null) =>
-        JsonSerializer.Deserialize(json, TypeOf<T>(options)) ?? throw new JsonException("it is null");
+        JsonSerializer.Deserialize(json, TypeOf<T>(options)) ?? throw new JsonException("unexpected null");
 
     private static JsonSerializerOptions Create(JsonNamingPolicy names, bool isIndented) =>
         new(JsonSerializerDefaults.Web)

@@ -31,6 +31,6 @@ public sealed record LoggingBlockOptions : IValidated
         if (Format is not ("" or "logfmt" or "json"))
             problems.Add("format", $"\"{Format}\" is not a log format", "use logfmt or json");
         if (Destination is not "stderr")
-            problems.Add("destination", $"\"{Destination}\" is not a destination here", "Weir logs to stderr");
+            problems.Add("destination", $"\"{Destination}\" is not a supported destination", "Weir logs to stderr");
     }
 }

@@ -36,7 +36,7 @@ internal sealed class OwnLogSource
         _labels = [.. Enum.GetValues<LogSeverity>().Select(severity => labelSets.Of([
             new Label("component", "weir"), new Label("level", severity.ToString().ToLowerInvariant())]))];
         var lost = metrics.Counter("weir_own_log_lines_dropped_total",
-            "Lines of Weir's own log that logging.write_to did not get, for its receivers were full or failed.").With();
+            "Lines of Weir's own log dropped because the logging.write_to receivers were full or failed.").With();
         _lines = Channel.CreateBounded<(LogSeverity, string)>(
             new BoundedChannelOptions(LinesMax) { FullMode = BoundedChannelFullMode.DropOldest },
             _ => lost.Increment());

@@ -37,7 +37,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
     {
         _answer = NoSuchName;
         await _rig.StartAsync("resolver { dns { hostname = 'tempo.shop'; port = '4000'; interval = '5ms' } }");
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "waits in the spool: tempo.shop cannot be looked up");
+        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "waits in the spool: cannot resolve tempo.shop");
         await SendAsync(round: 1);
         _rig.Answers["10.0.0.1:4000"] = 503;
 
@@ -46,7 +46,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         _answer = Addresses("10.0.0.2", "fd00::3");
         await _rig.LedgerAsync(read: Traces, delivered: Traces);
         _answer = NoSuchName;
-        await _rig.Host.ReportedAsync(HealthState.Degraded, "the backends stay: tempo.shop cannot be looked up");
+        await _rig.Host.ReportedAsync(HealthState.Degraded, "backends unchanged: cannot resolve tempo.shop");
         await SendAsync(round: 2);
         await _rig.LedgerAsync(read: 2 * Traces, delivered: 2 * Traces);
         // At the default interval these would take minutes.
@@ -66,7 +66,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         _answer = () => late.Task;
         await _rig.StartAsync("resolver { dns { hostname = 'tempo'; interval = '1ms'; timeout = '7ms' } }");
 
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "no answer within 7ms");
+        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "no response within 7ms");
         await SendAsync(round: 1);
         await _rig.LedgerAsync(read: Traces, delivered: 0, waiting: Traces);
         Assert.Single(_asked);
@@ -146,7 +146,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
 
         await _rig.StartAsync("resolver { kubernetes { service = 'tempo.shop' } }");
 
-        Assert.Contains("the rights to list and watch endpointslices",
+        Assert.Contains("permission to list and watch endpointslices",
             await _rig.Host.ReportedAsync(HealthState.Unhealthy, "endpointslices is forbidden"));
         await _rig.DisposeAsync();
     }
@@ -158,7 +158,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
 
         await _rig.StartAsync("resolver { kubernetes { service = 'tempo.shop' } }");
 
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "run Weir in a pod, or set the variable KUBECONFIG");
+        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "run Weir in a pod, or set KUBECONFIG");
     }
 
     private static Func<Task<IPAddress[]>> Addresses(params string[] addresses) =>

@@ -21,7 +21,7 @@ public sealed class OtlpAnswerTests
     [InlineData("identity", true, 207, "4 were rejected: old")]
     [InlineData("gzip", true, 207, "4 were rejected: old")]
     [InlineData("gzip", false, 200, "")]
-    [InlineData("zstd", true, 207, "its answer cannot be read: some may be rejected")]
+    [InlineData("zstd", true, 207, "invalid response: some data may be rejected")]
     public async Task A_partial_success_of_gRPC_is_seen_however_it_is_packed(
         string encoding, bool isPartial, int status, string detail)
     {

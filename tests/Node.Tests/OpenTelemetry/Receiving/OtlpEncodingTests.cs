@@ -43,7 +43,7 @@ public sealed class OtlpEncodingTests : OtlpTrial
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, answer.StatusCode);
         Assert.Equal("gzip, deflate, snappy, zstd", string.Join(", ", answer.Headers.GetValues("Accept-Encoding")));
         Assert.True(RpcStatus.TryRead(await answer.Content.ReadAsByteArrayAsync(), out var status));
-        Assert.Contains("the encoding lz4 is not known", status.Message);
+        Assert.Contains("the encoding lz4 is not supported", status.Message);
     }
 
     [Theory]

@@ -129,7 +129,7 @@ public sealed class OtlpSourceTests : OtlpTrial
         var answer = await client.PushAsync([Block(Logs.ToByteArray())], "", default);
 
         Assert.Equal(404, answer.Status);
-        Assert.Contains("gRPC has a port of its own", answer.Detail);
+        Assert.Contains("gRPC uses a separate port", answer.Detail);
         Assert.Equal(1, Host.Metrics.Sum("weir_otlp_answers_total"));
     }
 

@@ -78,7 +78,7 @@ public sealed class TailSamplerTests
             await SendAsync(sampler, Span(1, "a"));
             await UntilStoredAsync(1);
             _spool.BytesMax = _spool.Fragments[0].Body.Length * 3 / 2;
-            await _host.ReportedAsync(HealthState.Unhealthy, "set a shorter decision_wait");
+            await _host.ReportedAsync(HealthState.Unhealthy, "reduce decision_wait");
 
             var sending = SendAsync(sampler, Span(2, "b"));
             Assert.False(sending.IsCompleted);

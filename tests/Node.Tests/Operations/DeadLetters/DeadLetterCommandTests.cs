@@ -137,7 +137,7 @@ public sealed class DeadLetterCommandTests : OperatorTrial
         Assert.Matches($@"(?m)^1 +{Host}@a .* 260 +\S+:", Output.ToString());
         Assert.Matches($@"(?m)^1 +{Host}@b .* 260 +\S+:", Output.ToString());
         Assert.Contains(
-            $"several nodes have a dead letter 1: name one of them, --node {Host}@a or --node {Host}@b",
+            $"several nodes have a dead letter 1: specify --node {Host}@a or --node {Host}@b",
             Errors.ToString(), StringComparison.Ordinal);
         Assert.Contains("none of these dead letters was found", Errors.ToString(), StringComparison.Ordinal);
         Assert.Empty(a.Spool.DeadLetters);

@@ -30,7 +30,7 @@ public sealed class HealthRoutesTests
     [Theory]
     [InlineData("/-/ready", HttpStatusCode.OK, "Weir is ready.")]
     [InlineData("/ready", HttpStatusCode.OK, "ready")]
-    [InlineData("/-/healthy", HttpStatusCode.InternalServerError, "ask by the node's address for more than the status")]
+    [InlineData("/-/healthy", HttpStatusCode.InternalServerError, "use the node's address to see details")]
     public async Task Probes_are_answered_under_any_name_and_tell_nothing_else(
         string path, HttpStatusCode status, string text)
     {
@@ -65,7 +65,7 @@ public sealed class HealthRoutesTests
         var degraded = await rig.GetAsync("/-/healthy");
 
         Assert.Equal(
-            (HttpStatusCode.OK, "1 work, but look at them:\ndiscovery.relabel.c: 0 of 5 targets kept"), degraded);
+            (HttpStatusCode.OK, "1 degraded:\ndiscovery.relabel.c: 0 of 5 targets kept"), degraded);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class HealthRoutesTests
 
         Assert.Equal(HttpStatusCode.NotFound, unknown.Status);
         Assert.Equal(HttpStatusCode.NotFound, component.Status);
-        Assert.Contains("no component loki.write.b runs", component.Text, StringComparison.Ordinal);
+        Assert.Contains("component loki.write.b not found", component.Text, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, method.StatusCode);
     }
 

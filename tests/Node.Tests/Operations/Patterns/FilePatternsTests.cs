@@ -89,7 +89,7 @@ public sealed class FilePatternsTests : CommandTrial
     }
 
     [Theory]
-    [InlineData("--ids needs --file", "--ids")]
+    [InlineData("--ids requires --file", "--ids")]
     [InlineData("--file cannot be combined with --since", "--file", "a", "--since", "1h")]
     [InlineData("--keep must be above 0 and below 1", "--file", "a", "--sample", "1", "--keep", "10")]
     [InlineData("cannot read no-such.log", "--file", "no-such.log")]

@@ -26,7 +26,7 @@ public sealed class FleetSearchTests : SearchTrial
         await SendAsync(b, 503, "", "both");
 
         Assert.Equal("a test: one | b test: two | b test [waiting]: both | a test: four", await LogsAsync(a, 2));
-        Assert.Contains("partial: node old does not know this request", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("partial: node old does not support this request", Errors.ToString(), StringComparison.Ordinal);
         Assert.Equal("b test: two", await LogsAsync(a, 0, "-both", "--node", "b"));
     }
 
@@ -99,7 +99,7 @@ public sealed class FleetSearchTests : SearchTrial
         await store.Began.Task.WaitAsync(Signals.Patience);
         time.Advance(SearchLimits.UnaskedMax);
 
-        Assert.Equal("node a has 16 searches already: try again", string.Concat(errors));
+        Assert.Equal("node a already has 16 searches: try again", string.Concat(errors));
         Assert.Contains("weir_searches_total{outcome=\"refused\"} 1", rig.Metrics.Render(), StringComparison.Ordinal);
         await store.Ended.Task.WaitAsync(Signals.Patience);
     }

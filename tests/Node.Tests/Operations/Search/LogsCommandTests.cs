@@ -39,7 +39,7 @@ public sealed class LogsCommandTests : SearchTrial
     [InlineData(2, "--since soon", "since=soon is neither a duration")]
     [InlineData(2, "--since 1h --until 2h", "since must be earlier than until")]
     [InlineData(2, "--limit 10001", "from 1 to 10000")]
-    [InlineData(2, "--node nobody", "no node nobody is known")]
+    [InlineData(2, "--node nobody", "node nobody not found")]
     [InlineData(2, "--sinse 1h", "did you mean --since?")]
     [InlineData(2, "--follow --until 1h", "--follow cannot be combined")]
     [InlineData(1, "fail", "")]

@@ -31,7 +31,7 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
     /// <exception cref="CredentialException">Nothing says it.</exception>
     public string Region =>
         FirstOf(options.Region, Variable("AWS_REGION"), Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region
-            ? region : throw new CredentialException("sigv4: no region is known: set region, or AWS_REGION");
+            ? region : throw new CredentialException("sigv4: no region is configured: set region, or AWS_REGION");
 
     /// <exception cref="CredentialException">There are none, or a role is refused.</exception>
     public async Task<Expiring<AwsKeys>> FindAsync(CancellationToken cancel)
@@ -46,7 +46,7 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         catch (Exception fault) when (fault is JsonException or XmlException or KeyNotFoundException
             or InvalidOperationException or FormatException)
         {
-            throw new CredentialException("sigv4: an answer of AWS has no keys"); // the text may hold some
+            throw new CredentialException("sigv4: the AWS response contains no keys"); // the text may hold some
         }
         catch (HttpRequestException fault) when (fault is not CredentialException)
         {
@@ -153,7 +153,7 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         using var answer = await _http.SendAsync(request, cancel);
         var body = XDocument.Parse(await answer.Content.ReadAsStringAsync(cancel));
         if (!answer.IsSuccessStatusCode)
-            throw new CredentialException($"sigv4: the role {role} cannot be taken on: {TextOf(body, "Message")}");
+            throw new CredentialException($"sigv4: cannot assume the role {role}: {TextOf(body, "Message")}");
         return Lent(TextOf(body, "AccessKeyId"), TextOf(body, "SecretAccessKey"), TextOf(body, "SessionToken"),
             TextOf(body, "Expiration"));
     }
@@ -165,7 +165,7 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         if (value.Length > 0) request.Headers.TryAddWithoutValidation(header, value);
         using var answer = await _http.SendAsync(request, cancel);
         if (!answer.IsSuccessStatusCode)
-            throw new CredentialException($"sigv4: {address} answered {(int)answer.StatusCode}");
+            throw new CredentialException($"sigv4: {address} returned {(int)answer.StatusCode}");
         return await answer.Content.ReadAsStringAsync(cancel);
     }
 

@@ -49,7 +49,7 @@ internal sealed class AzureIdentityCredentials : TokenCredentials
             or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             throw new CredentialException(
-                "azuread: nobody gives tokens for a managed identity here: only machines in Azure have one");
+                "azuread: no managed identity endpoint found: it is only available in Azure");
         }
     }
 }

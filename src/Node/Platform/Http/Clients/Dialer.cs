@@ -128,6 +128,6 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
             throw new HttpRequestException($"the proxy refused to connect: {string.Join(' ', status.Skip(1))}");
         }
 
-        throw new HttpRequestException("the proxy ended the connection before its answer");
+        throw new HttpRequestException("the proxy closed the connection without a response");
     }
 }

@@ -12,10 +12,10 @@ internal static class FailureText
         {
             // "Resource temporarily unavailable" alone does not tell that a name server was asked.
             HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } =>
-                $"the host's name cannot be resolved: {fault.Message}",
+                $"the host name cannot be resolved: {fault.Message}",
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
                 or HttpRequestException { InnerException: AuthenticationException }
-                when fault.InnerException is not null => "TLS fails",
+                when fault.InnerException is not null => "TLS handshake failed",
             _ => OnlyPointsOn(fault) ? "" : fault.Message,
         };
         for (var inner = fault.InnerException; inner is not null; inner = inner.InnerException)

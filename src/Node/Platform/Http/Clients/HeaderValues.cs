@@ -12,7 +12,7 @@ internal static class HeaderValues
     {
         var trimmed = value.Trim('\r', '\n');
         return HasLineBreak(trimmed)
-            ? throw new CredentialException($"the value of the header {name} has several lines: give it one")
+            ? throw new CredentialException($"the value of the header {name} must be a single line")
             : trimmed;
     }
 

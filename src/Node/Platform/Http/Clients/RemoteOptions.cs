@@ -7,7 +7,7 @@ namespace Weir.Node.Platform.Http.Clients;
 /// <summary>A text that a server gives, asked for again and again.</summary>
 public sealed record RemoteOptions : IValidated
 {
-    /// <summary>URL that is read again and again.</summary>
+    /// <summary>URL to poll.</summary>
     [Argument("url", Required = true)]
     public string Url { get; init; } = "";
 
@@ -29,7 +29,7 @@ public sealed record RemoteOptions : IValidated
     [Range(Min = "10ms")]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Longest time for a whole answer. It has to be less than <c>poll_frequency</c>.</summary>
+    /// <summary>Request timeout. Must be less than <c>poll_frequency</c>.</summary>
     [Argument("poll_timeout")]
     [Wait]
     [Range(Min = "1ms")]

@@ -39,11 +39,11 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
             using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             if (tag.Length > 0 && answer.StatusCode == HttpStatusCode.NotModified) return (null, tag);
             if (answer.StatusCode != HttpStatusCode.OK)
-                throw new ComponentException($"{shown} answered {(int)answer.StatusCode} {answer.ReasonPhrase}");
+                throw new ComponentException($"{shown} returned {(int)answer.StatusCode} {answer.ReasonPhrase}");
             if (accepts is not null && answer.Content.Headers.ContentType?.MediaType is var type && type != accepts)
-                throw new ComponentException($"{shown} answered with {type ?? "no type"}, not with {accepts}");
+                throw new ComponentException($"{shown} returned {type ?? "no content type"}, expected {accepts}");
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            var text = await FileContent.ReadAsync($"the answer of {shown}", body, either.Token);
+            var text = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
             return (Encoding.UTF8.GetString(text), answer.Headers.ETag?.ToString() ?? "");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
@@ -52,7 +52,7 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new ComponentException($"{shown}: no answer within {options.PollTimeout.TotalSeconds} s");
+            throw new ComponentException($"{shown}: no response within {options.PollTimeout.TotalSeconds} s");
         }
     }
 

@@ -25,7 +25,7 @@ internal static class SocksTunnel
         var way = (await AskAsync(proxy, ways, 2, cancel))[1];
         var isLetIn = way == Anonymous || (way == ByPassword && user is not null && (await AskAsync(
             proxy, [PasswordVersion, .. Counted(user.UserName), .. Counted(user.Password)], 2, cancel))[1] == Success);
-        if (!isLetIn) throw new HttpRequestException("the proxy refused the user and password of its URL");
+        if (!isLetIn) throw new HttpRequestException("the proxy rejected the user name and password in its URL");
 
         byte[] request =
             [Version, Connect, 0, Name, .. Counted(target.Host), (byte)(target.Port >> 8), (byte)target.Port];
@@ -45,5 +45,5 @@ internal static class SocksTunnel
 
     private static byte[] Counted(string text) => Encoding.UTF8.GetBytes(text) is { Length: <= byte.MaxValue } bytes
         ? [(byte)bytes.Length, .. bytes]
-        : throw new HttpRequestException("SOCKS takes hosts, users and passwords of at most 255 bytes");
+        : throw new HttpRequestException("SOCKS limits hosts, users and passwords to 255 bytes");
 }

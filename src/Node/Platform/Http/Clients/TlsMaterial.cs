@@ -60,7 +60,7 @@ internal sealed class TlsMaterial
     private bool IsTrusted(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (_options.InsecureSkipVerify) return true;
-        if (certificate is null) throw new AuthenticationException("the server shows no certificate");
+        if (certificate is null) throw new AuthenticationException("the server presented no certificate");
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             throw new AuthenticationException($"the server's certificate is for other names: {NamesOf(certificate)}");
         if (_options.TrustsSystemToo && errors == SslPolicyErrors.None) return true;
@@ -82,7 +82,7 @@ internal sealed class TlsMaterial
     /// <returns>Null where one of our authorities has issued it.</returns>
     private string? ProblemOf(X509Certificate? certificate, X509Chain? chain, string purpose)
     {
-        if (certificate is null) return "there is none";
+        if (certificate is null) return "none was presented";
         using var own = new X509Chain();
         own.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         own.ChainPolicy.CustomTrustStore.AddRange(_authorities!);
@@ -123,7 +123,7 @@ internal sealed class TlsMaterial
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(_options.CaFile.Length > 0 ? File.ReadAllText(_options.CaFile) : _options.CaPem);
         return authorities.Count > 0
-            ? authorities : throw new CryptographicException("the authorities' PEM holds no certificate");
+            ? authorities : throw new CryptographicException("the CA PEM contains no certificate");
     }
 
     private static SslProtocols NewerThan(TlsVersion most) =>

@@ -119,17 +119,16 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
         {
             // A probe comes by whatever name its supervisor or proxy has for the node.
             if (IsProbe(request.Path))
-                return AnswerWithStatusAloneAsync(context, next, "ask by the node's address for more than the status");
+                return AnswerWithStatusAloneAsync(context, next, "use the node's address to see details");
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "host",
-                $"forbidden: this node is not asked as \"{request.Host.Value}\", so a web page may have sent this: "
-                + "ask it by its address, or start it with --server.http.allowed-hosts and that name");
+                $"forbidden: the host \"{request.Host.Value}\" is not allowed, to prevent DNS rebinding: use the "
+                + "node's address, or add that name to --server.http.allowed-hosts");
         }
 
         if (caller != Caller.HasToken && RequestOrigin.IsForeign(request, ChangesState(request)))
         {
             return RefuseAsync(context, StatusCodes.Status403Forbidden, "origin",
-                "forbidden: a web page of another origin has sent this; "
-                + "a proxy in front has to pass on the Host that it was asked for");
+                "forbidden: cross-origin request; a reverse proxy must forward the original Host header");
         }
 
         if (isSidecar)
@@ -200,7 +199,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     private Task RefuseAsync(HttpContext context, int status, string reason, string text)
     {
         Metrics.Counter("weir_admin_refused_requests_total",
-            "Requests to the admin endpoint that were refused, by reason.", "reason").With(reason).Increment();
+            "Requests to the admin endpoint that were rejected, by reason.", "reason").With(reason).Increment();
         if (_logged.TryTake()) LogRejection(context, status, reason);
         else Interlocked.Increment(ref _unlogged);
         return _refusals.TryTake() ? AdminServer.TextAsync(context, status, text) : TooManyAsync(context);

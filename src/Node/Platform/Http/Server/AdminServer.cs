@@ -75,7 +75,7 @@ public sealed class AdminServer : IAsyncDisposable
         catch (IOException taken) when (taken.InnerException is AddressInUseException)
         {
             throw new IOException(
-                $"{taken.Message.TrimEnd('.')}: stop what listens there, or give another address "
+                $"{taken.Message.TrimEnd('.')}: stop the process that uses it, or set another address "
                 + "(--server.http.listen-addr)", taken);
         }
     }
@@ -94,7 +94,7 @@ public sealed class AdminServer : IAsyncDisposable
         return failure is Microsoft.AspNetCore.Http.BadHttpRequestException refused
             ? TextAsync(context, refused.StatusCode, refused.Message)
             : TextAsync(context, StatusCodes.Status500InternalServerError,
-                $"this is a defect of Weir, please report it: {failure.GetType().Name}: {failure.Message}");
+                $"this is a bug in Weir, please report it: {failure.GetType().Name}: {failure.Message}");
     }
 
     /// <summary>A body that is no form, or no JSON as announced, is the client's mistake.</summary>

@@ -110,7 +110,7 @@ internal static class AdminTls
         if (authorities.Count > 0 || !options.HasClientAuthorities || !options.VerifiesClients) return authorities;
         var place = options.ClientAuthorities.Length > 0 ? "client_ca_pem" : options.ClientCaFile;
         throw new IOException(
-            $"http.tls: {place} holds no certificate: put the authority of the clients there, as PEM");
+            $"http.tls: {place} contains no certificate: expected the client CA in PEM format");
     }
 
     /// <param name="shown">Has the intermediate authorities that the client has sent.</param>

@@ -64,11 +64,11 @@ public sealed class AdminToken
     {
         if (token.Length < LengthMin)
             throw new IOException(
-                $"{place}: a token has at least {LengthMin} characters: `openssl rand -hex 32` makes one");
+                $"{place}: a token must have at least {LengthMin} characters: `openssl rand -hex 32` generates one");
         foreach (var letter in token)
         {
             if (letter is <= ' ' or > '~')
-                throw new IOException($"{place}: a token is one word of ASCII letters, digits and signs");
+                throw new IOException($"{place}: a token must be one word of ASCII letters, digits and punctuation");
         }
 
         return token;

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary><c>http</c> protects the admin API and the page of the node with a password and TLS.</summary>
+/// <summary><c>http</c> protects the admin API and the web UI of the node with a password and TLS.</summary>
 [ConfigurationBlock("http")]
 public sealed record HttpBlockOptions
 {
@@ -53,7 +53,7 @@ public sealed record HttpFilterOptions
     public bool AuthenticateMatchingPaths { get; init; } = true;
 }
 
-/// <summary><c>tls</c> has the certificate of a listener.</summary>
+/// <summary><c>tls</c> configures the certificate of a listener.</summary>
 public sealed record HttpTlsOptions : IValidated
 {
     /// <summary>The kind of client authentication that requires a certificate of the authority.</summary>
@@ -110,8 +110,10 @@ public sealed record HttpTlsOptions : IValidated
     [Argument("max_version")]
     public string MaxVersion { get; init; } = "";
 
-    /// <summary>Cipher suites for TLS 1.2 and older, by their IANA names: a list, or a text with commas. When it is
-    /// empty, the system's OpenSSL configuration chooses them.</summary>
+    /// <summary>
+    /// Cipher suites for TLS 1.2 and older, by their IANA names: a list, or a comma-separated string. When it is empty,
+    /// the system's OpenSSL configuration chooses them.
+    /// </summary>
     [Argument("cipher_suites")]
     public Value? CipherSuites { get; init; }
 
@@ -123,17 +125,17 @@ public sealed record HttpTlsOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (CertFile.Length == 0 == (CertPem.Length == 0))
-            problems.Add("cert_file", "exactly one of cert_file and cert_pem is needed");
+            problems.Add("cert_file", "exactly one of cert_file and cert_pem is required");
         if (KeyFile.Length == 0 == KeyPem.IsEmpty)
-            problems.Add("key_file", "exactly one of key_file and key_pem is needed");
+            problems.Add("key_file", "exactly one of key_file and key_pem is required");
         if (ClientCaPem.Length > 0 && ClientCa.Length > 0)
-            problems.Add("client_ca", "is another name of client_ca_pem, which is set too", "remove one of them");
+            problems.Add("client_ca", "is an alias of client_ca_pem, which is also set", "remove one of them");
         if (!AdminTls.TryParseClientAuth(ClientAuthType, out _, out _))
-            problems.Add("client_auth_type", $"\"{ClientAuthType}\" is no kind of client authentication: "
-                + "use NoClientCert, RequestClientCert, RequireAnyClientCert, VerifyClientCertIfGiven "
-                + "or RequireAndVerifyClientCert");
+            problems.Add("client_auth_type", $"\"{ClientAuthType}\" is not a client authentication type: use "
+                + "NoClientCert, RequestClientCert, RequireAnyClientCert, VerifyClientCertIfGiven or "
+                + "RequireAndVerifyClientCert");
         if (!AdminTls.TryParseVersions(MinVersion, MaxVersion, out _))
-            problems.Add("min_version", "versions are TLS10, TLS11, TLS12 and TLS13, the lowest first");
+            problems.Add("min_version", "expected TLS10, TLS11, TLS12 or TLS13, with min_version <= max_version");
         Warn(problems);
     }
 
@@ -141,13 +143,13 @@ public sealed record HttpTlsOptions : IValidated
     private void Warn(OptionProblems problems)
     {
         if (HasClientAuthorities && !VerifiesClients)
-            problems.Warn("client_auth_type", "no client is checked against the certificate authorities",
+            problems.Warn("client_auth_type", "client certificates are not verified against the CA",
                 $"set client_auth_type = \"{VerifiedClients}\"");
         if (ClientAuthorities.Length > 0 && ClientCaFile.Length > 0)
-            problems.Warn("client_ca_file", "it is not read, because client_ca_pem is set too", "remove one of them");
+            problems.Warn("client_ca_file", "it is ignored, because client_ca_pem is also set", "remove one of them");
         foreach (var name in Server.CipherSuites.FindUnknown(CipherSuites))
-            problems.Warn("cipher_suites", $"\"{name}\" is no cipher suite and is left out",
-                "write names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+            problems.Warn("cipher_suites", $"unknown cipher suite \"{name}\" is ignored",
+                "use names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
         if (CurvePreferences.Count > 0)
             problems.Warn("curve_preferences", "it has no effect", "set Groups in the system's openssl.cnf");
     }

@@ -50,10 +50,10 @@ internal sealed class PushDecoder(LabelSets labelSets)
     public static int UnpackedLength(ReadOnlySpan<byte> body)
     {
         if (!SnappyDecoder.TryGetUncompressedLength(body, out var length))
-            throw new PushException("the body is no Snappy block");
+            throw new PushException("the body is not a Snappy block");
         if (length > UncompressedMax) throw new PushException($"the body unpacks to more than {UncompressedMax} bytes");
         return length <= (long)body.Length * ExpansionMax
-            ? length : throw new PushException("the body is no valid Snappy block");
+            ? length : throw new PushException("the body is not a valid Snappy block");
     }
 
     /// <param name="request">At least <see cref="UnpackedLength"/> bytes.</param>
@@ -61,7 +61,7 @@ internal sealed class PushDecoder(LabelSets labelSets)
     /// <exception cref="PushException">The block is malformed.</exception>
     public static Span<byte> Unpack(ReadOnlySpan<byte> body, Span<byte> request) =>
         SnappyDecoder.TryDecompress(body, request, out var written)
-            ? request[..written] : throw new PushException("the body is no valid Snappy block");
+            ? request[..written] : throw new PushException("the body is not a valid Snappy block");
 
     /// <exception cref="PushException">It is malformed: the message says how.</exception>
     public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Inspect(RequestOf(json));

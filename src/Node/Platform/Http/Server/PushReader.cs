@@ -24,7 +24,7 @@ internal static class PushReader
             "" or "snappy" => context.Request.Body,
             "gzip" => new GZipStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
             "deflate" => new ZLibStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
-            _ => throw new PushException($"Content-Encoding {encoding} is not known: use gzip, deflate or none"),
+            _ => throw new PushException($"Content-Encoding {encoding} is not supported: use gzip, deflate or none"),
         };
         var expected = source == context.Request.Body ? context.Request.ContentLength ?? bytesMax : bytesMax;
         byte[] body = [];
@@ -43,7 +43,7 @@ internal static class PushReader
         }
         catch (InvalidDataException malformed)
         {
-            throw new PushException($"the body is no valid {encoding}: {malformed.Message}");
+            throw new PushException($"the body is not valid {encoding}: {malformed.Message}");
         }
     }
 

@@ -79,7 +79,7 @@ public sealed class AwsKeyFinderTests : IDisposable
 
     [Theory]
     [InlineData(200, "")]
-    [InlineData(403, "sigv4: the role arn:r cannot be taken on: not you")]
+    [InlineData(403, "sigv4: cannot assume the role arn:r: not you")]
     public async Task A_role_is_taken_on_with_the_keys_that_were_found(int status, string problem)
     {
         await using var issuer = await LoopbackServer.StartAsync(context =>

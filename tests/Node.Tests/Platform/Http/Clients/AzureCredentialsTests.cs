@@ -42,7 +42,7 @@ public sealed class AzureCredentialsTests
 
         var fault = await Assert.ThrowsAsync<CredentialException>(() => credentials.AddToAsync(push, default).AsTask());
 
-        Assert.Equal("azuread: the token server answered 400", fault.Message);
+        Assert.Equal("azuread: the token server returned 400", fault.Message);
     }
 
     [Fact]

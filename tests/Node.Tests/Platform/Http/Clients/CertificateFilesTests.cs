@@ -100,7 +100,7 @@ public sealed class CertificateFilesTests : IAsyncLifetime
 
         var text = FailureText.Of(await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(old.Url)));
 
-        Assert.StartsWith("TLS fails: ", text, StringComparison.Ordinal);
+        Assert.StartsWith("TLS handshake failed: ", text, StringComparison.Ordinal);
         Assert.DoesNotContain("inner exception", text, StringComparison.Ordinal);
     }
 

@@ -53,7 +53,8 @@ public sealed class ClientArgumentTests : IAsyncLifetime
     {
         var errors = await _graph.TryLoadAsync(Remote(Url, "bearer_token = \"hunter2\\nX-A: 1\""));
 
-        Assert.Contains("the value of the header Authorization has several lines", errors, StringComparison.Ordinal);
+        Assert.Contains("the value of the header Authorization must be a single line", errors,
+            StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", errors, StringComparison.Ordinal);
         Assert.Empty(_server.Seen);
     }
@@ -74,7 +75,7 @@ public sealed class ClientArgumentTests : IAsyncLifetime
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("follow_redirects = false", "answered 302")]
+    [InlineData("follow_redirects = false", "returned 302")]
     public async Task A_redirect_is_followed_unless_it_is_not_to_be(string client, string error) =>
         AssertError(error, await _graph.TryLoadAsync(Remote($"{Url}/moved", client)));
 
@@ -164,7 +165,7 @@ public sealed class ClientArgumentTests : IAsyncLifetime
 
     [Fact]
     public async Task A_server_that_does_not_answer_is_given_up() => AssertError(
-        "no answer within 0.02 s",
+        "no response within 0.02 s",
         await _graph.TryLoadAsync($"remote.http \"r\" {{\n url = \"{Url}/silent\"\n poll_timeout = \"20ms\"\n}}"));
 
     [Theory]

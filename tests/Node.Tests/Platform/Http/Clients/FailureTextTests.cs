@@ -9,6 +9,6 @@ public sealed class FailureTextTests
     {
         var fault = new HttpRequestException(HttpRequestError.NameResolutionError, "try again (loki:3100)");
 
-        Assert.Equal("the host's name cannot be resolved: try again (loki:3100)", FailureText.Of(fault));
+        Assert.Equal("the host name cannot be resolved: try again (loki:3100)", FailureText.Of(fault));
     }
 }

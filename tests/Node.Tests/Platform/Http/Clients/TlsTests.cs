@@ -50,9 +50,10 @@ public sealed class TlsTests : IDisposable
         Assert.Equal(
             [PushOutcome.NotSent, PushOutcome.NotSent, PushOutcome.Answered], answers.Select(answer => answer.Outcome));
         Assert.StartsWith(
-            "TLS fails: the server's certificate is not trusted: ", answers[0].Detail, StringComparison.Ordinal);
+            "TLS handshake failed: the server's certificate is not trusted: ", answers[0].Detail,
+            StringComparison.Ordinal);
         Assert.Equal(
-            "TLS fails: the server's certificate is for other names: elsewhere.example", answers[1].Detail);
+            "TLS handshake failed: the server's certificate is for other names: elsewhere.example", answers[1].Detail);
     }
 
     [Fact]

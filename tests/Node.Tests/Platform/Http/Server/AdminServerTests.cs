@@ -14,6 +14,6 @@ public sealed class AdminServerTests
         var (status, text) = await rig.GetAsync("/api/v0/web/components");
 
         Assert.Equal(HttpStatusCode.InternalServerError, status);
-        Assert.Equal("this is a defect of Weir, please report it: NotSupportedException: no such thing", text);
+        Assert.Equal("this is a bug in Weir, please report it: NotSupportedException: no such thing", text);
     }
 }
