@@ -35,8 +35,8 @@ public sealed record FleetNode(string Id)
 
     /// <summary>Why its version should go to no other node; null: nothing is wrong with it.</summary>
     public string? Complaint => Has != Given ? null
-        : Outcome == ConfigurationOutcome.Failed ? $"{Name} refused it: {Error.Split('\n')[0]}"
-        : Trouble.Length > 0 && !WasTroubled ? $"{Name} is not well since it runs it: {Trouble}"
+        : Outcome == ConfigurationOutcome.Failed ? $"{Name} rejected it: {Error.Split('\n')[0]}"
+        : Trouble.Length > 0 && !WasTroubled ? $"{Name} became unhealthy after loading it: {Trouble}"
         : null;
 }
 

@@ -106,8 +106,8 @@ internal sealed class RolloutLog
     private string FindPrevious(string current) =>
         All.Find(one => one is { State: RolloutState.Complete, IsRollback: false }
             && one.Revision == current && one.PreviousRevision != current)?.PreviousRevision
-        ?? throw new InvalidDataException($"the history has no revision before {Revision.Shorten(current)}; name one "
-            + "from `weir config history`");
+        ?? throw new InvalidDataException($"the history has no revision before {Revision.Shorten(current)}; specify "
+            + "one from `weir config history`");
 
     private string FindCompleted(string wanted) => wanted == Revision.Shorten("") ? ""
         : All.SelectMany(one => (string[])[GetStable(one).Revision, one.PreviousRevision]).Distinct()

@@ -67,7 +67,7 @@ public sealed class RolloutTests
         _rollout.Offer(File, "3");
         Ask("b");
 
-        Assert.Equal("a refused it: line 3", complaint);
+        Assert.Equal("a rejected it: line 3", complaint);
         Assert.Equal("231", string.Concat(_runs.Values));
     }
 
@@ -87,7 +87,7 @@ public sealed class RolloutTests
         Ask("c");
 
         Assert.Equal("221", stopped);
-        Assert.Equal("b is not well since it runs it: disk", complaint);
+        Assert.Equal("b became unhealthy after loading it: disk", complaint);
         Assert.Equal("222", Runs);
     }
 

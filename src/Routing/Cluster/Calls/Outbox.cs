@@ -60,7 +60,7 @@ internal sealed class Outbox(long bytesMax)
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new CallException(HasOverflowed ? "it does not read" : "the connection broke");
+            throw new CallException(HasOverflowed ? "the peer is not reading" : "the connection was lost");
         }
         finally
         {

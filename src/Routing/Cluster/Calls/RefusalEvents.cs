@@ -13,7 +13,8 @@ internal sealed class RefusalEvents(NodeEvents node, TimeProvider time)
     private readonly Dictionary<(string Side, string Reason), long> _loggedAt = [];
 
     private readonly MetricFamily _refusals = node.Metrics.Counter(
-        "weir_fleet_refusals_total", "What this node refused as a writer, or was refused as a host.", "side", "reason");
+        "weir_fleet_refusals_total", "Requests that this node rejected as a writer, or that a writer rejected from "
+            + "this host.", "side", "reason");
 
     /// <param name="caller">Name or address of who was refused.</param>
     public void Refused(Refusal refusal, string caller) => Note("writer", refusal, new LogField("host", caller));

@@ -14,12 +14,12 @@ internal static class Refusals
         + "`weir cluster leave --force` and then `weir cluster join`");
 
     public static Refusal Revoked { get; } = Of("revoked",
-        "the writer refuses the host, whose certificate is revoked; to let it in again: `weir cluster leave --force` "
-        + "and `weir cluster join` on the host");
+        "the writer rejected the host because its certificate is revoked; to enrol it again, run `weir cluster leave "
+        + "--force` and `weir cluster join` on the host");
 
     public static Refusal RotatedKey { get; } = Of("rotated_key",
-        "the writer refuses a certificate from before the key rotation; stop the refused host, and run "
-        + "`weir cluster join` on it with a new token");
+        "the writer rejected a certificate from before the key rotation; stop the rejected host, and run `weir cluster "
+        + "join` on it with a new token");
 
     public static Refusal RotatedToken { get; } = Of("rotated_token",
         "the token is from before the key rotation; create a new one with `weir cluster token` on a writer");
@@ -29,19 +29,19 @@ internal static class Refusals
 
     /// <returns>Null when the version is served.</returns>
     public static Refusal? OfProtocol(uint version) => version <= OfferLimits.Protocol ? null : Of("newer_protocol",
-        $"the writer knows protocol {OfferLimits.Protocol}, and the caller speaks {version}; upgrade the writers "
+        $"the writer supports protocol {OfferLimits.Protocol}, but the caller uses {version}; upgrade the writers "
         + "first");
 
     /// <returns>Null when a link may begin with it.</returns>
     public static Refusal? OfHello(Hello? hello) => hello is null
         || hello.OwnEndpoints.Count > OfferLimits.OwnEndpointsMax
         || hello.OwnEndpoints.Any(name => name.Length > 4 * OfferLimits.NameLengthMax)
-        ? OfMalformed("malformed", "a link that does not begin as it should")
+        ? OfMalformed("malformed", "a link with an invalid handshake")
         : OfProtocol(hello.Protocol);
 
     public static Refusal OfTenant(string tenant) => Of("tenant",
-        $"the writer refuses the tenant \"{tenant}\", for which the host is not enrolled; join it again with a token "
-        + "of `weir cluster token --tenant`, or change the tenant in its pipeline");
+        $"the writer rejected the tenant \"{tenant}\", for which the host is not enrolled; join it again with a token "
+        + "from `weir cluster token --tenant`, or change the tenant in its pipeline");
 
     /// <param name="ahead">How far the host's clock is ahead of the writer's.</param>
     public static Refusal OfClock(TimeSpan ahead) => Of(ClockReason,
@@ -50,7 +50,7 @@ internal static class Refusals
 
     /// <param name="what">What the caller has sent.</param>
     public static Refusal OfMalformed(string reason, string what) => Of(reason,
-        $"the writer refuses {what}; see whether the host runs Weir, and report it as a defect if so");
+        $"the writer rejected {what}; if the host runs Weir, report this as a bug");
 
     public static Refusal Of(string reason, string text) => new() { Reason = reason, Text = text };
 }

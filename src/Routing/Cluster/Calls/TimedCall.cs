@@ -27,7 +27,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
         }
         catch (OperationCanceledException) when (!_cancel.IsCancellationRequested)
         {
-            throw new CallException($"it has read nothing for {_turnMax.TotalSeconds:0} s");
+            throw new CallException($"the peer has read nothing for {_turnMax.TotalSeconds:0} s");
         }
 
         _late.CancelAfter(Timeout.InfiniteTimeSpan);
@@ -45,7 +45,7 @@ internal sealed class TimedCall<TSent, TReceived> : IDisposable
         }
         catch (OperationCanceledException) when (!_cancel.IsCancellationRequested)
         {
-            throw new CallException($"it has said nothing for {_turnMax.TotalSeconds:0} s");
+            throw new CallException($"the peer has sent nothing for {_turnMax.TotalSeconds:0} s");
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class HostLink(
     private Outbox? _outbox;
     private NodeMessage? _goodbye;
     private LinkMessage? _state; // the newest, whether it was reported or not
-    private (string Text, DateTimeOffset Since)? _trouble = ("no writer has answered yet", time.GetUtcNow());
+    private (string Text, DateTimeOffset Since)? _trouble = ("no writer has responded yet", time.GetUtcNow());
     private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
 
     /// <summary>Why there is no link, with the remedy; null while there is one.</summary>
@@ -144,8 +144,8 @@ internal sealed class HostLink(
             catch (CallException failure)
             {
                 if (Trouble is null) failures = 1;
-                NoteTrouble($"no writer answers: {address}: {failure.Message}; check that the writers are running and "
-                    + "reachable; if all have new addresses, run `weir cluster join` with a new token");
+                NoteTrouble($"no writer is reachable: {address}: {failure.Message}; check that the writers are running "
+                    + "and reachable; if all have new addresses, run `weir cluster join` with a new token");
             }
             catch (RefusedException refused)
             {
@@ -186,7 +186,7 @@ internal sealed class HostLink(
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new CallException("it says nothing");
+            throw new CallException("no response");
         }
         finally
         {

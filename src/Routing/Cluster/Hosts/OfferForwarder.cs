@@ -83,8 +83,8 @@ internal sealed class OfferForwarder : LaneRunner
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry($"no writer answers: {attempt.Address}: {attempt.Failure!.Message}; check that the writers "
-                + "are running and that this host can reach their port");
+            _delay = Retry($"no writer is reachable: {attempt.Address}: {attempt.Failure!.Message}; check that the "
+                + "writers are running and that this host can reach their port");
         }
 
         _offer.EndAttempt(attempt.Last);
@@ -126,7 +126,7 @@ internal sealed class OfferForwarder : LaneRunner
             _attempts++;
             if (_route.Addresses.Choose(_owner) is { } address) return CreateAttempt(address, cancel);
             ReleaseProposal();
-            _delay = Retry(_route.LinkTrouble() ?? "no writer is known; `weir cluster join` names them");
+            _delay = Retry(_route.LinkTrouble() ?? "no writer is known; run `weir cluster join`");
         }
     }
 
@@ -155,11 +155,13 @@ internal sealed class OfferForwarder : LaneRunner
                 return Settle(said.Outcome, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
                 _owner = said.MovedTo;
-                return _attempts == 1 ? TimeSpan.Zero : Retry("no writer takes the lane; see `weir nodes` on a writer");
+                return _attempts == 1 ? TimeSpan.Zero : Retry(
+                    "no writer accepts the lane; see `weir nodes` on a writer");
             case WriterMessage.BodyOneofCase.IsLeased:
                 var delay = TimeSpan.FromTicks(Math.Clamp(_offer.LeaseLeft.Ticks, 0, Pause.Max.Ticks));
                 Progress.Troubled(
-                    LaneState.Retrying, "the writer that had the last offer may still push it; Weir waits for that",
+                    LaneState.Retrying,
+                        "the writer that had the last offer may still push it; waiting for its lease to expire",
                     delay);
                 return delay;
             case WriterMessage.BodyOneofCase.Refusal:
@@ -170,7 +172,7 @@ internal sealed class OfferForwarder : LaneRunner
             default:
                 _route.Addresses.NoteFailure(address);
                 _owner = null;
-                return Retry($"no writer answers: {address} is stopping; start a writer");
+                return Retry($"no writer is reachable: {address} is stopping; start a writer");
         }
     }
 

@@ -11,7 +11,8 @@ namespace Weir.Routing.Cluster.Hosts;
 internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
 {
     private readonly Metric _entries = context.Events.Metrics.Counter(
-        "weir_fleet_finished_entries_total", "Entries of this node whose outcome a writer has told.", "component_id")
+        "weir_fleet_finished_entries_total", "Entries of this node whose outcome a writer has reported.",
+            "component_id")
         .With(lane.Key.Destination);
 
     private readonly Metric _bytes = context.Events.Metrics.Counter(
@@ -47,7 +48,7 @@ internal sealed class OutcomeBook(ILaneQueue lane, WriterContext context)
         var first = inFlight[0];
         var (reason, detail) = !PushBody.IsWhole(first) ? (DropReason.Damaged, $"fragment {first.Id} is damaged")
             : SizeOf(first) > OfferLimits.BytesMax
-                ? (DropReason.LineTooLong, $"a writer takes fragments of at most {OfferLimits.BytesMax} bytes")
+                ? (DropReason.LineTooLong, $"a writer accepts fragments of at most {OfferLimits.BytesMax} bytes")
             : lane.Key.Tenant.Length > OfferLimits.NameLengthMax
                 ? (DropReason.TenantTooLong, $"the tenant's name has more than {OfferLimits.NameLengthMax} characters")
             : !TenantChoice.IsSendable(lane.Key.Tenant)

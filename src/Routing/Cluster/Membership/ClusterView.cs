@@ -138,7 +138,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     }
 
     private static string ReasonOf(Protocol.Cluster.BrokerState broker) => broker.BlockedBy.Length > 0
-        ? $"it accepts nothing: {broker.BlockedBy}" : $"no connection: {broker.LastError}";
+        ? $"publishing is blocked: {broker.BlockedBy}" : $"no connection: {broker.LastError}";
 
     /// <summary>Nodes may believe for a while that they own the same one; the last to have got it is most likely
     /// right.</summary>

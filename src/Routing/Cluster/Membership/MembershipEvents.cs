@@ -7,13 +7,13 @@ namespace Weir.Routing.Cluster.Membership;
 internal sealed class MembershipEvents(NodeEvents node)
 {
     private readonly MetricFamily _nodeMessagesSkipped = node.Metrics.Counter(
-        "weir_cluster_messages_skipped_total", "Messages from other nodes that were not taken.", "reason");
+        "weir_cluster_messages_skipped_total", "Messages from other nodes that were skipped.", "reason");
 
     private readonly Metric _members =
         node.Metrics.Gauge("weir_cluster_members", "Nodes that are alive, this one included.").With();
 
     private readonly Metric _liveWriters =
-        node.Metrics.Gauge("weir_cluster_writers", "Writers that are alive and take shards.").With();
+        node.Metrics.Gauge("weir_cluster_writers", "Live writers that can own shards.").With();
 
     /// <summary>A message was not what it should be; nothing else is lost by that.</summary>
     /// <param name="reason">A word for the metric.</param>
@@ -42,7 +42,8 @@ internal sealed class MembershipEvents(NodeEvents node)
 
     public void MemberLost(string id, string name, bool hasLeft) => node.Log.Write(
         hasLeft ? LogSeverity.Info : LogSeverity.Warn, "cluster",
-        hasLeft ? "a node has left" : "a node is silent: it counts as gone", new("node", id), new("name", name));
+        hasLeft ? "a node has left" : "a node stopped reporting and is considered down",
+            new("node", id), new("name", name));
 
     public void NodeIdTaken(string id)
     {

@@ -98,7 +98,7 @@ public sealed class NodeLink(NodeSelf self, INodeMessages? wire, NodeEvents even
         {
             var message = NodeMessage.Parser.ParseFrom(bytes.Span);
             if (IsId(message.From) && message.StartedAtMs >= 0 && message.StartedAtMs <= StartedAtMax) return message;
-            _events.NodeMessageSkipped("malformed", "no sender, or no time of its start");
+            _events.NodeMessageSkipped("malformed", "missing sender or start time");
         }
         catch (InvalidProtocolBufferException malformed)
         {

@@ -41,14 +41,13 @@ public sealed class NodeRequests(
     /// <summary>Asks a node and waits for <see cref="MembershipLimits.AnswerWithin"/> at the most.</summary>
     public async ValueTask<NodeAnswer> AskAsync(string node, Request request, CancellationToken cancel)
     {
-        if (_asked.Count >= AskedMax) return Failed("too many requests to nodes are under way: try again");
+        if (_asked.Count >= AskedMax) return Failed("too many requests to nodes are in progress: try again");
         request.Id = (ulong)Interlocked.Increment(ref _lastId);
         var asked = new Asked(node);
         _asked[request.Id] = asked;
         await using var timer = time.CreateTimer(
             _ => asked.Answered.TrySetResult(Failed(
-                $"node {members.Names.Of(node)} did not answer within "
-                + $"{MembershipLimits.AnswerWithin.TotalSeconds:0} s")),
+                $"node {members.Names.Of(node)} did not respond in {MembershipLimits.AnswerWithin.TotalSeconds:0} s")),
             null, MembershipLimits.AnswerWithin, Timeout.InfiniteTimeSpan);
         await using var stopped = cancel.UnsafeRegister(
             static (state, token) => ((Asked)state!).Answered.TrySetCanceled(token), asked);
@@ -100,11 +99,12 @@ public sealed class NodeRequests(
     private async ValueTask<NodeAnswer> AnswerAsync(Request request, CancellationToken cancel)
     {
         if (request.WhatCase == Request.WhatOneofCase.None)
-            return Failed($"node {link.Self.Name} runs version {link.Self.Version}, which does not know this request");
+            return Failed(
+                $"node {link.Self.Name} runs version {link.Self.Version}, which does not support this request");
         var answer = await service.AnswerAsync(request, cancel);
         // Room for the head of the message.
         return answer.Json.Length < MembershipLimits.MessageBytesMax - 1024
-            ? answer : Failed($"the answer of node {link.Self.Name} is too large: {answer.Json.Length} bytes");
+            ? answer : Failed($"the response from node {link.Self.Name} is too large: {answer.Json.Length} bytes");
     }
 
     private static NodeAnswer Failed(string error) => new(error, default);

@@ -22,7 +22,7 @@ internal static class BacklogAdvice
             return (ProblemLevel.Error,
                 $"{cause}; its backlog is full and blocks {string.Join(", ", sources.Take(SourcesMax))}{more}",
                 remedy.Contains(discard, StringComparison.Ordinal) || parts[0].Endpoint == LaneKey.Broker
-                    ? remedy : $"{remedy}; to give up the backlog instead: {discard}");
+                    ? remedy : $"{remedy}; to discard the backlog instead: {discard}");
         }
 
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)

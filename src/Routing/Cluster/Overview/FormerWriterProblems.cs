@@ -25,5 +25,5 @@ internal sealed class FormerWriterProblems : IProblemKind
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"lines of newer nodes wait for {Amount.Of(found.Count, "writer")} of an older version";
+        $"lines from newer nodes are waiting for {Amount.Of(found.Count, "writer")} of an older version";
 }

@@ -27,7 +27,7 @@ internal static class LaneRemedy
         var text = lane.LastError;
         if (IsLabelExplosion(text))
         {
-            return "labels make too many streams: move those with many values to structured metadata "
+            return "labels create too many streams: move those with many values to structured metadata "
                 + "(cardinality_guard { action = \"demote\" } in loki.write)";
         }
 

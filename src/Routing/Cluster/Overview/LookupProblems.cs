@@ -17,5 +17,5 @@ internal sealed class LookupProblems : IProblemKind
             "add credentials with read access to the reconcile block", null));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(found.Count, "endpoint refuses", "endpoints refuse")} queries";
+        $"{Amount.Of(found.Count, "endpoint rejects", "endpoints reject")} queries";
 }

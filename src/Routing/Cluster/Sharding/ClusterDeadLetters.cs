@@ -155,7 +155,7 @@ public sealed class ClusterDeadLetters(
         {
             throw new IOException(broker.Status.Refusal.Length > 0 ? broker.Status.Refusal
                 : broker.Status.IsConnected
-                ? "another node reads the dead letters now, or the broker accepts nothing: try again"
+                ? "another node is reading the dead letters, or the broker blocks publishing: try again"
                 : $"no connection to the broker: {broker.Status.LastError}");
         }
 
@@ -217,7 +217,7 @@ public sealed class ClusterDeadLetters(
             await broker.DeclareAsync(queue, QueueUse.Shard, cancel);
             var outcome = await broker.PublishAsync(queue, message, cancel);
             if (outcome == PublishOutcome.Confirmed) return;
-            if (attempt == AttemptsMax) throw new IOException($"the broker did not take dead letter {IdOf(fields)}");
+            if (attempt == AttemptsMax) throw new IOException($"the broker did not accept dead letter {IdOf(fields)}");
             await Task.Delay(ShardLimits.RetryAfter, time, cancel);
         }
     }

@@ -11,7 +11,7 @@ internal sealed record ForwarderMetrics(Metric Fragments, Metric Entries, Metric
             Counter("fragments", "Fragments that the broker confirmed."),
             Counter("entries", "Entries in fragments that the broker confirmed."),
             Counter("bytes", "Compressed bytes that the broker confirmed."),
-            Counter("retries", "Attempts to hand a fragment to the broker again."));
+            Counter("retries", "Retries of publishing a fragment to the broker."));
 
         Metric Counter(string name, string help) =>
             metrics.Counter($"weir_forwarder_{name}_total", help, "component_id").With(component);

@@ -51,7 +51,7 @@ internal sealed class LaneForwarder : LaneRunner
             if (letters.Count == 0 && !await TryHandOverAsync(fragment, cancel))
             {
                 letters = Refuse(fragment, DropReason.MessageTooLarge,
-                    $"the broker takes no message of {fragment.Body.Length} bytes: raise max_message_size of RabbitMQ");
+                    $"the broker rejects a message of {fragment.Body.Length} bytes: raise its max_message_size");
             }
 
             _lane.Acknowledge([fragment], letters);
@@ -95,7 +95,7 @@ internal sealed class LaneForwarder : LaneRunner
         {
             Progress.Troubled(
                 LaneState.Throttled,
-                $"endpoint {endpoint} accepts nothing, and the parked queues of this tenant are full: it waits here",
+                $"endpoint {endpoint} is failing, and this tenant's parked queues are full: data stays in the spool",
                 HeldBackPoll);
             await DelayAsync(HeldBackPoll, cancel);
         }
@@ -165,10 +165,11 @@ internal sealed class LaneForwarder : LaneRunner
         var status = _route.Broker.Status;
         return outcome switch
         {
-            PublishOutcome.Refused => $"the queue of shard {_shard} accepts nothing: it is full, or the broker fails",
-            PublishOutcome.Unknown => "the connection broke before the broker had confirmed",
+            PublishOutcome.Refused =>
+                $"the queue of shard {_shard} rejects messages: it is full, or the broker is failing",
+            PublishOutcome.Unknown => "the connection was lost before the broker confirmed",
             _ when status.Refusal.Length > 0 => status.Refusal,
-            _ when status.BlockedBy.Length > 0 => $"the broker accepts nothing: {status.BlockedBy}",
+            _ when status.BlockedBy.Length > 0 => $"the broker blocks publishing: {status.BlockedBy}",
             _ => $"no connection to the broker: {status.LastError}",
         };
     }

@@ -21,7 +21,7 @@ internal sealed class LaneParking(
     ShardPublisher publisher, LaneParking.Owner owner, ShardContext context)
 {
     private const string ParkedFullDetail =
-        "the parked queues of this lane are full, because its endpoint accepts nothing";
+        "the parked queues of this lane are full, because its endpoint is failing";
 
     private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(20);
 
@@ -265,7 +265,7 @@ internal sealed class LaneParking(
             await Task.Delay(ShardLimits.LookEvery, context.Time, cancel))
         {
             if (context.Time.GetElapsedTime(session.ProvedAliveAt) > ShardLimits.LeaseEnd)
-                throw new BrokerSessionLostException("the broker has not answered for too long");
+                throw new BrokerSessionLostException("timed out waiting for the broker");
             var pressure = _lane.Pressure();
             if (pressure.Held > ShardLimits.HeldMax) return false;
             if (pressure.Stuck > ShardLimits.TroubleMax && context.Drains.HasWaiting) return false;

@@ -35,7 +35,7 @@ internal sealed class OrphanedLanes(
             var age = ParkingId.AgeOf(found.First().Note.Parking, context.Time.GetUtcNow());
             statuses.Add(new LaneStatus(
                 lane, LaneState.Orphaned, fragments, bytes, age, 0, 0,
-                "no endpoint has this name: the fragments parked for it wait until one has it", null));
+                "no endpoint has this name: its parked fragments are kept until it is configured", null));
             if (_said.Add(found.Key)) context.LaneEvents.LaneOrphaned(lane, fragments, bytes);
         }
 

@@ -11,7 +11,7 @@ internal sealed class ShardEvents(NodeEvents node)
 
     private readonly MetricFamily _repeatedEntries = node.Metrics.Counter(
         "weir_shard_repeated_entries_total",
-        "Entries that came again and were not sent again. Reason handled: this writer had done with their fragment.",
+        "Redelivered entries that were skipped. Reason handled: this writer had already processed them.",
         "component_id", "endpoint", "tenant", "reason");
 
     internal Metric RepeatedEntriesOf(string destination, string endpoint, string tenant) =>
@@ -25,8 +25,8 @@ internal sealed class ShardEvents(NodeEvents node)
     {
         _deadLettersDropped.With(destination, tenant).Add(entries);
         node.Log.Write(LogSeverity.Error, destination,
-            "the queue of dead letters is full: the oldest of the tenant that has the most are dropped; "
-            + "send them again or discard them (weir deadletters)",
+            "the dead letter queue is full: dropping the oldest from the tenant with the most; resend or discard them "
+            + "(weir deadletters)",
             new("tenant", tenant), new("dead_letters", letters), new("entries", entries));
     }
 
@@ -34,39 +34,39 @@ internal sealed class ShardEvents(NodeEvents node)
     {
         _counts.LanesParked.Increment();
         node.Log.Write(LogSeverity.Info, lane.Destination,
-            "a lane is parked: its fragments wait in a queue of their own, and others go on",
+            "a lane is parked: its fragments go to a separate queue so that other lanes can continue",
             new("shard", lane.Partition), new("endpoint", lane.Endpoint), new("tenant", lane.Tenant));
     }
 
     internal void ParkedQueueFull(in LaneKey lane, int queues) => node.Log.Write(
         LogSeverity.Warn, lane.Destination,
-        "a parked queue is full: the lane goes on in another one, and agents hold back what they have for it",
+        "a parked queue is full: the lane continues in a new queue, and agents buffer its data",
         new("shard", lane.Partition), new("endpoint", lane.Endpoint), new("tenant", lane.Tenant),
         new("queues", queues));
 
     internal void ParkedQueueEnded(ShardId shard, string queue) => node.Log.Write(
-        LogSeverity.Info, shard.Destination, "deleted a parked queue that nobody had used for long",
+        LogSeverity.Info, shard.Destination, "deleted an unused parked queue",
         new("shard", shard.Shard), new("queue", queue));
 
     internal void ParkedQueueReplaced(ShardId shard, string queue) => node.Log.Write(
         LogSeverity.Warn, shard.Destination,
-        "a parked queue has no leader: nothing was in it, and another one takes its place",
+        "replaced an empty parked queue that had no leader",
         new("shard", shard.Shard), new("queue", queue));
 
     internal void FragmentParked() => _counts.FragmentsParked.Increment();
 
     internal void LaneUnparked(in LaneKey lane) => node.Log.Write(
-        LogSeverity.Info, lane.Destination, "what a lane had parked is delivered",
+        LogSeverity.Info, lane.Destination, "delivered the parked backlog of a lane",
         new("shard", lane.Partition), new("endpoint", lane.Endpoint), new("tenant", lane.Tenant));
 
     internal void ParkingWaits(ShardId shard, string queue, PublishOutcome outcome) => node.Log.Write(
-        LogSeverity.Warn, shard.Destination, "the broker does not take what is to be parked; it is tried again",
+        LogSeverity.Warn, shard.Destination, "the broker did not accept fragments for a parked queue; retrying",
         new("shard", shard.Shard), new("queue", queue), new("outcome", outcome));
 
     internal void ShardTaken(ShardId shard)
     {
         _counts.Taken.Increment();
-        node.Log.Write(LogSeverity.Info, shard.Destination, "owns a shard", new LogField("shard", shard.Shard));
+        node.Log.Write(LogSeverity.Info, shard.Destination, "acquired a shard", new LogField("shard", shard.Shard));
     }
 
     /// <param name="lost">Why the shard was lost; null when it was given back as asked.</param>
@@ -75,12 +75,13 @@ internal sealed class ShardEvents(NodeEvents node)
         if (lost is null)
         {
             node.Log.Write(
-                LogSeverity.Info, shard.Destination, "gave a shard back", new LogField("shard", shard.Shard));
+                LogSeverity.Info, shard.Destination, "released a shard", new LogField("shard", shard.Shard));
             return;
         }
 
         _counts.Lost.Increment();
-        node.Log.Write(LogSeverity.Warn, shard.Destination, "lost a shard; what was in hand is in its queue",
+        node.Log.Write(LogSeverity.Warn, shard.Destination,
+            "lost a shard; its unacknowledged fragments stay in its queue",
             new("shard", shard.Shard), new("reason", lost));
     }
 
@@ -92,6 +93,6 @@ internal sealed class ShardEvents(NodeEvents node)
     }
 
     internal void DeadLetterWaits(string destination, PublishOutcome outcome) =>
-        node.Log.Write(LogSeverity.Warn, destination, "the broker does not take a dead letter; it is tried again",
+        node.Log.Write(LogSeverity.Warn, destination, "the broker did not accept a dead letter; retrying",
             new LogField("outcome", outcome));
 }

@@ -15,13 +15,14 @@ internal sealed class ShardGauges(MetricRegistry metrics, Func<IReadOnlyList<Sha
     private readonly MetricFamily[] _families =
     [
         metrics.Gauge("weir_shard_ready_fragments", "Fragments in the queue.", "component_id", "shard"),
-        metrics.Gauge("weir_shard_oldest_age_seconds", "Age of what is in hand or parked.", "component_id", "shard"),
+        metrics.Gauge("weir_shard_oldest_age_seconds", "Age of the oldest unacknowledged or parked fragment.",
+            "component_id", "shard"),
         metrics.Gauge("weir_shard_parked_lanes", "Lanes that are parked.", "component_id", "shard"),
     ];
 
     private readonly MetricFamily _deadLetters = metrics.Gauge(
         "weir_broker_dead_letters",
-        "Dead letters that the broker keeps; told by the owner of a destination's first shard.",
+        "Dead letters in the broker, reported by the owner of a destination's first shard.",
         "component_id");
 
     private HashSet<(string Destination, int Shard)> _shown = [];

@@ -10,13 +10,13 @@ public sealed class ShardMetrics(MetricRegistry metrics)
         metrics.Counter("weir_shard_taken_total", "Times that this node became the owner of a shard.").With();
 
     internal Metric Lost { get; } = metrics.Counter(
-        "weir_shard_lost_total", "Times that this node lost a shard without giving it back.").With();
+        "weir_shard_lost_total", "Times that this node lost a shard without releasing it.").With();
 
     internal Metric Damaged { get; } = metrics.Counter(
         "weir_shard_damaged_messages_total", "Messages that could not be read; kept as dead letters.").With();
 
     internal Metric LanesParked { get; } = metrics.Counter(
-        "weir_shard_lanes_parked_total", "Times that a lane was parked so that others could go on.").With();
+        "weir_shard_lanes_parked_total", "Times that a lane was parked so that others could continue.").With();
 
     internal Metric FragmentsParked { get; } = metrics.Counter(
         "weir_shard_parked_fragments_total", "Fragments put into the parked queue of their lane.").With();

@@ -212,7 +212,7 @@ internal sealed partial class ShardOwnership : IDisposable
         for (var expiredAt = _context.Time.GetTimestamp(); ; await PauseAsync(_toWatch, atRest, cancel))
         {
             if (_lease.Unproved > ShardLimits.LeaseEnd)
-                throw new BrokerSessionLostException("the broker has not answered for too long");
+                throw new BrokerSessionLostException("timed out waiting for the broker");
             LookAtLanes();
             ResumeParked();
             _parked.Tend();

@@ -209,8 +209,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         }
 
         var place = $"the endpoint {endpoint.Name} in {endpoint.Destination}";
-        var text = (isLacking ? $"the writer {other.Name} has {place}, and this one has not"
-                : $"the writer {other.Name} has other tenants or another backlog limit for {place}")
+        var text = (isLacking ? $"the writer {other.Name} has {place}, but this one does not"
+                : $"the writer {other.Name} has different tenants or a different backlog limit for {place}")
             + (known.IsRunning(other.Id) ? "; give all writers the same endpoints"
                 : $"; start it with the same endpoints, or if it is gone for good: `weir cluster forget {other.Id}`");
         if (isLacking && text != _disagreement?.Text)

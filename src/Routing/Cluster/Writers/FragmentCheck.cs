@@ -15,15 +15,15 @@ internal static class FragmentCheck
     public static string? FindFault(Fragment fragment)
     {
         var facts = fragment.Facts;
-        if (!PushBody.IsWhole(fragment)) return "it does not have the length that it states";
+        if (!PushBody.IsWhole(fragment)) return "its length does not match the declared length";
         var buffer = ArrayPool<byte>.Shared.Rent(facts.UncompressedLength + SnappyProbe.Bytes);
         try
         {
             var request = buffer.AsSpan(0, facts.UncompressedLength);
             if (!SnappyProbe.TryDecompress(fragment.Body, buffer.AsSpan(0, request.Length + SnappyProbe.Bytes)))
-                return "it is no Snappy block by itself";
+                return "it is not a self-contained Snappy block";
             var kind = FragmentKinds.Of(fragment.Key.Destination);
-            if (!RequestParts.TryCount(kind, request, out _)) return "it is no whole request";
+            if (!RequestParts.TryCount(kind, request, out _)) return "it is not a complete request";
             // Its push needs them, and would decode it again.
             if (kind == FragmentKind.LokiPush) fragment.StreamHashes = StreamOrder.FindStreams(request);
             return null;

@@ -13,7 +13,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// log and status have the whole text.</summary>
 internal static partial class HostTexts
 {
-    private const string Withheld = "the writer's log has the answer, which is also about other hosts";
+    private const string Withheld = "the response also concerns other hosts, so it is only in the writer's log";
 
     public static LaneTrouble Of(LaneStatus trouble, DateTimeOffset now) => new()
     {
@@ -24,7 +24,7 @@ internal static partial class HostTexts
             : trouble.LastError.StartsWith(TenantList.NoEntry, StringComparison.Ordinal)
                 ? $"the writer has no entry for this tenant at the endpoint; {ClusterView.AskAWriter}"
             : trouble.State == LaneState.Throttled
-                ? $"the writer holds the tenant to its limit; {ClusterView.AskAWriter}"
+                ? $"the writer is rate limiting the tenant; {ClusterView.AskAWriter}"
                 : $"the writer cannot push to the endpoint; {ClusterView.AskAWriter}",
     };
 
@@ -33,7 +33,7 @@ internal static partial class HostTexts
     public static string OfLetter(DeadLetter letter, bool isJoined, string address)
     {
         if (letter.StatusCode == 0 && letter.Reason == DropReason.IngesterError)
-            return "the writer got no answer from the endpoint";
+            return "the writer got no response from the endpoint";
         var text = isJoined ? KeepOwn(letter) : letter.Detail;
         if (address.Length > 0) text = text.Replace(address, "the endpoint", StringComparison.OrdinalIgnoreCase);
         return Address().Replace(text, "(address)");

@@ -155,7 +155,7 @@ internal sealed class Intake(
             if (slot is null)
             {
                 refusal = FindEndpoint(key.Destination, key.Endpoint) is null ? Refusals.NoEndpoint
-                    : Refusals.Of("full", "the writer stops, or has as many tenants as it can; add a writer");
+                    : Refusals.Of("full", "the writer is stopping, or has reached its tenant limit; add a writer");
                 return false;
             }
         }

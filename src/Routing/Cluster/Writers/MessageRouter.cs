@@ -78,7 +78,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         catch (Exception ended) when (ended is CallException or OperationCanceledException)
         {
             if (link.Outbox.HasOverflowed)
-                refusals.Refused(Refusals.OfMalformed("not_reading", "a node that does not read"), peer.Name);
+                refusals.Refused(Refusals.OfMalformed("not_reading", "a node that is not reading"), peer.Name);
         }
         finally
         {
@@ -187,7 +187,7 @@ internal sealed class MessageRouter(string self, Directories directories, Refusa
         }
         catch (InvalidProtocolBufferException)
         {
-            refusal = Refusals.OfMalformed("malformed", "a message that it cannot read");
+            refusal = Refusals.OfMalformed("malformed", "a malformed message");
         }
 
         Notify(link, refusal);

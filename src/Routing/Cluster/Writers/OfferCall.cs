@@ -48,8 +48,8 @@ internal sealed class OfferCall(
         catch (CallException failure) when (!cancel.IsCancellationRequested)
         {
             intake.Context.Refused.Refused(Refusals.Of("silent",
-                $"the writer gives up an offer of a host: {failure.Message}; the host offers it again; if this goes "
-                + "on, look at the host and the network to it"), caller.Name);
+                $"the writer abandoned a host's offer: {failure.Message}; the host will retry; if this persists, check "
+                + "the host and its network"), caller.Name);
         }
         catch (Exception broken) when (broken is CallException or OperationCanceledException)
         {
@@ -181,8 +181,8 @@ internal sealed class OfferCall(
 
         offer.Renew(_askedAt);
         return offer.HasArrivedWhole() ? null : Refusals.Of("checksum",
-            "the writer refuses a fragment that has changed on its way; the host offers it again; if this goes on, "
-            + "test the memory of both");
+            "the writer rejected a fragment that was corrupted in transit; the host will retry; if this persists, test "
+            + "the memory of both machines");
     }
 
     /// <returns>Null when the host has answered.</returns>

@@ -6,7 +6,7 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>No number of a host is trusted to be in range.</summary>
 internal static class ProposalCheck
 {
-    public static Refusal Undemanded { get; } = Refusals.OfMalformed("no_demand", "bytes that it has not demanded");
+    public static Refusal Undemanded { get; } = Refusals.OfMalformed("no_demand", "data that it did not request");
 
     /// <param name="proposal">Null: the call began with something else.</param>
     /// <returns>Null when a writer can make room for it.</returns>
@@ -17,11 +17,11 @@ internal static class ProposalCheck
         var fragments = proposal.Fragments;
         if (fragments.Count == 0 || !fragments.All(IsPossible)
             || fragments.Zip(fragments.Skip(1)).Any(pair => pair.First.Id >= pair.Second.Id))
-            return Refusals.OfMalformed("malformed", "a proposal whose numbers cannot be");
+            return Refusals.OfMalformed("malformed", "a proposal with invalid values");
         var longest = Math.Max(proposal.Tenant.Length, Math.Max(proposal.Destination.Length, proposal.Endpoint.Length));
         return fragments.Count > OfferLimits.FragmentsMax || longest > OfferLimits.NameLengthMax
             || fragments.Sum(one => (long)Math.Max(one.Length, one.Contents.UncompressedLength)) > OfferLimits.BytesMax
-            ? Refusals.OfMalformed("too_large", "an offer that is larger than a host makes them") : null;
+            ? Refusals.OfMalformed("too_large", "an offer that exceeds the size limits") : null;
     }
 
     private static bool IsPossible(ProposedFragment fragment) =>

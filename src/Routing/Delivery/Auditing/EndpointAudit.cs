@@ -118,10 +118,10 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
         if (answer is not { Outcome: QueryOutcome.Answered, Status: 200 })
         {
             return answer.Outcome == QueryOutcome.Answered
-                ? $"it answers {answer.Status}: {answer.Detail.Trim()}" : answer.Detail;
+                ? $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}" : answer.Detail;
         }
 
-        if (StoredCounts.Read(answer.Body) is not { } series) return "its answer is not what Loki answers to a query";
+        if (StoredCounts.Read(answer.Body) is not { } series) return "the response is not a Loki query result";
         var known = streams.ToDictionary(stream => KeyOf(stream.Labels));
         foreach (var (labels, values) in series)
         {

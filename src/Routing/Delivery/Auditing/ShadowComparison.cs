@@ -213,7 +213,7 @@ public sealed class ShadowComparison(ILogQuery query, string tenant, long from, 
             if (answer.Status != 200 || StoredEntries.Read(answer.Body) is not { } page)
             {
                 _problem = answer.Outcome != QueryOutcome.Answered ? answer.Detail
-                    : $"it answers {answer.Status}: {answer.Detail.Trim()}";
+                    : $"the endpoint returned {answer.Status}: {answer.Detail.Trim()}";
                 return entries;
             }
 

@@ -35,5 +35,5 @@ internal static class StoredCounts
 
     private static long Number(string? text) => double.TryParse(
         text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        ? (long)number : throw new FormatException("a value that is no number");
+        ? (long)number : throw new FormatException("a value that is not a number");
 }

@@ -257,7 +257,7 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         var pending = fragment.Seal(_key, _source, Endpoints, _context.Encoders);
         var body = pending.Fragment.Body.ToArray();
         var at = _context.Time.GetUtcNow();
-        var detail = $"a line of {batch[index].LineLength} bytes; the longest sent has {LineBytesMax}";
+        var detail = $"a line of {batch[index].LineLength} bytes; the limit is {LineBytesMax}";
         _context.Committer.Acknowledge([],
         [
             .. pending.Fragment.Endpoints.Select(endpoint => new DeadLetter(

@@ -65,8 +65,8 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         var isValid = PassedValue.IsValid(tenant);
         if (isValid && destination.Tenants.TryUse(tenant, settings.TenantsMax)) return tenant;
         batch.Metadata!.Refuse(isValid
-            ? $"{settings.Passed} has {settings.TenantsMax} other values already: use one of them"
-            : $"{settings.Passed} must have at most {PassedValue.LengthMax} printable characters of ASCII");
+            ? $"{settings.Passed} already has {settings.TenantsMax} other values: use one of them"
+            : $"{settings.Passed} must have at most {PassedValue.LengthMax} printable ASCII characters");
         destination.Drop(batch, "", DropReason.TenantRefused, batch.Count, batch.Request.Length, hadCome: false);
         return null;
     }

@@ -9,11 +9,11 @@ internal sealed class CardinalityEvents(NodeEvents node)
 {
     private readonly MetricFamily _labelsOver = node.Metrics.Counter(
         "weir_cardinality_labels_over_budget_total",
-        "Labels that took more values than cardinality_guard allows.", "component_id", "tenant", "action");
+        "Labels that had more values than cardinality_guard allows.", "component_id", "tenant", "action");
 
     private readonly MetricFamily _entriesChanged = node.Metrics.Counter(
         "weir_cardinality_entries_changed_total",
-        "Entries from which cardinality_guard took a label.", "component_id", "tenant", "action");
+        "Entries from which cardinality_guard removed a label.", "component_id", "tenant", "action");
 
     public void LabelOverBudget(string destination, string tenant, string label, CardinalityOptions options)
     {
@@ -22,9 +22,9 @@ internal sealed class CardinalityEvents(NodeEvents node)
         node.Log.Write(LogSeverity.Warn, destination, options.Action switch
             {
                 CardinalityAction.Demote =>
-                    "a label takes more values than it may: from now on it is structured metadata",
-                CardinalityAction.DropLabel => "a label takes more values than it may: from now on it is dropped",
-                _ => "a label takes more values than it may: every value is a stream of its own",
+                    "a label has too many values and is now sent as structured metadata",
+                CardinalityAction.DropLabel => "a label has too many values and is now dropped",
+                _ => "a label has too many values, and each creates a stream",
             },
             new("label", label), new("tenant", tenant), new("max_values_per_label", options.ValuesMax),
             new("action", action));
@@ -33,7 +33,7 @@ internal sealed class CardinalityEvents(NodeEvents node)
     /// <summary>Once for a destination: it has more label names than are counted.</summary>
     public void CardinalityUncounted(string destination, int labelsMax) =>
         node.Log.Write(LogSeverity.Warn, destination,
-            "cardinality_guard counts no more labels: there are too many names of them",
+            "cardinality_guard ignores new labels: there are too many label names",
             new LogField("labels_max", labelsMax));
 
     /// <summary>Entries of a batch that lost a label to the guard.</summary>

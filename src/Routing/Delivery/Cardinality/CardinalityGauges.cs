@@ -12,7 +12,7 @@ internal static class CardinalityGauges
             "Distinct values of a label that cardinality_guard counts; an estimate beyond the budget.",
             "component_id", "tenant", "label");
         var budget = metrics.Gauge(
-            "weir_cardinality_values_max", "Values that a label may take.", "component_id");
+            "weir_cardinality_values_max", "Maximum number of values per label.", "component_id");
         return metrics.OnCollect(() =>
         {
             foreach (var label in labels())

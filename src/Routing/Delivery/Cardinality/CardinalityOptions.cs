@@ -18,13 +18,13 @@ public enum CardinalityAction
 /// <summary><c>cardinality_guard</c> limits how many values a label may have.</summary>
 public sealed record CardinalityOptions
 {
-    /// <summary>Most values of a label for each tenant, since the node was started.</summary>
+    /// <summary>Maximum number of values per label and tenant, counted since the node started.</summary>
     [Argument("max_values_per_label")]
     [Range(Min = "1", Max = "100000")]
     public int ValuesMax { get; init; } = 100;
 
-    /// <summary>What happens to a label with more values: the log warns, the label becomes structured
-    /// metadata, or it is dropped.</summary>
+    /// <summary>Action for a label that exceeds the limit: log a warning, move it to structured metadata, or drop
+    /// it.</summary>
     [Argument("action")]
     public CardinalityAction Action { get; init; } = CardinalityAction.Warn;
 }

@@ -16,10 +16,10 @@ internal sealed class CommitterEvents(NodeEvents node)
         node.Metrics.Counter("weir_spool_committed_fragments_total", "Fragments made durable.").With();
 
     private readonly Metric _commitDuration = node.Metrics.Histogram(
-        "weir_spool_commit_duration_seconds", "Time a commit took.", CommitSeconds).With();
+        "weir_spool_commit_duration_seconds", "Commit duration.", CommitSeconds).With();
 
     private readonly Metric _commitFailures =
-        node.Metrics.Counter("weir_spool_commit_failures_total", "Commits that the disk refused.").With();
+        node.Metrics.Counter("weir_spool_commit_failures_total", "Commits that failed with a disk error.").With();
 
     private readonly Metric _commitsForced = node.Metrics.Counter(
         "weir_spool_commits_forced_total",
@@ -42,11 +42,12 @@ internal sealed class CommitterEvents(NodeEvents node)
     {
         _commitFailures.Increment();
         SetSpoolTrouble(
-            $"its disk fails ({failure.Message}): sources are blocked while Weir retries; check the disk (kernel log)");
+            $"its disk failed ({failure.Message}): sources are blocked while Weir retries; check the disk (kernel "
+            + "log)");
         if (failures == 1)
         {
             node.Log.Write(LogSeverity.Error, "spool",
-                "the disk fails; nothing is lost, sources are blocked while Weir retries; check the disk (kernel log)",
+                "the disk failed; nothing is lost, sources are blocked while Weir retries; check the disk (kernel log)",
                 new LogField("error", failure.Message));
         }
     }
@@ -54,14 +55,14 @@ internal sealed class CommitterEvents(NodeEvents node)
     public void CommitsAgain()
     {
         SetSpoolTrouble(null);
-        node.Log.Write(LogSeverity.Info, "spool", "the disk takes commits again");
+        node.Log.Write(LogSeverity.Info, "spool", "the disk has recovered");
     }
 
     public void CommitForced(int fragments)
     {
         _commitsForced.Add((long)fragments);
         node.Log.Write(LogSeverity.Warn, "spool",
-            "fragments are stored before their positions; a crash now would repeat lines",
+            "fragments are stored before their positions; a crash now would duplicate lines",
             new LogField("fragments", fragments));
     }
 
@@ -77,10 +78,10 @@ internal sealed class CommitterEvents(NodeEvents node)
             _ when usage.IsReduced => (
                 $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}, "
                 + "which is less than --spool.max-bytes because the disk has little free space",
-                "free space on the disk, or see which endpoints accept nothing (weir lanes)"),
+                "free space on the disk, or find the stalled endpoints (weir lanes)"),
             _ => (
                 $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}",
-                "see which endpoints accept nothing (weir lanes), or raise --spool.max-bytes"),
+                "find the stalled endpoints (weir lanes), or raise --spool.max-bytes"),
         };
         SetSpoolTrouble($"{state}: sources are blocked; {remedy}");
         node.Log.Write(LogSeverity.Error, "spool", $"{state}: sources are blocked; {remedy}",
@@ -119,7 +120,7 @@ internal sealed class CommitterEvents(NodeEvents node)
         string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
 
     private static MetricFamily SpoolFullOf(MetricRegistry metrics) => metrics.Counter(
-        "weir_spool_full_total", "Times that the spool had no room, so that sources had to wait.", "limit");
+        "weir_spool_full_total", "Times that a full spool blocked the sources.", "limit");
 
     private static Metric HealthyAtFirst(Metric gauge)
     {

@@ -15,10 +15,10 @@ public enum BacklogOverflow : byte
     DropOldest,
 }
 
-/// <summary><c>backlog</c> limits the data that waits for the endpoint in the spool of each node.</summary>
+/// <summary><c>backlog</c> limits the data buffered for the endpoint in the spool of each node.</summary>
 public sealed record BacklogOptions
 {
-    /// <summary>Largest backlog of all tenants together, compressed. 0: as much as the spool allows.</summary>
+    /// <summary>Maximum backlog of all tenants together, compressed. 0: as much as the spool allows.</summary>
     [Argument("max_bytes")]
     public ByteSize MaxBytes { get; init; }
 

@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -45,8 +46,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private protected bool RemembersNames { get; set; } = true;
 
     private protected virtual string TooManyTenants =>
-        "it has as many tenants as max_tenants allows: entries of further ones go to the default tenant, or with "
-        + "tenant entries or tenant_label to dead letters; check stage.tenant and tenant_label, or raise max_tenants";
+        "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead letters if "
+        + "tenant entries or tenant_label are used; check stage.tenant and tenant_label, or raise max_tenants";
 
     /// <summary>What is sent here goes to writers of a cluster, which have the endpoints.</summary>
     protected bool IsInCluster => isUndefined is not null;
@@ -205,7 +206,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (Tenants.BrokenFile is { } file && (IsClusterWriter || !IsInCluster))
         {
             return file.Tenants is null
-                ? (HealthState.Unhealthy, $"tenants_file {file.Problem}; fix the file: its tenants wait in the spool")
+                ? (HealthState.Unhealthy,
+                    $"tenants_file {file.Problem}; fix the file: its tenants' data stays in the spool")
                 : (HealthState.Degraded, $"tenants_file {file.Problem}; fix the file: its last valid version is used");
         }
 
@@ -213,14 +215,14 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (Lanes.FirstOrDefault(lane => lane.State == LaneState.Throttled && lane.OldestAge >= LagMax) is { } late)
         {
             return (HealthState.Degraded,
-                $"{NameOf(late)}: it lags more than {LagMax.TotalMinutes:0} minutes behind; {late.LastError}");
+                $"{NameOf(late)}: delivery is more than {LagMax.TotalMinutes:0} minutes behind; {late.LastError}");
         }
 
         if (Delivery.HasTooManyTenants(Id)) return (HealthState.Degraded, TooManyTenants);
         return Delivery.Cardinality.FirstOrDefault(IsExploding) is { } label
             ? (HealthState.Degraded,
-                $"the label {label.Label} has more than {label.ValuesMax} values, and each makes streams of its own; "
-                + "move it to structured metadata: action = \"demote\" in cardinality_guard")
+                $"the label {label.Label} has more than {label.ValuesMax} values, and each creates new streams; move "
+                + "it to structured metadata: action = \"demote\" in cardinality_guard")
             : FindRoleWarning() is { } warning ? (HealthState.Degraded, warning)
             : (HealthState.Healthy, "delivering");
     }
@@ -251,8 +253,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (_undefinedSince is { } since && Time.GetElapsedTime(since) >= UndefinedMin)
         {
             return DestinationMatch.NoWriter
-                + " of the cluster has endpoints for this destination, so its fragments wait; start a "
-                + "writer whose configuration gives it some; nothing is lost";
+                + " of the cluster has endpoints for this destination, so its data is buffered; start a writer that "
+                + "has endpoints for it; nothing is lost";
         }
 
         foreach (var lane in Lanes)
@@ -268,14 +270,14 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         LaneState.Misconfigured => $"{lane.LastError}; nothing is lost",
         LaneState.Retrying when Carrier.Of(lane.Lane) is { NamesRemedy: true } => $"{lane.LastError}; nothing is lost",
         LaneState.Retrying => $"{lane.LastError}; check that the endpoint is running, and read its log; "
-            + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} wait in the spool until it answers",
+            + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} stay in the spool until it recovers",
         LaneState.Orphaned when lane.BacklogFragments > 0 && Carrier.Of(lane.Lane) is { } carrier =>
-            $"{lane.BacklogFragments} fragments wait for {carrier.WhenGone}",
+            $"a backlog of {Amount.Of(lane.BacklogFragments, "fragment")} is waiting for {carrier.WhenGone}",
         LaneState.Orphaned when lane.BacklogFragments > 0 =>
-            $"this endpoint is no longer configured, and {lane.BacklogFragments} fragments wait for it; "
-            + "`weir status` shows how to move or discard them",
+            "this endpoint is no longer configured, but has a backlog of "
+            + $"{Amount.Of(lane.BacklogFragments, "fragment")}; `weir status` shows how to move or discard it",
         _ when lane.RefusedLately > 0 =>
-            $"{lane.LastRefusal}: weir deadletters lists them with the answers",
+            $"{lane.LastRefusal}: weir deadletters lists them with the responses",
         _ => null,
     };
 

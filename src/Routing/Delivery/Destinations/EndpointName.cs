@@ -33,10 +33,10 @@ internal static class EndpointName
     public static void Check(IEndpointOptions endpoint, OptionProblems problems, string example)
     {
         if (endpoint.Name.StartsWith(Reserved))
-            problems.Add("name", $"it must not begin with {Reserved}", "such names are Weir's own");
+            problems.Add("name", $"must not begin with {Reserved}", "such names are reserved");
         if (endpoint.Url.Length == 0)
-            problems.Add("url", "it is empty", "where it comes from the environment: is the variable set?");
+            problems.Add("url", "must not be empty", "if it comes from an environment variable, check that it is set");
         else if (!HttpAddress.TryParse(endpoint.Url, out _, out var problem))
-            problems.Add("url", problem, $"write it like {example}");
+            problems.Add("url", problem, $"use a URL such as {example}");
     }
 }

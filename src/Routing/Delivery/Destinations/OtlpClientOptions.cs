@@ -11,7 +11,7 @@ public abstract record OtlpClientOptions
     [Argument("auth")]
     public IAuthenticationHandler? Authentication { get; init; }
 
-    /// <summary>How requests are packed.</summary>
+    /// <summary>Compression of requests.</summary>
     [Argument("compression")]
     public OtlpCompression Compression { get; init; }
 
@@ -19,11 +19,11 @@ public abstract record OtlpClientOptions
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Has no effect: buffers size themselves.</summary>
+    /// <summary>Has no effect: buffers are sized automatically.</summary>
     [Argument("read_buffer_size")]
     public ByteSize ReadBufferSize { get; init; }
 
-    /// <summary>Has no effect: buffers size themselves.</summary>
+    /// <summary>Has no effect: buffers are sized automatically.</summary>
     [Argument("write_buffer_size")]
     public ByteSize WriteBufferSize { get; init; }
 

@@ -49,7 +49,7 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     [Argument("compression")]
     public OtlpCompression Compression { get; init; }
 
-    /// <summary>Longest wait for an answer.</summary>
+    /// <summary>Request timeout.</summary>
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; }
 
@@ -69,46 +69,46 @@ public sealed record OtlpEndpointOptions : IEndpointOptions
     public OtlpRetryOptions Retry { get; init; } = new();
 }
 
-/// <summary>Block <c>retry_on_failure</c>. What was accepted is kept until an endpoint has it, so that only the waits
-/// between attempts have a meaning here.</summary>
+/// <summary><c>retry_on_failure</c> sets the backoff between retries. Accepted data is always kept until it is
+/// delivered, so the other arguments have no effect.</summary>
 public sealed record OtlpRetryOptions : IValidated
 {
-    /// <summary>Accepted for compatibility: what fails is always sent again.</summary>
+    /// <summary>Accepted for compatibility: failed requests are always retried.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; } = true;
 
-    /// <summary>Wait after the first failure. Default 500 ms, for the spool costs nothing meanwhile.</summary>
+    /// <summary>Backoff after the first failure. Default 500 ms. Data stays in the spool meanwhile.</summary>
     [Argument("initial_interval")]
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan InitialInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Accepted for compatibility: every wait is chosen at random.</summary>
+    /// <summary>Accepted for compatibility: the backoff always has jitter.</summary>
     [Argument("randomization_factor")]
     public double RandomizationFactor { get; init; } = 0.5;
 
-    /// <summary>Accepted for compatibility: waits double.</summary>
+    /// <summary>Accepted for compatibility: the backoff always doubles.</summary>
     [Argument("multiplier")]
     public double Multiplier { get; init; } = 1.5;
 
-    /// <summary>Longest wait.</summary>
+    /// <summary>Maximum backoff.</summary>
     [Argument("max_interval")]
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MaxInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Accepted for compatibility: nothing is given up because of its age.</summary>
+    /// <summary>Accepted for compatibility: retries have no time limit.</summary>
     [Argument("max_elapsed_time")]
     public TimeSpan MaxElapsedTime { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (MaxInterval < InitialInterval) problems.Add("max_interval", "it must not be shorter than initial_interval");
+        if (MaxInterval < InitialInterval) problems.Add("max_interval", "must not be shorter than initial_interval");
     }
 }
 
-/// <summary>The block has no effect: the spool is the queue. It is on disk, has a limit in bytes, and joins
+/// <summary>The block has no effect: the spool is the queue. It is on disk, has a limit in bytes, and merges
 /// requests.</summary>
 public sealed record SendingQueueOptions
 {
@@ -140,7 +140,7 @@ public sealed record SendingQueueOptions
     public SendingBatchOptions? Batch { get; init; }
 }
 
-/// <summary>The block has no effect: requests are joined up to 1 MiB, and split when an endpoint calls them too
+/// <summary>The block has no effect: requests are merged up to 1 MiB, and split when an endpoint rejects them as too
 /// large.</summary>
 public sealed record SendingBatchOptions
 {

@@ -9,11 +9,11 @@ namespace Weir.Routing.Delivery.Destinations;
 [Component("otelcol.exporter.otlp", Exports = typeof(TelemetryExports))]
 public sealed record OtlpGrpcOptions : IOtlpExporterOptions
 {
-    /// <summary>The receiver. An agent of a cluster leaves it out: writers have it.</summary>
+    /// <summary>The server to send to. In a fleet, set it on the writers and omit it on the hosts.</summary>
     [Block("client")]
     public OtlpGrpcClientOptions? Client { get; init; }
 
-    /// <summary>Longest wait for an answer; 0: without end.</summary>
+    /// <summary>Request timeout. 0: no timeout.</summary>
     [Argument("timeout")]
     [Wait]
     [Range(Min = "0s")]
@@ -54,12 +54,12 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
     [Argument("endpoint", Required = true)]
     public string Endpoint { get; init; } = "";
 
-    /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. When it is empty, the
+    /// <summary>Sent as <c>:authority</c>, and the name that the certificate must have. Defaults to the
     /// endpoint.</summary>
     [Argument("authority")]
     public string Authority { get; init; } = "";
 
-    /// <summary>Has no effect: a lane has one connection, and asks DNS again every 15 minutes.</summary>
+    /// <summary>Has no effect: a lane has one connection, and resolves its address every 15 minutes.</summary>
     [Argument("balancer_name")]
     public string BalancerName { get; init; } = "round_robin";
 
@@ -87,18 +87,18 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
     {
         if (Endpoint.Length == 0)
         {
-            problems.Add("endpoint", "it is empty",
-                "write HOST:4317; where it comes from the environment: is the variable set?");
+            problems.Add("endpoint", "must not be empty",
+                "use HOST:4317; if it comes from an environment variable, check that it is set");
         }
         else if (!HttpAddress.TryParse(Url, out _, out var problem))
-            problems.Add("endpoint", $"\"{Endpoint}\" is not an endpoint: {problem}", "write HOST:4317");
+            problems.Add("endpoint", $"\"{Endpoint}\" is not an endpoint: {problem}", "use HOST:4317");
         if (Authority.Length > 0 && !Uri.TryCreate($"http://{Authority}", UriKind.Absolute, out _))
-            problems.Add("authority", $"\"{Authority}\" is not a host", "write HOST or HOST:PORT");
+            problems.Add("authority", $"\"{Authority}\" is not a host", "use HOST or HOST:PORT");
         if (Tls is { IsInsecure: true } && Tls.CaFile.Length + Tls.CaPem.Length > 0
             && Url.StartsWith("http://", StringComparison.Ordinal))
         {
-            problems.Warn("tls", "with insecure = true nothing is encrypted, although an authority is given; "
-                + "Alloy speaks TLS then", "remove insecure, or the authority");
+            problems.Warn("tls", "insecure = true disables encryption even though a CA is set; Alloy uses TLS in this "
+                + "case", "remove either insecure or the CA");
         }
     }
 
@@ -127,16 +127,16 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
     }
 }
 
-/// <summary><c>keepalive</c> finds a dead connection by pings. Many servers send a client away that pings more often
+/// <summary><c>keepalive</c> detects dead connections with pings. Many servers disconnect clients that ping more often
 /// than every five minutes.</summary>
 public sealed record GrpcKeepAliveOptions
 {
-    /// <summary>Silence after which the server is pinged, at least 1 s; 0 for never.</summary>
+    /// <summary>Idle time before the server is pinged, at least 1 s. 0: never.</summary>
     [Argument("ping_wait")]
     [Wait]
     public TimeSpan PingWait { get; init; }
 
-    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 15 s. Then the connection is closed.</summary>
+    /// <summary>Ping timeout, after which the connection is closed. At least 1 s; 0 means 15 s.</summary>
     [Argument("ping_response_timeout")]
     [Wait]
     public TimeSpan PingResponseTimeout { get; init; }

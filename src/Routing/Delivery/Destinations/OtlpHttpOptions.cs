@@ -19,23 +19,23 @@ public interface IOtlpExporterOptions
 [Component("otelcol.exporter.otlphttp", Exports = typeof(TelemetryExports))]
 public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
 {
-    /// <summary>The receiver. An agent of a cluster leaves it out: writers have it.</summary>
+    /// <summary>The server to send to. In a fleet, set it on the writers and omit it on the hosts.</summary>
     [Block("client")]
     public OtlpHttpClientOptions? Client { get; init; }
 
-    /// <summary>A whole URL; "" takes the client's endpoint and <c>/v1/logs</c>.</summary>
+    /// <summary>Full URL for logs. Defaults to the client's endpoint plus <c>/v1/logs</c>.</summary>
     [Argument("logs_endpoint")]
     public string LogsEndpoint { get; init; } = "";
 
-    /// <summary>Likewise, with <c>/v1/metrics</c>.</summary>
+    /// <summary>Full URL for metrics. Defaults to the client's endpoint plus <c>/v1/metrics</c>.</summary>
     [Argument("metrics_endpoint")]
     public string MetricsEndpoint { get; init; } = "";
 
-    /// <summary>Likewise, with <c>/v1/traces</c>.</summary>
+    /// <summary>Full URL for traces. Defaults to the client's endpoint plus <c>/v1/traces</c>.</summary>
     [Argument("traces_endpoint")]
     public string TracesEndpoint { get; init; } = "";
 
-    /// <summary>Accepted for compatibility: every receiver takes protobuf.</summary>
+    /// <summary>Accepted for compatibility: every receiver accepts protobuf.</summary>
     [Argument("encoding")]
     public string Encoding { get; init; } = "proto";
 
@@ -84,7 +84,7 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
         void Check(string name, string url)
         {
             if (url.Length > 0 && !HttpAddress.TryParse(url, out _, out var problem))
-                problems.Add(name, problem, "write a whole URL, such as http://HOST:4318/v1/traces");
+                problems.Add(name, problem, "use a full URL, such as http://HOST:4318/v1/traces");
         }
     }
 
@@ -96,9 +96,9 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
 
         _ = HttpAddress.TryParse(endpoint, out _, out var problem);
         var (message, hint) = endpoint.Length == 0
-            ? ("endpoint: it is empty",
-                "write http://HOST:4318; where it comes from the environment: is the variable set?")
-            : ($"endpoint: {problem}", "write http://HOST:4318");
+            ? ("endpoint: must not be empty",
+                "use http://HOST:4318; if it comes from an environment variable, check that it is set")
+            : ($"endpoint: {problem}", "use http://HOST:4318");
         if (Array.TrueForAll(own, url => url.Length == 0)) problems.Add("client", message, hint);
         else problems.Warn("client", $"{message}; only signals with an endpoint of their own are sent", hint);
     }
@@ -107,22 +107,22 @@ public sealed record OtlpHttpOptions : IOtlpExporterOptions, IValidated
 /// <summary>Block <c>client</c> of <c>otelcol.exporter.otlphttp</c>.</summary>
 public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
 {
-    /// <summary>Without the path of a signal. Where the signals have endpoints of their own, it may be left out or be
-    /// any word.</summary>
+    /// <summary>Base URL, without the signal's path. If the signals have their own endpoints, it can be omitted or have
+    /// any value.</summary>
     [Argument("endpoint")]
     public string? Endpoint { get; init; }
 
-    /// <summary>Longest wait for an answer; 0: without end.</summary>
+    /// <summary>Request timeout. 0: no timeout.</summary>
     [Argument("timeout")]
     [Wait]
     [Range(Min = "0s")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The proxy. When it is empty, that of the environment.</summary>
+    /// <summary>Proxy URL. Defaults to the proxy set in the environment.</summary>
     [Argument("proxy_url")]
     public string ProxyUrl { get; init; } = "";
 
-    /// <summary>Has no effect: a lane has one request under way, so few connections are idle.</summary>
+    /// <summary>Has no effect: a lane has one request in flight, so few connections are idle.</summary>
     [Argument("max_idle_conns")]
     public int IdleConnectionsMax { get; init; }
 
@@ -130,11 +130,11 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     [Argument("max_idle_conns_per_host")]
     public int IdleConnectionsPerHostMax { get; init; }
 
-    /// <summary>Connections of HTTP/1.1 for each signal; 0 for no limit.</summary>
+    /// <summary>Maximum HTTP/1.1 connections per signal. 0: no limit.</summary>
     [Argument("max_conns_per_host")]
     public int ConnectionsPerHostMax { get; init; }
 
-    /// <summary>A connection without a request for this long is closed; 0 stands for 5 minutes.</summary>
+    /// <summary>Idle time before a connection is closed. 0 means 5 minutes.</summary>
     [Argument("idle_conn_timeout")]
     [Wait]
     public TimeSpan IdleConnectionTimeout { get; init; }
@@ -143,12 +143,12 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     [Argument("disable_keep_alives")]
     public bool DisableKeepAlives { get; init; }
 
-    /// <summary>Silence after which a connection of HTTP/2 is pinged, at least 1 s; 0 for never.</summary>
+    /// <summary>Idle time before an HTTP/2 connection is pinged, at least 1 s. 0: never.</summary>
     [Argument("http2_read_idle_timeout")]
     [Wait]
     public TimeSpan Http2ReadIdleTimeout { get; init; }
 
-    /// <summary>Longest wait for the answer, at least 1 s; 0 stands for 15 s. Then the connection is closed.</summary>
+    /// <summary>Ping timeout, after which the connection is closed. At least 1 s; 0 means 15 s.</summary>
     [Argument("http2_ping_timeout")]
     [Wait]
     public TimeSpan Http2PingTimeout { get; init; }
@@ -190,10 +190,10 @@ public sealed record OtlpHttpClientOptions : OtlpClientOptions, IValidated
     }
 }
 
-/// <summary><c>cookies</c> keeps an exporter at one server behind a load balancer.</summary>
+/// <summary><c>cookies</c> enables sticky sessions behind a load balancer.</summary>
 public sealed record CookieOptions
 {
-    /// <summary>Whether cookies of answers are sent back.</summary>
+    /// <summary>Whether cookies from responses are sent back.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 }

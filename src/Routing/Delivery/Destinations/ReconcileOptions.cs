@@ -17,16 +17,15 @@ public enum ReconcileMode : byte
     Never,
 }
 
-/// <summary><c>reconcile</c> sets how an endpoint is asked what it has stored. Credentials, TLS and headers that are
-/// not set here are those of the endpoint, if the address is the same.</summary>
+/// <summary><c>reconcile</c> sets how Weir queries an endpoint for stored entries. Credentials, TLS and headers that
+/// are not set here are those of the endpoint, if the address is the same.</summary>
 public sealed record ReconcileOptions : IValidated
 {
-    /// <summary>URL of <c>query_range</c>. When it is empty, it is derived from a push URL that
-    /// ends as Loki's does.</summary>
+    /// <summary>URL of <c>query_range</c>. When it is empty, it is derived from a standard Loki push URL.</summary>
     [Argument("url")]
     public string Url { get; init; } = "";
 
-    /// <summary>Whether the endpoint is asked.</summary>
+    /// <summary>Whether the endpoint is queried.</summary>
     [Argument("enabled")]
     public ReconcileMode Enabled { get; init; }
 

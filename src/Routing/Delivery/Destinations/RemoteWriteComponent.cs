@@ -31,15 +31,15 @@ public sealed class RemoteWriteComponent(
         if (IsInCluster && viewsDiffer)
         {
             throw new ComponentException(
-                "in a cluster all endpoints of a prometheus.remote_write get the same samples: give each a component "
-                + "of its own, or equal write_relabel_config, send_exemplars and send_native_histograms");
+                "in a cluster all endpoints of a prometheus.remote_write get the same samples: use a separate "
+                + "component for each, or equal write_relabel_config, send_exemplars and send_native_histograms");
         }
 
         if (IsClusterWriter && Delivery.UsesBroker && options.Endpoints.Any(one => one.WriteRelabelRules.Count > 0))
         {
             Events.Log.Write(LogSeverity.Warn, Id,
-                "write_relabel_config applies only to what this node itself collects: what agents send was relabelled "
-                + "by the configuration of the agents");
+                "write_relabel_config applies only to samples that this node collects: samples from agents are "
+                + "relabelled by the agents' configuration");
         }
 
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");

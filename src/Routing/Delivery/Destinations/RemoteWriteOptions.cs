@@ -27,8 +27,8 @@ public sealed record RemoteWriteOptions : IValidated
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Most tenants at the same time. Samples of further tenants go to the default tenant, or become dead
-    /// letters if tenant entries or <c>tenant_label</c> are used.</summary>
+    /// <summary>Maximum number of active tenants. Samples of additional tenants go to the default tenant, or become
+    /// dead letters if tenant entries or <c>tenant_label</c> are used.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
@@ -88,7 +88,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Longest wait for an answer.</summary>
+    /// <summary>Request timeout.</summary>
     [Argument("remote_timeout")]
     [Range(Min = "1ms")]
     [Wait]
@@ -115,7 +115,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Inline]
     public HttpClientOptions Http { get; init; } = new() { EnableHttp2 = false };
 
-    /// <summary>How samples wait and are sent.</summary>
+    /// <summary>How samples are buffered and sent.</summary>
     [Block("queue_config")]
     public RemoteWriteQueueOptions Queue { get; init; } = new();
 
@@ -123,7 +123,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Inline]
     public EndpointTenantOptions Tenants { get; init; } = new();
 
-    /// <summary>Limits for each tenant, over all nodes of a cluster, in bytes before compression.</summary>
+    /// <summary>Limits for each tenant, across all nodes of a cluster, in bytes before compression.</summary>
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
 
@@ -135,7 +135,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Block("metadata_config")]
     public RemoteWriteMetadataOptions Metadata { get; init; } = new();
 
-    /// <summary>Rules for the samples of this endpoint. They come after the external labels.</summary>
+    /// <summary>Rules for the samples of this endpoint. They are applied after the external labels.</summary>
     [Block("write_relabel_config")]
     public IReadOnlyList<RuleOptions> WriteRelabelRules { get; init; } = [];
 
@@ -147,7 +147,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     [Block("azuread")]
     public AzureAdOptions? AzureAd { get; init; }
 
-    /// <summary>Not supported. An endpoint with it is refused with an error.</summary>
+    /// <summary>Not supported. An endpoint with it is rejected with an error.</summary>
     [Block("google_iam")]
     public GoogleIamOptions? GoogleIam { get; init; }
 
@@ -172,20 +172,20 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
         EndpointName.Check(this, problems, "http://prometheus:9090/api/v1/write");
         if (ProtobufMessage is not (Version1 or Version2))
             problems.Add("protobuf_message", $"\"{ProtobufMessage}\" is not a remote write message type",
-                $"write {Version1}");
+                $"use {Version1}");
         var hasOther = Http.IsAuthenticated || (SigV4 is not null && AzureAd is not null);
         if (hasOther && (SigV4 is not null || AzureAd is not null))
-            problems.Add(SigV4 is not null ? "sigv4" : "azuread", "only one way to authenticate may be given",
+            problems.Add(SigV4 is not null ? "sigv4" : "azuread", "only one authentication method may be set",
                 "remove the other one");
         if (Tenants.Entries.Any(tenant => tenant.Reconcile is not null))
             problems.Warn("tenant", "reconcile has no effect, because remote write has no lookups", "remove the block");
         if (GoogleIam is not null)
-            problems.Add("google_iam", "Weir does not get tokens of Google yet", "put a proxy that does before it");
+            problems.Add("google_iam", "Google authentication is not supported yet", "use an authenticating proxy");
     }
 }
 
-/// <summary><c>queue_config</c> sets how samples wait and are sent. They wait in the spool, so some arguments of
-/// Prometheus' queue in memory have no effect.</summary>
+/// <summary><c>queue_config</c> sets how samples are buffered and sent. They are buffered in the spool, so some
+/// arguments of Prometheus' in-memory queue have no effect.</summary>
 /// <seealso href="docs/reference/remote-write.md"/>
 public sealed record RemoteWriteQueueOptions : IValidated
 {
@@ -204,32 +204,32 @@ public sealed record RemoteWriteQueueOptions : IValidated
     [Range(Min = "1")]
     public int MaxShards { get; init; } = 50;
 
-    /// <summary>Most samples in one push. When it is not set, as many as fit into 1 MiB before compression.</summary>
+    /// <summary>Maximum samples per push. When it is not set, as many as fit into 1 MiB before compression.</summary>
     [Argument("max_samples_per_send")]
     [Range(Min = "1")]
     public int? MaxSamplesPerSend { get; init; }
 
-    /// <summary>Longest wait for more samples, at most one second.</summary>
+    /// <summary>Maximum time to wait for more samples, at most one second.</summary>
     [Argument("batch_send_deadline")]
     [Range(Min = "1ms")]
     public TimeSpan BatchSendDeadline { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Wait after the first failed push. It doubles with each further one.</summary>
+    /// <summary>Backoff after the first failed push. It doubles with each retry.</summary>
     [Argument("min_backoff")]
     [Range(Min = "1ms")]
     public TimeSpan MinBackoff { get; init; } = TimeSpan.FromMilliseconds(30);
 
-    /// <summary>Longest wait after a failed push.</summary>
+    /// <summary>Maximum backoff between retries.</summary>
     [Argument("max_backoff")]
     [Range(Min = "1ms")]
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Whether a push is sent again after status 429. Otherwise it becomes a dead letter.</summary>
+    /// <summary>Whether a push is retried after status 429. Otherwise it becomes a dead letter.</summary>
     [Argument("retry_on_http_429")]
     public bool RetryOnHttp429 { get; init; } = true;
 
-    /// <summary>Older samples are dropped and counted as <c>too_old</c>: when they come, and before each attempt to
-    /// push them. Those that were stored together go by the newest. 0: all are kept until they are delivered.</summary>
+    /// <summary>Older samples are dropped and counted as <c>too_old</c>, on arrival and before each push attempt. For
+    /// samples stored together, the newest timestamp applies. 0: no limit.</summary>
     [Argument("sample_age_limit")]
     [Range(Min = "0s")]
     public TimeSpan SampleAgeLimit { get; init; }
@@ -237,19 +237,18 @@ public sealed record RemoteWriteQueueOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (MaxBackoff < MinBackoff) problems.Add("max_backoff", "it must not be shorter than min_backoff");
+        if (MaxBackoff < MinBackoff) problems.Add("max_backoff", "must not be shorter than min_backoff");
     }
 }
 
-/// <summary><c>metadata_config</c> sets how types, help texts and units are sent. They go
-/// together with samples.</summary>
+/// <summary><c>metadata_config</c> sets how types, help texts and units are sent. They are sent with samples.</summary>
 public sealed record RemoteWriteMetadataOptions
 {
-    /// <summary>Whether they are sent.</summary>
+    /// <summary>Whether metadata is sent.</summary>
     [Argument("send")]
     public bool Send { get; init; } = true;
 
-    /// <summary>How often each of them is sent.</summary>
+    /// <summary>How often the metadata of each metric is sent.</summary>
     [Argument("send_interval")]
     [Range(Min = "1s")]
     public TimeSpan SendInterval { get; init; } = TimeSpan.FromMinutes(1);

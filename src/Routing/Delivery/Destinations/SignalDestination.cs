@@ -19,8 +19,8 @@ internal sealed class SignalDestination(
     private bool _isUsed;
 
     private protected override string TooManyTenants =>
-        $"the header that it passes on has {PassedValue.ValuesMax} values, and requests with further ones are refused; "
-        + "see who sends them, or spread the tenants over several exporters";
+        $"the forwarded header has reached {PassedValue.ValuesMax} values, so requests with new values are rejected; "
+        + "check who sends them, or spread the tenants over several exporters";
 
     /// <param name="endpoint">Null: the signal has none here. In a cluster writers may have one.</param>
     /// <param name="passed">Becomes the tenant of a request; null: requests have none.</param>

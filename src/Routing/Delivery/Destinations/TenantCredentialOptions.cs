@@ -9,7 +9,7 @@ public sealed record TenantCredentialOptions : IValidated
 {
     private const string TenantHeader = "X-Scope-OrgID";
 
-    /// <summary>User and password. Only one way to authenticate is allowed.</summary>
+    /// <summary>User and password. Only one authentication method is allowed.</summary>
     [Block("basic_auth")]
     public BasicAuthOptions? BasicAuth { get; init; }
 

@@ -26,14 +26,14 @@ public sealed record WriteOptions : IValidated
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Most streams in one fragment. Entries of further streams are dropped and
-    /// counted. 0: no limit.</summary>
+    /// <summary>Maximum streams per fragment. Entries of additional streams are dropped and counted. 0: no
+    /// limit.</summary>
     [Argument("max_streams")]
     [Range(Min = "0")]
     public int MaxStreams { get; init; }
 
-    /// <summary>Most tenants at the same time. Entries of further tenants go to the default tenant, or become dead
-    /// letters if tenant entries or <c>tenant_label</c> are used. It limits the memory for tenants.</summary>
+    /// <summary>Maximum number of active tenants. Entries of additional tenants go to the default tenant, or become
+    /// dead letters if tenant entries or <c>tenant_label</c> are used. It limits the memory for tenants.</summary>
     [Argument("max_tenants")]
     [Range(Min = "1", Max = "100000")]
     public int MaxTenants { get; init; } = new DestinationSettings().TenantsMax;
@@ -67,7 +67,7 @@ public sealed record WriteOptions : IValidated
         if (OptionEquality.AreEqual(one, other))
             problems.Add("endpoint", "two endpoints have the same settings", "remove one of them");
         else if (one.Name.Length > 0 && other.Name.Length > 0)
-            problems.Add("endpoint", $"two endpoints are named \"{name}\"", "names tell lanes apart");
+            problems.Add("endpoint", $"two endpoints are named \"{name}\"", "give each a unique name");
     }
 }
 
@@ -94,18 +94,18 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Argument("headers")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Longest wait for more lines before a push.</summary>
+    /// <summary>Maximum time to wait for more lines before a push.</summary>
     [Argument("batch_wait")]
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan BatchWait { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Largest push, in bytes of lines.</summary>
+    /// <summary>Maximum push size, in bytes of lines.</summary>
     [Argument("batch_size")]
     [Range(Min = "1B")]
     public ByteSize BatchSize { get; init; } = new(1024 * 1024);
 
-    /// <summary>Longest wait for an answer.</summary>
+    /// <summary>Request timeout.</summary>
     [Argument("remote_timeout")]
     [Wait]
     [Range(Min = "1ms")]
@@ -115,25 +115,25 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Argument("tenant_id")]
     public string TenantId { get; init; } = "";
 
-    /// <summary>Wait after the first failed push. It doubles with each further one.</summary>
+    /// <summary>Backoff after the first failed push. It doubles with each retry.</summary>
     [Argument("min_backoff_period")]
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MinBackoffPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Longest wait after a failed push.</summary>
+    /// <summary>Maximum backoff between retries.</summary>
     [Argument("max_backoff_period")]
     [Wait]
     [Range(Min = "1ms")]
     public TimeSpan MaxBackoffPeriod { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Failed pushes after which the lines become a dead letter. 0 or not set: they are sent until
-    /// they are accepted.</summary>
+    /// <summary>Failed pushes after which the lines become a dead letter. 0 or not set: they are retried until they are
+    /// accepted.</summary>
     [Argument("max_backoff_retries")]
     [Range(Min = "0")]
     public int? MaxBackoffRetries { get; init; }
 
-    /// <summary>Whether a push is sent again after status 429. Otherwise it becomes a dead letter.</summary>
+    /// <summary>Whether a push is retried after status 429. Otherwise it becomes a dead letter.</summary>
     [Argument("retry_on_http_429")]
     public bool RetryOnHttp429 { get; init; } = true;
 
@@ -141,12 +141,12 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Inline]
     public HttpClientOptions Http { get; init; } = new();
 
-    /// <summary>How lines wait for the spool.</summary>
+    /// <summary>How lines are buffered before the spool.</summary>
     [Block("queue_config")]
     public QueueOptions Queue { get; init; } = new();
 
-    /// <summary>How the endpoint is asked what it has stored, before a push with an unknown
-    /// outcome is sent again.</summary>
+    /// <summary>How Weir queries the endpoint for stored entries before it retries a push with an unknown
+    /// outcome.</summary>
     [Block("reconcile")]
     public ReconcileOptions Reconcile { get; init; } = new();
 
@@ -154,7 +154,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Inline]
     public EndpointTenantOptions Tenants { get; init; } = new();
 
-    /// <summary>Limits for each tenant, over all nodes of a cluster.</summary>
+    /// <summary>Limits for each tenant, across all nodes of a cluster.</summary>
     [Block("tenant_limits")]
     public TenantLimitOptions? TenantLimits { get; init; }
 
@@ -172,12 +172,12 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
         if (HttpAddress.TryParse(Url, out _, out _)
             && Reconcile is { Enabled: ReconcileMode.Always, Url.Length: 0 } && LookupAddress.Of(this) is null)
         {
-            problems.Add("reconcile", $"url does not end with {LookupAddress.PushPath}, so that it does not say "
-                + "where to query", "give the block reconcile the url of query_range");
+            problems.Add("reconcile", $"url does not end with {LookupAddress.PushPath}, so the query URL cannot be "
+                + "derived", "set url in the reconcile block to the query_range URL");
         }
 
         if (MaxBackoffPeriod < MinBackoffPeriod)
-            problems.Add("max_backoff_period", "it must not be shorter than min_backoff_period");
+            problems.Add("max_backoff_period", "must not be shorter than min_backoff_period");
     }
 }
 
@@ -185,15 +185,15 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
 /// all nodes together.</summary>
 public sealed record TenantLimitOptions : IValidated
 {
-    /// <summary>Bytes of lines a second. 0: no limit.</summary>
+    /// <summary>Bytes of lines per second. 0: no limit.</summary>
     [Argument("rate")]
     public ByteSize Rate { get; init; }
 
-    /// <summary>Bytes of lines that can be sent at once after a pause. 0: as many as in one second.</summary>
+    /// <summary>Bytes of lines that can be sent at once after a pause. 0: the same as <c>rate</c>.</summary>
     [Argument("burst")]
     public ByteSize Burst { get; init; }
 
-    /// <summary>Bytes of lines in pushes without an answer. One push is always allowed. 0: no limit.</summary>
+    /// <summary>Maximum bytes of lines in flight. One push is always allowed. 0: no limit.</summary>
     [Argument("max_in_flight_bytes")]
     public ByteSize MaxInFlightBytes { get; init; }
 
@@ -203,17 +203,17 @@ public sealed record TenantLimitOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Burst.Bytes > 0 && Rate.Bytes == 0) problems.Add("burst", "it is nothing without rate", "give rate too");
+        if (Burst.Bytes > 0 && Rate.Bytes == 0) problems.Add("burst", "requires rate", "set rate too");
         if (Rate.Bytes == 0 && MaxInFlightBytes.Bytes == 0)
-            problems.Add("tenant_limits", "it limits nothing", "give rate or max_in_flight_bytes");
+            problems.Add("tenant_limits", "no limit is set", "set rate or max_in_flight_bytes");
     }
 }
 
-/// <summary><c>queue_config</c> sets how lines wait for the spool. When endpoints differ, the
-/// strictest value is used.</summary>
+/// <summary><c>queue_config</c> sets how lines are buffered before the spool. When endpoints differ, the strictest
+/// value is used.</summary>
 public sealed record QueueOptions
 {
-    /// <summary>Most bytes of lines that wait.</summary>
+    /// <summary>Maximum bytes of buffered lines.</summary>
     [Argument("capacity")]
     [Range(Min = "1B")]
     public ByteSize Capacity { get; init; } = new(10 * 1024 * 1024);
@@ -223,13 +223,13 @@ public sealed record QueueOptions
     [Range(Min = "1", Max = "1024")]
     public int MinShards { get; init; } = 1;
 
-    /// <summary>How long a stop waits for pushes that make progress. The rest stays in the spool.</summary>
+    /// <summary>How long shutdown waits for pushes that make progress. The rest stays in the spool.</summary>
     [Argument("drain_timeout")]
     [Wait]
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether sources wait when the capacity is used up. If no endpoint says so, lines are
-    /// dropped and counted.</summary>
+    /// <summary>Whether a full queue applies backpressure to sources. If no endpoint enables it, lines are dropped and
+    /// counted.</summary>
     [Argument("block_on_overflow")]
     public bool BlockOnOverflow { get; init; } = true;
 }

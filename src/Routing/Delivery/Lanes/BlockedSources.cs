@@ -49,6 +49,6 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
     private static string Describe(SpoolUsage usage) =>
         $"its budget is used up ({Amount.Bytes(usage.BytesMax)}"
         + (usage.IsReduced ? ", less than --spool.max-bytes because the disk has little free space" : "")
-        + "), except for the reserve for healthy lanes; fix the endpoints that accept nothing (`weir lanes`), or "
+        + "), except for the reserve for healthy lanes; fix the stalled endpoints (`weir lanes`), or "
         + (usage.IsReduced ? "free space on the disk" : "raise --spool.max-bytes");
 }

@@ -62,10 +62,10 @@ internal sealed class LaneEvents(NodeEvents node)
         var severity = state == LaneState.Misconfigured ? LogSeverity.Error : LogSeverity.Warn;
         var message = state switch
         {
-            LaneState.Misconfigured => "the endpoint refuses this node; nothing is lost",
-            LaneState.Throttled => "the endpoint limits the rate; this lane waits",
-            _ when Carrier.Of(lane) is { } carrier => $"{carrier.Refusal}; they wait in the spool",
-            _ => $"the endpoint does not take {FragmentKinds.ContentOf(lane.Destination)}; they wait in the spool",
+            LaneState.Misconfigured => "the endpoint rejects this node; nothing is lost",
+            LaneState.Throttled => "the endpoint is rate limiting this lane",
+            _ when Carrier.Of(lane) is { } carrier => $"{carrier.Refusal}; they stay in the spool",
+            _ => $"the endpoint is not accepting {FragmentKinds.ContentOf(lane.Destination)}; they stay in the spool",
         };
         node.Log.Write(severity, lane.Destination, message, new("endpoint", lane.Endpoint), new("tenant", lane.Tenant),
             new("error", error), new("next_attempt_seconds", Math.Round(nextAttempt.TotalSeconds, 1)));
@@ -73,7 +73,7 @@ internal sealed class LaneEvents(NodeEvents node)
 
     public void LaneRecovered(LaneKey lane, TimeSpan trouble) =>
         node.Log.Write(LogSeverity.Info, lane.Destination,
-            $"the endpoint takes {FragmentKinds.ContentOf(lane.Destination)} again",
+            $"the endpoint accepts {FragmentKinds.ContentOf(lane.Destination)} again",
             new("endpoint", lane.Endpoint), new("tenant", lane.Tenant),
             new("after_seconds", Math.Round(trouble.TotalSeconds, 1)));
 
@@ -85,8 +85,8 @@ internal sealed class LaneEvents(NodeEvents node)
 
     public void EntriesRefused(LaneKey lane, string reason, int status, string detail, int entries) =>
         node.Log.Write(LogSeverity.Warn, lane.Destination,
-            $"the endpoint refused {FragmentKinds.ContentOf(lane.Destination)}; they are kept as dead letters: "
-            + "weir deadletters lists them",
+            $"the endpoint rejected {FragmentKinds.ContentOf(lane.Destination)}; they are kept as dead letters: weir "
+            + "deadletters lists them",
             new("endpoint", lane.Endpoint), new("tenant", lane.Tenant), new("reason", reason), new("status", status),
             new(FragmentKinds.ContentOf(lane.Destination), entries),
             new("detail", detail.Length > 300 ? detail[..300] : detail));
@@ -98,8 +98,9 @@ internal sealed class LaneEvents(NodeEvents node)
         if (counted.Value == 0)
         {
             node.Log.Write(LogSeverity.Warn, destination,
-                "there are more tenants than max_tenants allows: entries of further ones go to the default tenant, or "
-                + "with tenant entries or tenant_label to dead letters; structured metadata tenant_id names theirs",
+                "max_tenants is exceeded: entries of additional tenants go to the default tenant, or become dead "
+                + "letters if tenant entries or tenant_label are used; the original tenant is in structured metadata "
+                + "tenant_id",
                 new LogField("max_tenants", tenantsMax));
         }
 
@@ -108,7 +109,7 @@ internal sealed class LaneEvents(NodeEvents node)
 
     public void StoppedUnstored(string destination, TimeSpan waited) =>
         node.Log.Write(LogSeverity.Warn, "spool",
-            "stopped before the spool took all; sources read the rest again after the next start",
+            "stopped before all data was in the spool; sources read the rest again after the next start",
             new("component", destination), new("waited", $"{waited.TotalSeconds:0.#}s"));
 
     private PushFamilies FamiliesOf(string component) => FragmentKinds.Of(component) switch

@@ -13,11 +13,11 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
 
     private readonly (MetricFamily Family, Func<IReadOnlyList<LaneStatus>, double> Read)[] _gauges =
     [
-        (metrics.Gauge("weir_lane_backlog_fragments", "Fragments that wait, with those in flight.", Labels),
+        (metrics.Gauge("weir_lane_backlog_fragments", "Fragments in the backlog, including those in flight.", Labels),
             parts => parts.Sum(part => part.BacklogFragments)),
-        (metrics.Gauge("weir_lane_backlog_bytes", "Compressed bytes that wait.", Labels),
+        (metrics.Gauge("weir_lane_backlog_bytes", "Compressed bytes in the backlog.", Labels),
             parts => parts.Sum(part => part.BacklogBytes)),
-        (metrics.Gauge("weir_lane_oldest_age_seconds", "Age of the oldest fragment that waits.", Labels),
+        (metrics.Gauge("weir_lane_oldest_age_seconds", "Age of the oldest fragment in the backlog.", Labels),
             parts => parts.Max(part => part.OldestAge).TotalSeconds),
         (metrics.Gauge("weir_lane_in_flight_fragments", "Fragments in the current push.", Labels),
             parts => parts.Sum(part => part.InFlightFragments)),
@@ -25,11 +25,11 @@ internal sealed class LaneGauges(MetricRegistry metrics, Func<IReadOnlyList<Lane
             "0 idle, 1 sending, 2 throttled, 3 retrying, 4 misconfigured, 5 orphaned, 6 paused, 7 draining.", Labels),
             parts => parts.Max(part => (int)part.State)),
         (metrics.Gauge("weir_lane_refused_entries",
-            $"Entries that the endpoint refused for good in the last {LaneStatus.Lately.TotalMinutes:0} minutes.",
+            $"Entries that the endpoint permanently rejected in the last {LaneStatus.Lately.TotalMinutes:0} minutes.",
             Labels),
             parts => parts.Sum(part => part.RefusedLately)),
         (metrics.Gauge("weir_lane_lookups_refused",
-            "1 while the endpoint refuses queries, so that pushes are not looked up.", Labels),
+            "1 while the endpoint rejects queries, so that pushes are not looked up.", Labels),
             parts => parts.Any(part => part.LookupsOffFor > TimeSpan.Zero) ? 1 : 0),
     ];
 

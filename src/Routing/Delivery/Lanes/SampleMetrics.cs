@@ -6,15 +6,15 @@ namespace Weir.Routing.Delivery.Lanes;
 internal sealed class SampleMetrics(MetricRegistry metrics, string component)
 {
     public Metric Came { get; } = metrics.Counter(
-        "prometheus_remote_write_wal_samples_appended_total", "Samples that came.", "component_id").With(component);
+        "prometheus_remote_write_wal_samples_appended_total", "Samples received.", "component_id").With(component);
 
     public Metric Series { get; } = metrics.Gauge(
         "prometheus_remote_write_wal_storage_active_series",
-        "Series that sources have sent lately; those of endpoints with rules of their own count for each.",
+        "Recently active series, counted separately for each endpoint that has its own rules.",
         "component_id").With(component);
 
     /// <summary>Seconds since the Unix epoch.</summary>
     public Metric Newest { get; } = metrics.Gauge(
-        "prometheus_remote_storage_highest_timestamp_in_seconds", "Timestamp of the newest sample that came.",
+        "prometheus_remote_storage_highest_timestamp_in_seconds", "Timestamp of the newest sample received.",
         "component_id").With(component);
 }

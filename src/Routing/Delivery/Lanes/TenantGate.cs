@@ -99,6 +99,6 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
         var wait = TimeSpan.FromMilliseconds(Math.Ceiling((needed - _tokens) / rate * 1000));
         if (wait > WaitMax) wait = WaitMax;
         return new PushTurn(wait, LaneState.Throttled, wait < ShownAfter ? "" :
-            $"held to {_limits.RateBytes} bytes a second by tenant_limits, shared by {_sharers} writers");
+            $"limited to {_limits.RateBytes} bytes per second by tenant_limits, shared by {_sharers} writers");
     }
 }

@@ -116,7 +116,7 @@ public sealed class LineTaps(TimeProvider time)
     private string TryOpen(string asker, TailOrder order, long expiresAt)
     {
         var open = _open ?? [];
-        if (open.Length >= TailLimits.OrdersMax) return $"{TailLimits.OrdersMax} tails are followed here already";
+        if (open.Length >= TailLimits.OrdersMax) return $"this node already has {TailLimits.OrdersMax} live tails";
         if (order.Query.Length > TailLimits.QueryLengthMax)
             return $"the query has more than {TailLimits.QueryLengthMax} characters";
         try

@@ -69,7 +69,7 @@ internal sealed class LaneMover(
 
         Progress.Settled(InFlight.Sum(fragment => fragment.Body.Length));
         _context.Events.Metrics.Counter("weir_loadbalancer_moved_records_total",
-            "Records that waited for a backend that is gone, or for the first one, and went to another.",
+            "Records rerouted because their backend was removed, or because there was none yet.",
             "component_id").With(_lane.Key.Destination).Add(InFlight.Sum(fragment => (long)fragment.Facts.Entries));
         _lane.Acknowledge(InFlight, letters);
         InFlight.Clear();

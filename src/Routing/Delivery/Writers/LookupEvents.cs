@@ -13,14 +13,14 @@ internal sealed class LookupEvents(NodeEvents node)
         "component_id", "host", "tenant", "outcome");
 
     private readonly MetricFamily _lookupEntries = node.Metrics.Counter(
-        "weir_reconcile_entries_total", "Entries looked up: found were not sent again, missing were.",
+        "weir_reconcile_entries_total", "Entries looked up, by result. Only missing entries are resent.",
         "component_id", "host", "tenant", "state");
 
     private readonly MetricFamily _lookupQueries = node.Metrics.Counter(
-        "weir_reconcile_queries_total", "Queries that lookups took.", "component_id", "host", "tenant");
+        "weir_reconcile_queries_total", "Queries sent for lookups.", "component_id", "host", "tenant");
 
     private readonly MetricFamily _lookupBytes = node.Metrics.Counter(
-        "weir_reconcile_answer_bytes_total", "Bytes of the answers to lookups.", "component_id", "host", "tenant");
+        "weir_reconcile_answer_bytes_total", "Bytes of lookup responses.", "component_id", "host", "tenant");
 
     internal LookupMetrics LookupMetricsOf(string component, string host, string tenant) => new(
         _lookupQueries.With(component, host, tenant), _lookupBytes.With(component, host, tenant),
@@ -32,11 +32,11 @@ internal sealed class LookupEvents(NodeEvents node)
         var (severity, message) = lookup.Outcome switch
         {
             LookupOutcome.Found or LookupOutcome.Missing or LookupOutcome.Partly =>
-                (LogSeverity.Info, "looked up a push of unknown outcome: only what is missing is sent again"),
+                (LogSeverity.Info, "looked up a push of unknown outcome: only missing entries are resent"),
             LookupOutcome.Refused when isOff => (LogSeverity.Warn,
-                "the endpoint refuses queries: pushes of unknown outcome are sent again without a check; next try in "
-                + $"{EndpointLookup.AskAgainAfter.TotalMinutes:0} minutes; "
-                + "give the block reconcile credentials that may query"),
+                "the endpoint rejects queries: pushes of unknown outcome are resent without a check; next try in "
+                + $"{EndpointLookup.AskAgainAfter.TotalMinutes:0} minutes; add credentials with read access to the "
+                + "reconcile block"),
             LookupOutcome.Unreachable => (LogSeverity.Debug, "a push of unknown outcome cannot be looked up yet"),
             _ => (LogSeverity.Warn, "a push of unknown outcome could not be looked up"),
         };

@@ -101,7 +101,7 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
         try
         {
             if (!DoubtfulEntries.TryRead(push, out var entries))
-                return Conclude(new Lookup(LookupOutcome.Failed, Detail: "its streams cannot be asked for"), push, 0);
+                return Conclude(new Lookup(LookupOutcome.Failed, Detail: "its streams cannot be queried"), push, 0);
             var stopped = await SearchAsync(entries, cancel);
             return Conclude(stopped ?? Compare(entries), push, entries.Found);
         }
@@ -145,7 +145,7 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
                 bytes -= answer.Body.Length;
                 _metrics.AnswerBytes.Add((long)answer.Body.Length);
                 if (StoredEntries.Read(answer.Body) is not { } page)
-                    return new Lookup(LookupOutcome.Failed, Detail: "the answer is not what Loki answers to a query");
+                    return new Lookup(LookupOutcome.Failed, Detail: "the response is not a Loki query result");
                 Mark(entries, streams, page);
                 if (page.Count < limit) break;
                 // The last instant may have more than the page showed; a page of one instant alone cannot be passed.

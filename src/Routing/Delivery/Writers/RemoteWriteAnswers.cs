@@ -13,7 +13,7 @@ internal static class RemoteWriteAnswers
     /// <summary>A success that has written fewer samples than were sent says so in its text, and is none.</summary>
     public static PushAnswer Check(in PushAnswer answer, int samples) =>
         answer is { Status: >= 200 and < 300 and not Deduplicated, Written: { } written } && written < samples
-            ? answer with { Detail = $"it has written {written} of {samples} samples" }
+            ? answer with { Detail = $"the endpoint wrote {written} of {samples} samples" }
             : answer with { Written = null };
 
     /// <param name="answer">After <see cref="Check"/>.</param>

@@ -67,7 +67,7 @@ internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool I
         if (value.GetArrayLength() < 2 || !long.TryParse(
             value[0].GetString(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var timestamp))
             throw new FormatException("an entry without a timestamp");
-        var line = value[1].GetString() ?? throw new FormatException("a line that is no text");
+        var line = value[1].GetString() ?? throw new FormatException("a line that is not a string");
         var hasMetadata = value.GetArrayLength() > 2
             && value[2].TryGetProperty("structuredMetadata", out _);
         return new StoredEntry(
@@ -78,7 +78,8 @@ internal sealed record StoredEntries(IReadOnlyList<StoredStream> Streams, bool I
     {
         var texts = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var property in element.EnumerateObject())
-            texts[property.Name] = property.Value.GetString() ?? throw new FormatException("a label that is no text");
+            texts[property.Name] = property.Value.GetString() ?? throw new FormatException(
+                "a label that is not a string");
         return texts;
     }
 }

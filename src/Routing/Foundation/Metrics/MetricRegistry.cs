@@ -69,9 +69,9 @@ public sealed class MetricRegistry
             var other = _streams.Find(other =>
                 other.Name == metric.Name && other.Kind != metric.Kind && other.Component != metric.Component);
             if (other is not null)
-                problem = $"the metric {metric.Name} is a {MetricText.NameOf(other.Kind)} of {other.Component} already";
+                problem = $"the metric {metric.Name} is already a {MetricText.NameOf(other.Kind)} of {other.Component}";
             else if (_families.ContainsKey(metric.Name) || _aliases.ContainsKey(metric.Name))
-                problem = $"the metric {metric.Name} is one of the node's own";
+                problem = $"the metric {metric.Name} is reserved by Weir";
             else _streams.Add(metric);
         }
 

@@ -9,7 +9,7 @@ namespace Weir.Routing.Foundation.Metrics;
 public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 {
     private readonly MetricFamily _actorFaults =
-        metrics.Counter("weir_actor_faults_total", "Faults of actors, each followed by a restart.", "actor");
+        metrics.Counter("weir_actor_faults_total", "Actor failures, each followed by a restart.", "actor");
 
     private readonly TaskCompletionSource _firstDelivery = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _spoolTrouble;
@@ -55,12 +55,12 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
     public void ActorFaulted(string actor, int faults, string cause)
     {
         _actorFaults.With(actor).Increment();
-        Log.Write(LogSeverity.Error, actor, "faulted; it starts again from its last committed position",
+        Log.Write(LogSeverity.Error, actor, "faulted; restarting from the last committed position",
             new("faults_in_a_row", faults), new("error", cause));
     }
 
     /// <param name="children">Actors below it that run still; "": none.</param>
     public void ActorHangs(string actor, TimeSpan deadline, string children) =>
-        Log.Write(LogSeverity.Error, actor, "did not stop in time; the others stop without it",
+        Log.Write(LogSeverity.Error, actor, "did not stop in time; shutdown continues without it",
             new("waited_seconds", deadline.TotalSeconds), new("still_running", children));
 }

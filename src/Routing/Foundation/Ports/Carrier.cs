@@ -12,13 +12,13 @@ namespace Weir.Routing.Foundation.Ports;
 internal sealed record Carrier(string Refusal, string WhenGone, bool NamesRemedy, string Outcome)
 {
     private static readonly Carrier Broker = new(
-        "the broker does not take fragments", "the broker that this node had; start it with that broker",
+        "the broker is not accepting fragments", "this node's former broker; start the node with that broker",
         NamesRemedy: false, LedgerOutcome.HandedOver);
 
     private static readonly Carrier Writers = new(
-        "the writers do not take fragments",
-        "an endpoint of a cluster that has it no more, or that this node has left; give the writers that endpoint, "
-        + "join again, or discard them", NamesRemedy: true, LedgerOutcome.Delivered);
+        "the writers are not accepting fragments",
+        "an endpoint that the writers no longer have, or a cluster that this node has left; add the endpoint to the "
+        + "writers, rejoin the cluster, or discard the backlog", NamesRemedy: true, LedgerOutcome.Delivered);
 
     /// <summary>Names of the lanes whose fragments are for a destination as a whole.</summary>
     public static readonly string[] Placeholders = [LaneKey.Writers, LaneKey.Broker];

@@ -40,4 +40,4 @@ public interface ISourcePositions
 
 /// <summary>Lines that a source had sent were given up. The source restarts and reads them again.</summary>
 public sealed class PositionLostException(SourceKey source)
-    : Exception($"lines of {source.Key} were given up by what follows {source.Component}; it reads them again");
+    : Exception($"lines of {source.Key} were abandoned downstream of {source.Component}; they will be read again");

@@ -155,8 +155,8 @@ public readonly record struct SpoolLosses(long Fragments, long Entries, DateTime
 
     /// <summary>For people; null where nothing was lost lately.</summary>
     public string? Describe(DateTimeOffset now) => Fragments > 0 && now - LastAt < ShownFor
-        ? $"its disk has lost {Entries} entries ({Fragments} fragments, the last at {LastAt:u}): look at the disk; "
-            + "weir deadletters has what is known of them"
+        ? $"its disk has lost {Entries} entries ({Fragments} fragments, the last at {LastAt:u}): check the disk; weir "
+            + "deadletters shows the details"
         : null;
 }
 
@@ -194,7 +194,7 @@ public interface ISpool : IAsyncDisposable
     /// begun. It is durable, and all or nothing. Call it between commits.</summary>
     /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
     ValueTask AssignAsync(LaneKey lane, IReadOnlyList<string> endpoints, CancellationToken cancel) =>
-        throw new NotSupportedException("this spool cannot be that of a host in a fleet");
+        throw new NotSupportedException("this spool does not support hosts in a fleet");
 
     /// <summary>As <see cref="AssignAsync"/>, but leaves out the fragments that a target is owed already or has
     /// acknowledged.</summary>
@@ -253,8 +253,8 @@ public enum SpoolLimit : byte
 /// <param name="diskFree">What the disk has free, in bytes.</param>
 public sealed class SpoolFullException(SpoolLimit limit, SpoolUsage usage, long diskFree)
     : IOException(limit == SpoolLimit.Disk
-        ? $"the disk of the spool is full, {diskFree} bytes are free: it takes more when there is space"
-        : $"the spool holds {usage.Bytes} of {usage.BytesMax} bytes: it takes more when endpoints take what it holds")
+        ? $"the spool's disk is full, {diskFree} bytes are free: writes resume when there is space"
+        : $"the spool holds {usage.Bytes} of {usage.BytesMax} bytes: writes resume when the backlog shrinks")
 {
     public SpoolLimit Limit { get; } = limit;
 

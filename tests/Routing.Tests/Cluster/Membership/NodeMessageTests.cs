@@ -38,7 +38,7 @@ public sealed class NodeMessageTests
 
         var answer = await a.Part.Requests.AskAsync("b", new Request { Details = new Details() }, default);
 
-        Assert.Equal("node host-b did not answer within 5 s", answer.Error);
+        Assert.Equal("node host-b did not respond in 5 s", answer.Error);
         Assert.Equal(TimeSpan.FromSeconds(5), _rig.Time.GetUtcNow() - started);
         await _rig.WaitAsync(3);
         Assert.Equal(1, _rig.Skipped("late_answer"));
@@ -52,7 +52,7 @@ public sealed class NodeMessageTests
 
         var answer = await a.Part.Requests.AskAsync("b", new Request(), default);
 
-        Assert.Contains("1.2.3, which does not know this request", answer.Error, StringComparison.Ordinal);
+        Assert.Contains("1.2.3, which does not support this request", answer.Error, StringComparison.Ordinal);
     });
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class NodeMessageTests
 
         var answer = await asking;
 
-        Assert.Contains("did not answer", answer.Error, StringComparison.Ordinal);
+        Assert.Contains("did not respond", answer.Error, StringComparison.Ordinal);
     });
 
     [Fact]

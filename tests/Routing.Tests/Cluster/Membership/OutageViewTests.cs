@@ -23,7 +23,7 @@ public sealed class OutageViewTests
         Assert.DoesNotContain(view.Shards, shard => shard.Owner.Length == 0);
         var trouble = Assert.Single(view.Broker!.Troubles);
         Assert.Equal(("a", "no connection: refused"), (trouble.Node, trouble.Reason));
-        Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("counts as gone", StringComparison.Ordinal));
+        Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("considered down", StringComparison.Ordinal));
 
         Back(a, b);
         await _rig.WaitAsync(5);
@@ -45,7 +45,7 @@ public sealed class OutageViewTests
         Assert.Equal("a:Alive b:Gone", a.Seen);
         var gone = ViewOf(a).Members[1];
         Assert.Equal((0, 0, false), (gone.Shards, gone.Lanes, gone.IsHealthy));
-        Assert.Contains(_rig.Log.Lines, line => line.Contains("counts as gone", StringComparison.Ordinal));
+        Assert.Contains(_rig.Log.Lines, line => line.Contains("considered down", StringComparison.Ordinal));
     });
 
     [Fact]

@@ -83,7 +83,7 @@ public sealed class PresenceTests
 
         Assert.Equal("a:Alive b:Gone", a.Seen);
         Assert.Equal("a", a.Writers);
-        Assert.Contains(_rig.Log.Lines, line => line.Contains("it counts as gone node=b", StringComparison.Ordinal));
+        Assert.Contains(_rig.Log.Lines, line => line.Contains("is considered down node=b", StringComparison.Ordinal));
     });
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class PresenceTests
 
         Assert.Equal("a b", a.Writers);
         Assert.Equal("a b", b.Writers);
-        Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("gone", StringComparison.Ordinal));
+        Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("considered down", StringComparison.Ordinal));
     });
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class DirectoryTests
         Assert.DoesNotContain("payroll", _one.Directories.For([]).ToString());
         Assert.Null(_one.Directories.Disagreement);
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.Contains("other tenants", _one.Directories.Disagreement?.Text);
+        Assert.Contains("different tenants", _one.Directories.Disagreement?.Text);
     }
 
     [Fact]

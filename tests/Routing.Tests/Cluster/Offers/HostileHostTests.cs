@@ -27,10 +27,10 @@ public sealed class HostileHostTests
     public static TheoryData<string, byte[]> Damaged => new()
     {
         // A copy of 4 bytes from 8 bytes back: in a joined push, those of the host before it.
-        { "no Snappy block by itself", [4, 0b0000_0001, 8] },
+        { "not a self-contained Snappy block", [4, 0b0000_0001, 8] },
         // A stream that says it has 100 bytes: in a joined push, those of the host after it.
-        { "no whole request", [4, 3 << 2, 0x0a, 100, 0x0a, 0] },
-        { "the length that it states", [9, 3 << 2, 0x0a, 2, 0x0a, 0] },
+        { "not a complete request", [4, 3 << 2, 0x0a, 100, 0x0a, 0] },
+        { "the declared length", [9, 3 << 2, 0x0a, 2, 0x0a, 0] },
     };
 
     [Theory]

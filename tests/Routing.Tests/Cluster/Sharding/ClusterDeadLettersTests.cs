@@ -108,7 +108,7 @@ public sealed class ClusterDeadLettersTests
 
             var refused = await Assert.ThrowsAsync<IOException>(async () => await Letters().ListAsync(0, 10, default));
 
-            Assert.Contains("another node reads", refused.Message);
+            Assert.Contains("another node is reading", refused.Message);
         });
     }
 

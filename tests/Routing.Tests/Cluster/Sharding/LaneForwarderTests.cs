@@ -91,7 +91,7 @@ public sealed class LaneForwarderTests
             var held = delivery.Lanes.Single(lane => lane.Lane.Tenant == "bad");
             Assert.Equal(LaneState.Throttled, held.State);
             Assert.Equal(5, LinesOf(Messages()).Count);
-            Assert.Contains("endpoint slow accepts nothing", held.LastError, StringComparison.Ordinal);
+            Assert.Contains("endpoint slow is failing", held.LastError, StringComparison.Ordinal);
             _heldBack = "";
             await EmptyAsync();
         });
@@ -118,7 +118,7 @@ public sealed class LaneForwarderTests
             await EmptyAsync();
         });
 
-        Assert.Equal(["no connection to the broker: cut", "the broker accepts nothing: memory"], errors);
+        Assert.Equal(["no connection to the broker: cut", "the broker blocks publishing: memory"], errors);
         Assert.Equal(_sent, LinesOf(Messages()));
     }
 
@@ -204,7 +204,7 @@ public sealed class LaneForwarderTests
         });
 
         Assert.Equal(DropReason.MessageTooLarge, Assert.Single(_spool.DeadLetters).Letter.Reason);
-        Assert.Contains("raise max_message_size of RabbitMQ", error, StringComparison.Ordinal);
+        Assert.Contains("raise its max_message_size", error, StringComparison.Ordinal);
         Assert.Equal(_sent[1..], LinesOf(Messages()));
     }
 

@@ -166,7 +166,7 @@ public sealed class ParkedQueuesTests
             var node = await _fixture.StartAsync("w1", _endpoint);
             _fixture.Assign(node);
             await _fixture.WaitAsync(15);
-            Assert.Equal(2, node.Log.Lines.Count(line => line.Contains("has no leader", StringComparison.Ordinal)));
+            Assert.Equal(2, node.Log.Lines.Count(line => line.Contains("had no leader", StringComparison.Ordinal)));
             await _fixture.SendAsync("host", "bad", 98, LineBytes);
             await AssertPromptAsync(10);
 

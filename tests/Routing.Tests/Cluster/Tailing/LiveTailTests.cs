@@ -125,7 +125,7 @@ public sealed class LiveTailTests
         {
             var piece = await NextAsync(feed, cancel);
 
-            Assert.Equal(("b", "32 tails are followed here already"), (piece.Node, piece.Refused));
+            Assert.Equal(("b", "this node already has 32 live tails"), (piece.Node, piece.Refused));
         });
     });
 

@@ -98,7 +98,7 @@ public sealed class EndpointAuditTests
 
         var result = await AuditAsync();
 
-        Assert.Equal("it answers 401: no", result.Problem);
+        Assert.Equal("the endpoint returned 401: no", result.Problem);
         Assert.Empty(result.Findings);
     }
 

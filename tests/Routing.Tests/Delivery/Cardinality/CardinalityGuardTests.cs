@@ -59,7 +59,7 @@ public sealed class CardinalityGuardTests
 
         Assert.Equal(5, Entries.Select(entry => entry.Stream).Distinct().Count());
         Assert.Equal(1, _fixture.Metric("weir_cardinality_labels_over_budget_total", "warn"));
-        Assert.Single(_fixture.Log.Lines, line => line.Contains("more values than it may", StringComparison.Ordinal));
+        Assert.Single(_fixture.Log.Lines, line => line.Contains("has too many values", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class CardinalityGuardTests
             guard.Apply(_fixture.Labels.Of([new Label($"l{i}", "x")]), "", _fixture.Labels);
 
         Assert.Equal(CardinalityGuard.LabelsMax, guard.Labels.Count);
-        Assert.Single(_fixture.Log.Lines, line => line.Contains("counts no more labels", StringComparison.Ordinal));
+        Assert.Single(_fixture.Log.Lines, line => line.Contains("ignores new labels", StringComparison.Ordinal));
     }
 
     private static IEnumerable<(string, string, string)> InOrderOfArrival(IEnumerable<ReceivedEntry> entries) =>

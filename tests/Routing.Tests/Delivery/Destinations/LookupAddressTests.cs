@@ -65,7 +65,7 @@ public sealed class LookupAddressTests
 
         Endpoint("http://gateway/push", new() { Enabled = ReconcileMode.Always }).Validate(problems);
 
-        Assert.Contains("does not say where to query", Assert.Single(problems.Items).Message);
+        Assert.Contains("query URL cannot be derived", Assert.Single(problems.Items).Message);
     }
 
     private static EndpointOptions Endpoint(string push, ReconcileOptions reconcile) => new()

@@ -199,8 +199,8 @@ public sealed class WriteComponentTests
         await Task.Delay(TimeSpan.FromMilliseconds(200), _fixture.Time); // refused, and not tried again yet
         await component.ApplyAsync((object)Options(Endpoint("http://two/push") with { TenantId = "other" }), default);
 
-        Assert.Contains("one/push: this endpoint is no longer configured, and 1 ", await HealthAsync(component),
-            StringComparison.Ordinal);
+        Assert.Contains("one/push: this endpoint is no longer configured, but has a backlog of 1 ",
+            await HealthAsync(component), StringComparison.Ordinal);
     });
 
     [Fact]
@@ -228,7 +228,8 @@ public sealed class WriteComponentTests
 
         var said = await HealthAsync(component);
 
-        Assert.StartsWith("one/push, tenant noisy: it lags more than 5 minutes behind", said, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "one/push, tenant noisy: delivery is more than 5 minutes behind", said, StringComparison.Ordinal);
         Assert.Contains("rate limit of noisy", said, StringComparison.Ordinal);
         _answers.Clear();
     });

@@ -35,7 +35,7 @@ public sealed class FullSpoolTests
 
         Assert.Empty(_fixture.Spool.Fragments);
         Assert.Empty(_fixture.Spool.PositionsAtOpen);
-        Assert.Single(_fixture.Log.Lines, line => line.Contains("stopped before the spool took all"));
+        Assert.Single(_fixture.Log.Lines, line => line.Contains("stopped before all data was in the spool"));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class SpoolTroubleTests
 
     [Theory]
     [InlineData(SpoolLimit.Disk, "its disk is full, 0 MiB are free: sources are blocked; free space on the disk")]
-    [InlineData(SpoolLimit.Budget, "its budget is used up, 1 MiB of 1 MiB: sources are blocked; see which endpoints")]
+    [InlineData(SpoolLimit.Budget, "its budget is used up, 1 MiB of 1 MiB: sources are blocked; find the stalled")]
     public void What_endpoints_have_taken_is_noted_while_there_is_no_room_for_more(SpoolLimit limit, string expected)
     {
         var client = new ScriptedPushClient();
@@ -59,7 +59,7 @@ public sealed class SpoolTroubleTests
             await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time); // longer than the disk is left alone
             await _fixture.DeliveredAsync();
 
-            Assert.StartsWith("its disk fails (input/output error): sources are blocked", trouble);
+            Assert.StartsWith("its disk failed (input/output error): sources are blocked", trouble);
             Assert.Equal(0, owed);
             Assert.Null(_fixture.Delivery.SpoolTrouble);
         });

@@ -142,7 +142,7 @@ public sealed class ReconciliationTests : ReconciliationRig
         Assert.Equal("one one one", endpoint.Lines);
         Assert.All(endpoint.Client.Pushes, push => Assert.Equal(endpoint.Client.Pushes[0].Body, push.Body));
         Assert.Equal(1, Fixture.Metric(Lookups, "refused"));
-        Assert.Single(Fixture.Log.Lines, line => line.Contains("refuses queries", StringComparison.Ordinal));
+        Assert.Single(Fixture.Log.Lines, line => line.Contains("rejects queries", StringComparison.Ordinal));
     }
 
     [Fact]
