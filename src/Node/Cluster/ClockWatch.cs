@@ -32,8 +32,8 @@ internal sealed class ClockWatch(TimeProvider time)
                 [
                     new ComponentState("clock", "clock", new Health(
                         HealthState.Degraded,
-                        $"it was set back by {Amount.Time(_behind)}: new lines seem older than those before, and "
-                        + "endpoints may refuse them", _setBackAt), [], null, null, null),
+                        $"it was set back by {Amount.Time(_behind)}: new lines appear older than earlier ones, and "
+                        + "endpoints may reject them", _setBackAt), [], null, null, null),
                 ];
             }
         }

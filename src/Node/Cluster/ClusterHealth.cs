@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
@@ -47,10 +48,11 @@ internal sealed class ClusterHealth(
         .GroupBy(lane => LanePauses.IdOf(lane.Lane)).Take(OrphansMax).Select(lane =>
         {
             var (first, fragments) = (lane.First().Lane, lane.Sum(one => one.BacklogFragments));
-            var tenant = first.Tenant.Length > 0 ? $" of tenant {first.Tenant}" : "";
+            var tenant = first.Tenant.Length > 0 ? $" for tenant {first.Tenant}" : "";
             return StateOf($"lane.{lane.Key}", time.GetUtcNow() - lane.Max(one => one.OldestAge),
-                $"{fragments} fragments{tenant} wait for the endpoint {first.Endpoint} of {first.Destination}, which "
-                + $"is not configured: restore it, weir lanes move {lane.Key}, or weir lanes discard {lane.Key}",
+                $"the endpoint {first.Endpoint} of {first.Destination} is not configured, but has a backlog of "
+                + $"{Amount.Of(fragments, "fragment")}{tenant}: restore it, or run weir lanes move {lane.Key} or weir "
+                + $"lanes discard {lane.Key}",
                 HealthState.Degraded);
         });
 
@@ -58,8 +60,8 @@ internal sealed class ClusterHealth(
     {
         var at = since.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         return status.IsConnected
-            ? $"the broker accepts nothing since {at}: {status.BlockedBy}; nothing is lost, spools keep what comes"
-            : $"no connection to the broker since {at}: {status.LastError}; nothing is lost, spools keep what comes";
+            ? $"the broker has been blocked since {at}: {status.BlockedBy}; nothing is lost, data is buffered"
+            : $"no connection to the broker since {at}: {status.LastError}; nothing is lost, data is buffered";
     }
 
     public static ComponentState StateOf(

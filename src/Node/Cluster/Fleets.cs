@@ -22,8 +22,8 @@ internal static class Fleets
         if (broker is not null)
         {
             events.Log.Write(LogSeverity.Warn, "cluster",
-                "this node has joined a cluster of writers, and uses the broker no more: remove the broker from its "
-                + "settings; other nodes have to deliver what the broker still holds");
+                "this node has joined a cluster of writers and no longer uses the broker: remove the broker from its "
+                + "settings; other nodes must deliver the broker's backlog");
         }
 
 #if !NATIVE

@@ -87,7 +87,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     public void Map(IEndpointRouteBuilder routes)
     {
         RequestDelegate refuse = context => AdminServer.TextAsync(context, StatusCodes.Status403Forbidden,
-            "this node is a host: ask a writer, or give the token of `weir cluster token --operator` in "
+            "this node is a host: use a writer, or set a token from `weir cluster token --operator` in "
             + AdminToken.Variable);
         routes.Map("/api/v1/hosts/{**rest}", refuse);
         routes.Map("/api/v1/tokens/{**rest}", refuse);
@@ -98,7 +98,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     public void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink)
     {
         if (isNewLink)
-            _events.Log.Write(LogSeverity.Info, "cluster", "a writer answers", new LogField("writer", writer));
+            _events.Log.Write(LogSeverity.Info, "cluster", "connected to a writer", new LogField("writer", writer));
         _told = directory;
         _side.Learn(directory);
     }

@@ -20,7 +20,8 @@ internal readonly record struct NodeIdentity(string Id, DateTimeOffset MadeAt)
             var kept = File.ReadAllText(path).Trim();
             if (kept.Length == Bytes * 2 && kept.All(char.IsAsciiHexDigitLower))
                 return new NodeIdentity(kept, File.GetLastWriteTimeUtc(path));
-            throw new IOException($"{path} holds no id of a node: remove it, and the spool with it if it was copied");
+            throw new IOException(
+                $"{path} does not contain a node id: remove it, and the spool with it if it was copied");
         }
 
         Directory.CreateDirectory(spool);

@@ -253,7 +253,8 @@ internal sealed class WriterFleet : IFleet
         if (_sync.Trouble is var (waiting, startedAt))
             yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
         if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)
-            yield return ClusterHealth.StateOf("cluster.tokens", _time.GetUtcNow(), $"revoked tokens work: {outdated}");
+            yield return ClusterHealth.StateOf("cluster.tokens", _time.GetUtcNow(),
+                $"revoked tokens still work: {outdated}");
         if (_revisions.FindProblem() is { } rollout)
             yield return ClusterHealth.StateOf("cluster.rollout", rollout.Since, rollout.Message, rollout.State);
         if (_journal.Trouble is var (failure, failedAt))

@@ -51,5 +51,5 @@ public sealed class LokiPushClient(LokiServerOptions options, HttpClientOptions 
 
     private static PushAnswer NoReceipt(int status) => new(
         PushOutcome.Answered, (int)HttpStatusCode.UnsupportedMediaType, default,
-        $"it answered {status} and does not say what it has stored: it does not know the message");
+        $"the endpoint returned {status} without a count of written samples: it does not support this message type");
 }

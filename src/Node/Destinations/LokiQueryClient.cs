@@ -70,7 +70,7 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
             var json = body.GetBuffer().AsMemory(0, (int)body.Length);
             if (read == 0) return new QueryAnswer(QueryOutcome.Answered, status, "", json);
             if (body.Length + read > bytesMax)
-                return Failed(QueryOutcome.TooLarge, $"the answer has more than {bytesMax} bytes");
+                return Failed(QueryOutcome.TooLarge, $"the response exceeds {bytesMax} bytes");
             body.Write(buffer, 0, read);
         }
     }

@@ -68,7 +68,7 @@ internal static class ClusterStartCommands
             if (flags.TryRead(parsed, out var settings, out var problem) && isService
                 && settings.Configuration is not null)
                 problem =
-                    $"the service reads {ServiceConfiguration}: put the configuration there, or give --storage.path";
+                    $"the service reads {ServiceConfiguration}: put the configuration there, or set --storage.path";
             if (flags.IsDryRun(parsed)) problem = "--dry-run works only with `weir run`";
             if (settings is null || problem.Length > 0)
             {

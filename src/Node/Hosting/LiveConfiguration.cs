@@ -44,7 +44,7 @@ internal sealed class LiveConfiguration(
         else
         {
             state.Refused(errors);
-            node.Log.Write(LogSeverity.Error, Part, "the new configuration was not loaded: the old one stays in force",
+            node.Log.Write(LogSeverity.Error, Part, "the new configuration was not loaded: keeping the previous one",
                 new LogField("errors", errors.Count), new LogField("first", errors[0]));
         }
 
@@ -61,7 +61,7 @@ internal sealed class LiveConfiguration(
         {
             next ??= read();
             foreach (var warning in next.Warnings)
-                node.Log.Write(LogSeverity.Warn, "config", "works, but look at it", new LogField("warning", warning));
+                node.Log.Write(LogSeverity.Warn, "config", "configuration warning", new LogField("warning", warning));
             var errors = next.Plans is null ? next.Errors : await node.Graph.LoadAsync(next.Plan, cancel);
             if (errors.Count > 0) return errors;
             _disabled = [.. next.Disabled.Select(StateOf)];

@@ -198,7 +198,7 @@ internal sealed class NodeProcess(
         }
 
         log.Write(LogSeverity.Info, Part, "stopping: closing the sources and flushing to the spool");
-        _unready = "it is stopping";
+        _unready = "the node is stopping";
         await node.Fleet.LeaveAsync(); // others go on with its work meanwhile
         return 0;
 

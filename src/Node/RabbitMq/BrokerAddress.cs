@@ -22,12 +22,12 @@ internal sealed record BrokerAddress(
         address = null;
         problem = null;
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("amqp" or "amqps"))
-            problem = "a broker is written as amqp://host:5672/vhost or amqps://host:5671/vhost";
-        else if (url.Host.Length == 0) problem = "the broker's URL names no host";
+            problem = "expected amqp://host:5672/vhost or amqps://host:5671/vhost";
+        else if (url.Host.Length == 0) problem = "the broker's URL has no host";
         else if (url.Query.Length > 0 || url.Fragment.Length > 0)
-            problem = "a broker's URL takes no options: TLS is set in tls_config, all else by arguments of the block";
+            problem = "the broker's URL must not have options: use tls_config and the block's other arguments";
         else if (url.AbsolutePath.IndexOf('/', 1) > 0)
-            problem = "a virtual host with a slash in its name is written with %2F in the URL";
+            problem = "a slash in a virtual host name must be encoded as %2F in the URL";
         if (problem is not null) return false;
         var isTls = url!.Scheme == "amqps";
         var credentials = url.UserInfo.Split(':', 2);

@@ -10,8 +10,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
 {
     private const string Part = "broker";
 
-    private const string SilentRemedy = "it has no leader; if it gets none although all brokers run (rabbitmq-queues "
-        + "quorum_status QUEUE), it is lost: delete it, and Weir makes it again";
+    private const string SilentRemedy = "it has no leader; if none is elected while all brokers are running "
+        + "(rabbitmq-queues quorum_status QUEUE), the queue is lost: delete it, and Weir recreates it";
 
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
     private static readonly double[] ConfirmSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
@@ -23,10 +23,10 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         metrics.Counter("weir_broker_connect_failures_total", "Attempts to connect that failed.").With();
 
     private readonly Metric _blocked = metrics.Gauge(
-        "weir_broker_blocked", "1 while the broker accepts nothing because of an alarm (memory, disk).").With();
+        "weir_broker_blocked", "1 while the broker blocks publishing because of an alarm (memory, disk).").With();
 
     private readonly MetricFamily _published =
-        metrics.Counter("weir_broker_published_total", "Messages handed to the broker.", "outcome");
+        metrics.Counter("weir_broker_published_total", "Messages published to the broker.", "outcome");
 
     private readonly Metric _publishedBytes =
         metrics.Counter("weir_broker_published_bytes_total", "Bytes of messages that the broker confirmed.").With();
@@ -39,18 +39,18 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         metrics.Counter("weir_broker_consumed_total", "Messages that the broker delivered.").With();
 
     private readonly Metric _redelivered = metrics.Counter(
-        "weir_broker_redelivered_total", "Messages that the broker delivered again.").With();
+        "weir_broker_redelivered_total", "Messages that the broker redelivered.").With();
 
     private readonly Metric _sessionsLost =
         metrics.Counter("weir_broker_sessions_lost_total", "Sessions that ended without being closed.").With();
 
     private readonly Metric _nodeMessagesDropped = metrics.Counter(
-        "weir_broker_node_messages_dropped_total", "Messages of other nodes that came faster than they were read.")
+        "weir_broker_node_messages_dropped_total", "Messages from other nodes that arrived faster than they were read.")
         .With();
 
     private readonly Metric _givenUp = metrics.Counter(
         "weir_broker_given_up_total",
-        "Messages that the broker took out of a queue at a delivery limit, and that were put back.").With();
+        "Messages that reached the broker's delivery limit and were requeued.").With();
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _givenUpAt = new(StringComparer.Ordinal);
@@ -69,7 +69,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     {
         _connectFailures.Increment();
         if (!IsNews(_failedAt, error)) return;
-        log.Write(LogSeverity.Error, Part, "no connection; nothing is lost, the spool keeps what comes",
+        log.Write(LogSeverity.Error, Part, "no connection; nothing is lost, new data stays in the spool",
             new LogField("error", error));
     }
 
@@ -80,14 +80,14 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     {
         _blocked.Set(1);
         log.Write(LogSeverity.Error, Part,
-            "the broker accepts nothing; nothing is lost, the spools keep it: give the broker memory or disk",
+            "the broker blocks publishing; nothing is lost, data is buffered: free memory or disk space on the broker",
             new LogField("reason", reason));
     }
 
     public void Unblocked()
     {
         _blocked.Set(0);
-        log.Write(LogSeverity.Info, Part, "the broker takes messages again");
+        log.Write(LogSeverity.Info, Part, "the broker accepts messages again");
     }
 
     /// <summary>The connection that said so is gone: the next one hears of an alarm by itself.</summary>
@@ -102,7 +102,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     }
 
     public void ConfirmsMissing(int messages, TimeSpan waited) => log.Write(LogSeverity.Warn, Part,
-        "the broker does not confirm: sending again on a new channel",
+        "the broker did not confirm: retrying on a new channel",
         new("messages", messages), new("waited", $"{waited.TotalSeconds:0}s"));
 
     public void Consumed(bool isRedelivered)
@@ -112,17 +112,17 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     }
 
     public void QueueDiffers(string queue, string difference) => log.Write(LogSeverity.Warn, Part,
-        "a queue exists with other settings and is used as it is: to renew it, delete it once it is empty",
+        "a queue exists with different settings and is used as it is: to recreate it, delete it once it is empty",
         new("queue", queue), new("difference", difference));
 
     /// <summary>Said once a queue.</summary>
     public void QueueRisky(string queue, string difference) => log.Write(LogSeverity.Error, Part,
-        "a queue exists with other settings: the broker may discard messages that are redelivered often; "
-        + "stop the nodes that use it, let it run empty, and delete it",
+        "a queue exists with different settings: the broker may discard messages that are redelivered often; stop the "
+        + "nodes that use it, let it drain, and delete it",
         new("queue", queue), new("difference", difference));
 
     public void QueueMoved(string from, string to, long messages) => log.Write(LogSeverity.Info, Part,
-        "what a queue of a former version held was moved; delete that queue when no node of the former version is left",
+        "moved the messages from an older version's queue; delete that queue when all nodes are upgraded",
         new("queue", from), new("to", to), new("messages", messages));
 
     /// <summary>Said once a queue and some minutes; the counter tells the rest.</summary>
@@ -131,8 +131,8 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         _givenUp.Increment();
         if (!IsNews(_givenUpAt, queue)) return;
         log.Write(LogSeverity.Error, Part,
-            "the broker gave messages up at a delivery limit; they were put back, out of order: remove delivery-limit "
-            + "from the policies of Weir's queues (rabbitmqctl list_policies)",
+            "messages reached the broker's delivery limit and were requeued out of order: remove delivery-limit from "
+            + "the policies of Weir's queues (rabbitmqctl list_policies)",
             new LogField("queue", queue));
     }
 
@@ -140,7 +140,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     public void QueueSilent(string queue, TimeSpan waited)
     {
         if (!IsNews(_silentAt, queue)) return;
-        log.Write(LogSeverity.Error, Part, $"a queue accepts nothing: {SilentRemedy}",
+        log.Write(LogSeverity.Error, Part, $"a queue is not accepting messages: {SilentRemedy}",
             new("queue", queue), new("waited", $"{waited.TotalSeconds:0}s"));
     }
 
@@ -157,9 +157,9 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
         {
             return
             [
-                .. LatelyOf(_givenUpAt, "the broker gave messages up at a delivery limit (they were put back): remove "
+                .. LatelyOf(_givenUpAt, "messages reached the broker's delivery limit and were requeued: remove "
                     + "delivery-limit from the policies of Weir's queues"),
-                .. LatelyOf(_silentAt, $"it accepts nothing: {SilentRemedy}"),
+                .. LatelyOf(_silentAt, $"not accepting messages: {SilentRemedy}"),
             ];
         }
     }
@@ -179,15 +179,16 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
 
     /// <summary>Said once, until it is so no more.</summary>
     public void Refused(string reason) => log.Write(LogSeverity.Error, Part,
-        "this node takes no part in the cluster: it owns no shards and publishes nothing; its spool keeps what comes",
+        "this node is not participating in the cluster: it owns no shards and publishes nothing; data is buffered",
         new LogField("reason", reason));
 
-    public void Admitted() => log.Write(LogSeverity.Info, Part, "this node takes part in the cluster");
+    public void Admitted() => log.Write(LogSeverity.Info, Part, "this node is participating in the cluster");
 
     public void SessionLost(string reason)
     {
         _sessionsLost.Increment();
-        log.Write(LogSeverity.Warn, Part, "a session with the broker was lost; the next one goes on with its messages",
+        log.Write(LogSeverity.Warn, Part,
+            "a session with the broker was lost; the next one continues with its messages",
             new LogField("reason", reason));
     }
 

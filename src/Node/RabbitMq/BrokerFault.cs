@@ -26,18 +26,18 @@ internal static class BrokerFault
         var chain = ChainOf(fault).ToArray();
         if (chain.OfType<PossibleAuthenticationFailureException>().Any())
         {
-            return $"{address} does not take the credentials; check the user name and the password of the cluster "
-                + "block (username, password or password_file), and that the user exists on the broker";
+            return $"{address} rejected the credentials; check the user name and the password of the cluster block "
+                + "(username, password or password_file), and that the user exists on the broker";
         }
 
         if (chain.OfType<OperationInterruptedException>().FirstOrDefault()?.ShutdownReason is { } closed)
             return Describe(closed, address);
         if (chain.OfType<AuthenticationException>().FirstOrDefault() is { } tls)
-            return $"TLS with {address} fails: {FailureText.Of(tls)}; check tls_config (ca_file, server_name)";
+            return $"TLS with {address} failed: {FailureText.Of(tls)}; check tls_config (ca_file, server_name)";
         if (chain.OfType<SocketException>().FirstOrDefault() is { } socket)
         {
-            return $"{address} cannot be reached: {socket.Message}; check that the broker runs there and that the "
-                + "address is right";
+            return $"{address} cannot be reached: {socket.Message}; check that the broker is running and that the "
+                + "address is correct";
         }
 
         return $"{address}: {chain[^1].Message}";
@@ -45,9 +45,9 @@ internal static class BrokerFault
 
     public static string Describe(ShutdownEventArgs closed, BrokerAddress address) =>
         closed.ReplyCode is NotAllowed or AccessRefused
-            ? $"{address} refuses access to the virtual host \"{address.VirtualHost}\"; create it "
-                + "(rabbitmqctl add_vhost), give the user its rights there (rabbitmqctl set_permissions), or change "
-                + "the end of the broker's URL"
+            ? $"{address} denies access to the virtual host \"{address.VirtualHost}\"; create it (rabbitmqctl "
+                + "add_vhost), grant the user permissions (rabbitmqctl set_permissions), or change the path of the "
+                + "broker's URL"
             : $"{address}: {closed.ReplyText}";
 
     /// <summary>The largest message that the broker takes, when it has closed a channel for a larger one:

@@ -25,7 +25,7 @@ public sealed record ClusterBlockOptions : IValidated
     [Argument("broker")]
     public Secret? Broker { get; init; }
 
-    /// <summary>URLs of several nodes of one RabbitMQ cluster. When one is away, the next one is used.</summary>
+    /// <summary>URLs of several nodes of one RabbitMQ cluster. When one is unreachable, the next one is used.</summary>
     [Argument("brokers")]
     public IReadOnlyList<Secret> Brokers { get; init; } = [];
 
@@ -40,12 +40,12 @@ public sealed record ClusterBlockOptions : IValidated
     [Range(Min = "1", Max = "1024")]
     public int Shards { get; init; } = ShardsDefault;
 
-    /// <summary>Name of the cluster. It begins the names of its queues, so that several clusters
-    /// can use one broker.</summary>
+    /// <summary>Name of the cluster. It prefixes the names of its queues, so that several clusters can use one
+    /// broker.</summary>
     [Argument("name")]
     public string Name { get; init; } = NameDefault;
 
-    /// <summary>Name of this node for people. When it is empty, the host name is used.</summary>
+    /// <summary>Display name of this node. Defaults to the host name.</summary>
     [Argument("node_name")]
     public string NodeName { get; init; } = "";
 
@@ -61,18 +61,18 @@ public sealed record ClusterBlockOptions : IValidated
     [Argument("password_file")]
     public string PasswordFile { get; init; } = "";
 
-    /// <summary>Largest size of each shard's queue. When it is full, the spools of the agents fill.</summary>
+    /// <summary>Maximum size of each shard's queue. When it is full, the spools of the agents fill.</summary>
     [Argument("shard_max_bytes")]
     [Range(Min = "16MiB")]
     public ByteSize ShardMaxBytes { get; init; } = new(QueueSizes.ShardDefault);
 
-    /// <summary>Largest size of what is kept for an endpoint that accepts nothing, in each shard.</summary>
+    /// <summary>Maximum size of the parked data for a failing endpoint, per shard.</summary>
     [Argument("parked_max_bytes")]
     [Range(Min = "16MiB")]
     public ByteSize ParkedMaxBytes { get; init; } = new(QueueSizes.ParkedDefault);
 
-    /// <summary>Largest size of the dead letters of each destination. When it is full, the
-    /// oldest ones are removed.</summary>
+    /// <summary>Maximum size of the dead letters of each destination. When it is full, the oldest ones are
+    /// removed.</summary>
     [Argument("dead_letters_max_bytes")]
     [Range(Min = "16MiB")]
     public ByteSize DeadLettersMaxBytes { get; init; } = new(QueueSizes.DeadLettersDefault);
@@ -97,14 +97,14 @@ public sealed record ClusterBlockOptions : IValidated
         ValidateRoles(Roles, problems);
         if (Name.Length is 0 or > NameLengthMax || !Name.All(IsNameLetter))
         {
-            problems.Add("name", $"it takes 1 to {NameLengthMax} letters, digits, - and _",
-                "it begins the names of queues");
+            problems.Add("name", $"must have 1 to {NameLengthMax} letters, digits, - and _",
+                "it is the prefix of queue names");
         }
 
         if (!Password.IsEmpty && PasswordFile.Length > 0)
-            problems.Add("password_file", "password and password_file exclude each other");
+            problems.Add("password_file", "password and password_file are mutually exclusive");
         if ((!Password.IsEmpty || PasswordFile.Length > 0) && Username.Length == 0)
-            problems.Add("username", "a password needs its user");
+            problems.Add("username", "a password requires a username");
     }
 
     public static void ValidateRoles(IReadOnlyList<string> roles, OptionProblems problems)
@@ -112,10 +112,11 @@ public sealed record ClusterBlockOptions : IValidated
         foreach (var role in roles)
         {
             if (role is not (NodeSelf.Agent or NodeSelf.Writer))
-                problems.Add("roles", $"\"{role}\" is no role", "roles are \"agent\" and \"writer\"");
+                problems.Add("roles", $"\"{role}\" is not a role", "roles are \"agent\" and \"writer\"");
         }
 
-        if (roles.Count == 0) problems.Add("roles", "a node has at least one", "roles are \"agent\" and \"writer\"");
+        if (roles.Count == 0) problems.Add("roles", "at least one role is required",
+            "roles are \"agent\" and \"writer\"");
     }
 
     private static bool IsNameLetter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_';

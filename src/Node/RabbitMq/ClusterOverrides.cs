@@ -67,11 +67,11 @@ internal sealed record ClusterOverrides(
         {
             if (int.TryParse(Shards, CultureInfo.InvariantCulture, out var shards) && shards is >= 1 and <= 1024)
                 options = options with { Shards = shards };
-            else found.Add("shards", $"\"{Shards}\" is no number from 1 to 1024");
+            else found.Add("shards", $"\"{Shards}\" is not a number from 1 to 1024");
         }
 
         options.Validate(found);
-        if (options.AllBrokers.Count == 0) found.AddToBlock("no broker is named", BrokerHint);
+        if (options.AllBrokers.Count == 0) found.AddToBlock("no broker is configured", BrokerHint);
         problems = Texts(found);
         return problems.Count == 0 ? options : null;
     }
@@ -86,8 +86,8 @@ internal sealed record ClusterOverrides(
         ClusterBlockOptions.ValidateRoles(roles, found);
         if (found.Items.Count == 0 && roles.Distinct().Count() == 1)
         {
-            found.Add("roles", $"a node that is only {roles[0]} hands its work to others, and no broker is named",
-                $"{BrokerHint}; without --cluster.roles and WEIR_CLUSTER_ROLES a node works alone");
+            found.Add("roles", $"a node with only the {roles[0]} role requires a broker, but no broker is configured",
+                $"{BrokerHint}; without --cluster.roles and WEIR_CLUSTER_ROLES a node runs standalone");
         }
 
         return Texts(found);

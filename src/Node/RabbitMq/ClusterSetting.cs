@@ -11,8 +11,8 @@ internal sealed class ClusterSetting(IComponentHost host, ClusterBlockOptions? a
 {
     protected override ValueTask ApplyAsync(ClusterBlockOptions options, CancellationToken cancel)
     {
-        if (atStart is null || OptionEquality.AreEqual(options, atStart)) Host.Report(HealthState.Healthy, "in force");
-        else Host.Report(HealthState.Unhealthy, "changed since the node was started: restart it to put this in force");
+        if (atStart is null || OptionEquality.AreEqual(options, atStart)) Host.Report(HealthState.Healthy, "in effect");
+        else Host.Report(HealthState.Unhealthy, "changed since the node was started: restart it to apply the change");
         return ValueTask.CompletedTask;
     }
 }

@@ -231,7 +231,7 @@ internal sealed class RabbitMqSession : IBrokerSession
                 }
                 else if (_time.GetElapsedTime(unknownSince ??= asked) > BrokerLimits.LeaseMax)
                 {
-                    Lose("the broker does not know its consumers any more");
+                    Lose("the broker no longer has this session's consumers");
                     return;
                 }
             }

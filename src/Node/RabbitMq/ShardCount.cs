@@ -69,9 +69,9 @@ internal sealed partial class ShardCount(
     private string Describe(string difference)
     {
         var found = LengthPattern().Match(difference);
-        var there = found.Success ? found.Groups[1].Value : "another number of";
-        return $"the cluster {options.Cluster} has {there} shards, this node {options.Shards}: set "
-            + "cluster.shards of this node to that; to change it for all, stop all nodes, let the queues run empty and "
+        var there = found.Success ? found.Groups[1].Value : "a different number of";
+        return $"the cluster {options.Cluster} has {there} shards, but this node has {options.Shards}: set "
+            + "cluster.shards on this node to match; to change it everywhere, stop all nodes, let the queues drain and "
             + $"delete the queue {options.ShardCountQueue}";
     }
 

@@ -31,7 +31,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
     {
         var bytes = await CallAsync(options, "GetConfig", CollectorMessages.Write(request), cancel);
         return CollectorMessages.TryRead(bytes, out CollectorAnswer answer) ? answer
-            : throw new ComponentException($"{Shown(options)} answers in another protocol");
+            : throw new ComponentException($"{Shown(options)} responded with an unexpected protocol");
     }
 
     public void Dispose() => _client.Dispose();
@@ -58,27 +58,27 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
             using var answer = await _client.Of(UserInfo.Into(options.Client, url))
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            var bytes = await FileContent.ReadAsync($"the answer of {shown}", body, either.Token);
+            var bytes = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
             if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
                 return bytes;
-            throw new ComponentException($"{shown} answers {(int)answer.StatusCode} {ReasonOf(answer, bytes)}");
+            throw new ComponentException($"{shown} returned {(int)answer.StatusCode} {ReasonOf(answer, bytes)}");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {
-            throw new ComponentException($"{shown} cannot be asked: {FailureText.Of(fault)}"
+            throw new ComponentException($"{shown} is unreachable: {FailureText.Of(fault)}"
                 + (fault is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
                     ? "; check tls_config (ca_file, server_name)" : ""));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new ComponentException($"{shown}: no answer within {AnswerTimeout.TotalSeconds} s");
+            throw new ComponentException($"{shown}: no response within {AnswerTimeout.TotalSeconds} s");
         }
     }
 
     /// <summary>What the server says itself, where it speaks the protocol.</summary>
     private static string ReasonOf(HttpResponseMessage answer, byte[] body)
     {
-        if (answer.StatusCode == HttpStatusCode.OK) return "in another protocol";
+        if (answer.StatusCode == HttpStatusCode.OK) return "with an unexpected protocol";
         try
         {
             using var error = JsonDocument.Parse(body);

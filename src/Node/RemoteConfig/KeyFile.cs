@@ -30,12 +30,12 @@ internal static class KeyFile
         var rest = File.ReadAllText(path).AsSpan();
         while (PemEncoding.TryFind(rest, out var found))
         {
-            if (rest[found.Label] is not PublicLabel) throw Unusable(path, $"it holds a {rest[found.Label]}");
+            if (rest[found.Label] is not PublicLabel) throw Unusable(path, $"it contains a {rest[found.Label]}");
             keys.Add(Import(path, rest[found.Location]));
             rest = rest[found.Location.End..];
         }
 
-        return keys.Count > 0 ? keys : throw Unusable(path, "it holds none");
+        return keys.Count > 0 ? keys : throw Unusable(path, "no key was found");
     }
 
     /// <exception cref="IOException">It cannot be read, or has no private key.</exception>
@@ -44,7 +44,7 @@ internal static class KeyFile
     {
         var text = File.ReadAllText(path);
         if (text.Contains(PublicLabel, StringComparison.Ordinal))
-            throw new IOException($"{path} holds a public key: the private one signs");
+            throw new IOException($"{path} contains a public key: signing requires the private key");
         return Import(path, text);
     }
 
@@ -59,11 +59,11 @@ internal static class KeyFile
         catch (Exception unusable) when (unusable is ArgumentException or CryptographicException)
         {
             key.Dispose();
-            throw Unusable(path, "it holds another kind of key");
+            throw Unusable(path, "it contains a different type of key");
         }
     }
 
     private static IOException Unusable(string path, string reason) => new(
-        $"{path} has no ECDSA key: {reason}; make a private one with `openssl ecparam -name prime256v1 -genkey "
-        + "-noout`, and its public one with `openssl ec -pubout`");
+        $"{path} has no ECDSA key: {reason}; create a private key with `openssl ecparam -name prime256v1 -genkey "
+        + "-noout`, and its public key with `openssl ec -pubout`");
 }

@@ -77,8 +77,8 @@ internal sealed class RemoteConfiguration(
 
         var hasCopy = File.Exists(path);
         log.Write(hasCopy ? LogSeverity.Warn : LogSeverity.Error, Part, hasCopy
-            ? "no server gives the configuration: the last good one stays in force"
-            : "no server gives the configuration, and there is no copy of an earlier one",
+            ? "cannot fetch the configuration: keeping the last good one"
+            : "cannot fetch the configuration, and there is no cached copy",
             new LogField("error", string.Join("; ", problems)));
         return false;
     }

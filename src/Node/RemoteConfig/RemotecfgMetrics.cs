@@ -6,16 +6,16 @@ namespace Weir.Node.RemoteConfig;
 internal sealed class RemotecfgMetrics(MetricRegistry metrics, TimeProvider time)
 {
     private readonly Metric _isLoaded = metrics.Gauge(
-        "remotecfg_last_load_successful", "1 when the newest remote configuration is in force.").With();
+        "remotecfg_last_load_successful", "1 when the newest remote configuration is loaded.").With();
 
     private readonly Metric _loadedAt = metrics.Gauge(
-        "remotecfg_last_load_success_timestamp_seconds", "When a remote configuration was last taken over.").With();
+        "remotecfg_last_load_success_timestamp_seconds", "When a remote configuration was last loaded.").With();
 
     private readonly Metric _attempts = metrics.Counter(
         "remotecfg_load_attempts_total", "Requests for the remote configuration.").With();
 
     private readonly Metric _failures = metrics.Counter(
-        "remotecfg_load_failures_total", "Remote configurations that could not be got, or not be taken over.").With();
+        "remotecfg_load_failures_total", "Remote configurations that could not be fetched or loaded.").With();
 
     /// <summary>Null: none was taken over.</summary>
     public DateTimeOffset? TakenAt { get; private set; }

@@ -67,7 +67,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         if (ReferenceEquals(_node, NodeFacts.None))
         {
-            Host.Report(HealthState.Degraded, "a trial asks no server: what it gives is not tried");
+            Host.Report(HealthState.Degraded, "a trial run does not fetch or test the remote configuration");
             await base.RunAsync(cancel);
         }
 
@@ -125,9 +125,9 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
             _metrics.Settled(false);
             // A server that answers may say itself what to do.
             var (cause, remedy) = away.Message.Split("; ", 2) is [var first, var rest]
-                ? (first, rest) : (away.Message, "see whether the server runs there, and lets this node ask");
+                ? (first, rest) : (away.Message, "check that the server is running and allows this node access");
             Host.Report(_inForce is null ? HealthState.Unhealthy : HealthState.Degraded, cause
-                + (_inForce is null ? ": there is no configuration yet" : ": the last good configuration runs on")
+                + (_inForce is null ? ": there is no configuration yet" : ": using the last good configuration")
                 + $"; {remedy}");
         }
 
@@ -182,7 +182,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         {
             _inForce = text;
             _metrics.Taken();
-            Log.Write(LogSeverity.Info, Id, "the configuration of the server runs");
+            Log.Write(LogSeverity.Info, Id, "remote configuration loaded");
             return errors;
         }
 
@@ -193,7 +193,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         _metrics.Failed();
         Log.Write(LogSeverity.Error, Id,
-            "the new configuration of the server is not loaded: the old one stays in force",
+            "the new remote configuration was not loaded: keeping the previous one",
             new LogField("errors", errors.Count), new LogField("first", errors[0]));
         return errors;
     }
@@ -206,7 +206,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            Log.Write(LogSeverity.Warn, Id, "the last good configuration cannot be read: the server is asked for one",
+            Log.Write(LogSeverity.Warn, Id, "the last good configuration cannot be read: fetching it from the server",
                 new LogField("error", unreadable.Message));
         }
     }
@@ -220,7 +220,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
             Log.Write(LogSeverity.Warn, Id,
-                "the configuration cannot be kept: after a restart the node needs the server",
+                "the configuration cannot be cached: after a restart the node needs the server",
                 new LogField("error", unwritable.Message));
         }
     }
@@ -230,17 +230,17 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         if (_inForce is { Length: > 0 }) await RunAsync("", cancel);
         (_asked, _inForce, _status) = (default, null, null);
-        Host.Report(HealthState.Healthy, "no server is asked: there is no url");
+        Host.Report(HealthState.Healthy, "disabled: url is not set");
     }
 
     private void ReportOutcome()
     {
         var isInForce = _outcome != ConfigurationOutcome.Failed;
         _metrics.Settled(isInForce);
-        if (isInForce) Host.Report(HealthState.Healthy, "the newest configuration of the server runs");
+        if (isInForce) Host.Report(HealthState.Healthy, "the latest remote configuration is running");
         else
-            Host.Report(HealthState.Unhealthy, "the newest configuration of the server is not loaded"
-                + (_inForce is null ? "" : ", the last good one stays in force")
+            Host.Report(HealthState.Unhealthy, "the latest remote configuration was not loaded"
+                + (_inForce is null ? "" : ", the last good one is still running")
                 + $": {_error.Split('\n')[0]}; correct it on the server");
     }
 }

@@ -33,7 +33,7 @@ internal sealed class DatabaseLayout(string of, params string[] steps)
 
     /// <summary>The message for a file that this build does not know.</summary>
     public static SpoolException Newer(string of, long version, int known) => new(
-        $"{of} has layout {version}, made by a newer weir; this one knows layouts up to {known}, and leaves it as it "
-        + "is: run the newer one, or let that one deliver what it holds and give this one a folder of its own "
-        + "(--storage.path)");
+        $"{of} has layout {version} from a newer version of Weir; this version supports layouts up to {known} and has "
+        + "not modified it: run the newer version, or let it deliver the backlog and use a separate folder for this "
+        + "one (--storage.path)");
 }

@@ -118,7 +118,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
             foreach (var suffix in (string[])["", "-wal", "-shm"])
                 if (File.Exists(path + suffix)) File.Move(path + suffix, $"{path}.damaged{suffix}", overwrite: true);
             log.Write(LogSeverity.Error, "ledger",
-                "the ledger of this writer was damaged and set aside: weir ledger shows what it had as a difference",
+                "the ledger of this writer was damaged and set aside: weir ledger shows its counts as a difference",
                 new LogField("file", $"{path}.damaged"), new LogField("fault", fault.Message));
             return new HandoverLedger(path, log, time);
         }
@@ -140,7 +140,7 @@ internal sealed class HandoverLedger : IHandoverLedger, IDisposable
                 if (_hasFailed) return;
                 _hasFailed = true;
                 _log.Write(LogSeverity.Error, "ledger",
-                    "what becomes of delivered fragments cannot be noted: weir ledger will show them as a difference",
+                    "cannot record the outcome of delivered fragments: weir ledger will show them as a difference",
                     new LogField("file", _path), new LogField("error", fault.Message));
             }
         }

@@ -14,7 +14,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         metrics.Counter("weir_spool_commits_total", "Transactions that the spool made durable.").With();
 
     private readonly Metric _committedBytes =
-        metrics.Counter("weir_spool_committed_bytes_total", "Bytes of fragments that the spool took.").With();
+        metrics.Counter("weir_spool_committed_bytes_total", "Bytes of fragments written to the spool.").With();
 
     private readonly Metric _readLines = metrics.Counter(
         "weir_read_lines_total", "Lines, samples and spans from all sources, counted when their position is durable.")
@@ -24,7 +24,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         metrics.Counter("weir_read_bytes_total", "Bytes of these lines; of samples and spans, as encoded.").With();
 
     private readonly Metric _tornBytes =
-        metrics.Counter("weir_spool_torn_bytes_total", "Bytes cut at a start: a commit that never finished.").With();
+        metrics.Counter("weir_spool_torn_bytes_total", "Bytes of unfinished commits truncated at startup.").With();
 
     private readonly MetricFamily _lostFragments =
         metrics.Counter("weir_spool_lost_fragments_total", "Fragments whose bytes the disk lost or damaged.", "reason");
@@ -34,13 +34,13 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
 
     private readonly Metric _discardedLetters = metrics.Counter(
         "weir_spool_dead_letters_discarded_total",
-        "Dead letters removed, by command or, oldest first, to keep their budget.").With();
+        "Dead letters removed, by command or, oldest first, to stay within their budget.").With();
 
     private readonly Metric _discardedEntries = metrics.Counter(
         "weir_spool_dead_letter_entries_discarded_total", "Entries in the dead letters removed.").With();
 
     private readonly Metric _rebuilds =
-        metrics.Counter("weir_spool_index_rebuilds_total", "Damaged indexes set aside and made again.").With();
+        metrics.Counter("weir_spool_index_rebuilds_total", "Damaged indexes set aside and rebuilt.").With();
 
     private readonly Lock _losing = new();
     private SpoolLosses _losses;
@@ -55,17 +55,17 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         }
     }
 
-    private readonly MetricFamily _gauges = metrics.Gauge("weir_spool_bytes", "What the spool takes on disk.");
+    private readonly MetricFamily _gauges = metrics.Gauge("weir_spool_bytes", "Disk space used by the spool.");
 
     /// <summary>Shows the spool's usage in the metrics until the registration is disposed.</summary>
     /// <param name="reserve">Bytes reserved on the disk.</param>
     public IDisposable Watch(Func<SpoolUsage> usage, Func<long> reserve)
     {
         var reserved = metrics.Gauge(
-            "weir_spool_reserve_bytes", "Room on the disk set aside for acknowledgements, beside the budget.").With();
+            "weir_spool_reserve_bytes", "Disk space reserved for acknowledgements, on top of the budget.").With();
         var bytes = _gauges.With();
         var bytesMax = metrics.Gauge("weir_spool_bytes_max", "The spool's budget on disk.").With();
-        var fragments = metrics.Gauge("weir_spool_fragments", "Fragments that an endpoint is still owed.").With();
+        var fragments = metrics.Gauge("weir_spool_fragments", "Fragments not yet delivered to all endpoints.").With();
         var letters = metrics.Gauge("weir_spool_dead_letters", "Dead letters that the spool keeps.").With();
         var letterBytes = metrics.Gauge("weir_spool_dead_letter_bytes", "Bytes of dead letters.").With();
         return metrics.OnCollect(() =>
@@ -85,7 +85,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     public IDisposable Watch(Func<LedgerBalance> lastDay)
     {
         var unaccounted = metrics.Gauge("weir_ledger_unaccounted_lines",
-            "Lines and samples of the last 24 hours that were lost, doubled, or missed by their source.", "fate");
+            "Lines and samples of the last 24 hours that were lost, duplicated, or missed by their source.", "fate");
         var (lost, doubled) = (unaccounted.With("lost"), unaccounted.With("doubled"));
         var missed = unaccounted.With("missed");
         return metrics.OnCollect(() =>
@@ -120,8 +120,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     {
         _tornBytes.Add(bytes);
         log.Write(LogSeverity.Warn, Part,
-            "a commit had not finished when the process or the machine stopped: its bytes were cut; "
-            + "its sources read those lines again",
+            "truncated a commit left unfinished when the process or machine stopped; its lines are read again",
             new("file", file), new("bytes", bytes));
     }
 
@@ -132,27 +131,27 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         lock (_losing) _losses = new SpoolLosses(_losses.Fragments + 1, _losses.Entries + entries, at);
         log.Write(LogSeverity.Error, Part,
             "the disk has lost a fragment: it cannot be delivered and is kept as a dead letter without its lines; "
-            + "look at the disk",
+            + "check the disk",
             new("fragment", lost.Id), new("entries", entries), new("reason", lost.Reason), new("file", lost.File),
             new("error", lost.Fault));
     }
 
     public void Upgraded(string what, long before, int now) =>
-        log.Write(LogSeverity.Info, Part, "brought to the layout of this version: older ones will refuse it",
+        log.Write(LogSeverity.Info, Part, "migrated to this version's layout: older versions cannot open it",
             new("what", what), new("layout_before", before), new("layout", now));
 
     public void IndexSetAside(string file, string fault)
     {
         _rebuilds.Increment();
         log.Write(LogSeverity.Error, Part,
-            "the index was damaged and set aside: fragments are found again from the segments and may be sent twice, "
-            + "byte-identical; dead letters stay in the damaged file; source positions are lost, so sources begin "
-            + "as if they had never been read",
+            "the index was damaged and set aside: fragments are recovered from the segments and may be sent twice, "
+            + "byte-identical; dead letters stay in the damaged file; source positions are lost, so sources begin as "
+            + "if they had never been read",
             new("file", file), new("fault", fault));
     }
 
     public void IndexRebuilt(long fragments, long skippedBytes) =>
-        log.Write(LogSeverity.Warn, Part, "the index was made again from the segments",
+        log.Write(LogSeverity.Warn, Part, "the index was rebuilt from the segments",
             new("fragments", fragments), new("unreadable_bytes", skippedBytes));
 
     public void BudgetReduced(long asked, long bytesMax) =>
@@ -178,7 +177,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         // Logged once: on such a disk every commit fails as well.
         if (Interlocked.Exchange(ref _saidNoteFailed, 1) != 0) return;
         log.Write(LogSeverity.Warn, Part,
-            "it cannot be noted what is being sent: a node killed now would send it again without asking for it",
+            "cannot record which pushes are in flight: after a crash, they are resent without a duplicate check",
             new LogField("error", fault));
     }
 
@@ -189,6 +188,6 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
             + "backlog; use ext4, XFS, Btrfs or tmpfs");
 
     public void DeletionFailed(string fault) =>
-        log.Write(LogSeverity.Warn, Part, "space of acknowledged fragments could not be freed; it is tried again",
+        log.Write(LogSeverity.Warn, Part, "cannot free the space of acknowledged fragments; retrying",
             new LogField("error", fault));
 }

@@ -12,13 +12,13 @@ namespace Weir.Node.Spool;
 /// <param name="Fault">What was seen.</param>
 internal readonly record struct LostFragment(long Id, string Reason, string File, string Fault)
 {
-    public static LostFragment Missing(long id, string file) => new(id, "missing", file, "the file is gone");
+    public static LostFragment Missing(long id, string file) => new(id, "missing", file, "the file is missing");
 
     public static LostFragment Truncated(long id, string file) =>
-        new(id, "truncated", file, "the file ends before the fragment does");
+        new(id, "truncated", file, "the file is truncated");
 
     public static LostFragment Damaged(long id, string file) =>
-        new(id, "damaged", file, "its bytes do not have its checksum");
+        new(id, "damaged", file, "checksum mismatch");
 
     public static LostFragment Unreadable(long id, string file, IOException fault) =>
         new(id, "unreadable", file, fault.Message);

@@ -132,7 +132,7 @@ internal static class SpoolSchema
 
         if (database.Number("PRAGMA application_id") == ApplicationId) return false;
         if (database.Number("SELECT count(*) FROM sqlite_schema") > 0)
-            throw new SpoolException($"{FileName} is another program's: give the spool a directory of its own");
+            throw new SpoolException($"{FileName} belongs to another program: give the spool a directory of its own");
         database.Execute(
             $"BEGIN; {Tables} INSERT INTO spool VALUES ({saltOfNew}); PRAGMA application_id = {ApplicationId}; COMMIT");
         return true;
@@ -150,7 +150,7 @@ internal static class SpoolSchema
         foreach (var rule in Rules)
         {
             if (database.Number($"SELECT EXISTS ({rule})") != 0)
-                throw new DatabaseException(raw.SQLITE_CORRUPT, $"the index is damaged: a row answers {rule}");
+                throw new DatabaseException(raw.SQLITE_CORRUPT, $"the index is damaged: a row matches {rule}");
         }
     }
 }

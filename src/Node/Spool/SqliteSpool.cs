@@ -177,7 +177,7 @@ public sealed class SqliteSpool : ISpool
         if (change.DiscardedLetters > 0)
             _events.DeadLettersDiscarded(
                     change.DiscardedLetters, change.DiscardedEntries,
-                    "dead letters fill their budget: the oldest of the tenant that has the most were removed");
+                    "dead letters reached their size limit: removed the oldest from the tenant with the most");
         if (transaction.Fragments.Count > 0) _isDiskFull = false;
         // On a full disk it frees everything that it can, also what otherwise waits until a whole segment is free.
         var isDue = _parts.Segments.HasIdle() || (durable && _parts.Holes.IsDue);

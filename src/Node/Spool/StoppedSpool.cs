@@ -16,7 +16,8 @@ internal sealed class StoppedSpool : IDisposable
     public static StoppedSpool Open(string directory)
     {
         if (!Exists(directory))
-            throw new FileNotFoundException($"{directory} is not a spool: --storage.path names the folder of the node");
+            throw new FileNotFoundException(
+                $"{directory} is not a spool: set --storage.path to the node's storage folder");
         var taken = SpoolLock.Take(directory);
         try
         {

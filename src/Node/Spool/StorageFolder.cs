@@ -72,8 +72,8 @@ internal static partial class StorageFolder
         catch (UnauthorizedAccessException refused)
         {
             throw new IOException(
-                $"{refused.Message} Weir stores there what it has not delivered yet: name a folder that this user may "
-                + "write to (--storage.path)");
+                $"{refused.Message} Weir stores its backlog there: specify a folder that this user can write to "
+                + "(--storage.path)");
         }
     }
 
@@ -96,7 +96,7 @@ internal static partial class StorageFolder
         }
 
         log.Write(LogSeverity.Info, Part,
-            "the storage path belongs to root: it stays as it is, and what Weir makes in it is closed to other users",
+            "the storage path belongs to root: it is left unchanged, and Weir's files in it are private",
             new("path", path), new("mode", Octal(mode)));
     }
 
@@ -107,7 +107,8 @@ internal static partial class StorageFolder
         if (user == Root) SpoolLock.Check(Path.Combine(path, Spool)); // a node that runs there must keep its folder
         if (user == Root && !IsShared(path) && ChangeOwner(path, user, uint.MaxValue) == 0)
         {
-            log.Write(LogSeverity.Warn, Part, "the storage path belonged to another user: now it belongs to this one",
+            log.Write(LogSeverity.Warn, Part,
+                "the storage path belonged to another user: changed its owner to the current user",
                 new("path", path), new("user_before", owner), new("user", user));
             return;
         }
@@ -115,16 +116,16 @@ internal static partial class StorageFolder
         // Another folder would leave behind what waits in this one, and a new one needs the right to make it.
         var isNew = Access(path, ReadWriteSearch) == 0 && !HasSpool(path);
         throw OfAnotherUser($"the storage path {path}", owner, $"chown -R {user} {path}",
-            isNew ? $", or name a folder in it that weir makes itself (--storage.path={Inside(path)})" : "");
+            isNew ? $", or specify a subfolder for Weir to create (--storage.path={Inside(path)})" : "");
     }
 
     private static IOException OfAnotherUser(string what, uint owner, string command, string alternative = "") => new(
-        $"{what} belongs to user {owner}, so weir (user {LibC.EffectiveUser()}) cannot keep others from what it "
-        + $"stores there: give it to weir's user ({command}){alternative}");
+        $"{what} belongs to user {owner}, so weir (user {LibC.EffectiveUser()}) cannot protect its data from other "
+        + $"users: change the owner to weir's user ({command}){alternative}");
 
     private static IOException WritableByOthers(string path, UnixFileMode mode) => new(
-        $"other users may write to the storage path {path} (mode {Octal(mode)}), and it holds more than weir's files: "
-        + $"give weir a folder of its own (--storage.path={Inside(path)})"
+        $"other users can write to the storage path {path} (mode {Octal(mode)}), and it contains unrelated files: give "
+        + $"weir a folder of its own (--storage.path={Inside(path)})"
         + (HasSpool(path) ? $", and move {Path.Combine(path, Spool)} into it: it contains the backlog" : ""));
 
     private static bool HasSpool(string path) => Directory.Exists(Path.Combine(path, Spool));
@@ -138,15 +139,16 @@ internal static partial class StorageFolder
         if (!isShared)
         {
             Close(path, OwnersFolder);
-            log.Write(LogSeverity.Warn, Part, "the storage path was open to other users: Weir has closed it",
+            log.Write(LogSeverity.Warn, Part,
+                "the storage path was accessible to other users: restricted its permissions",
                 new("path", path), new("mode_before", Octal(mode)), new("mode", Octal(OwnersFolder)));
         }
         else if ((mode & OthersWrite) != 0) throw WritableByOthers(path, mode);
         else
         {
             log.Write(LogSeverity.Warn, Part,
-                "the storage path holds more than weir's files and is open to other users: it stays as it is, and what "
-                + "weir keeps in it is closed to them; a folder of its own is better",
+                "the storage path contains unrelated files and is accessible to other users: it is left unchanged, and "
+                + "Weir's files in it are private; a dedicated folder is recommended",
                 new("path", path), new("mode", Octal(mode)));
         }
     }
@@ -175,8 +177,8 @@ internal static partial class StorageFolder
             if (OwnerOf(path) == Root && before.HasFlag(UnixFileMode.GroupWrite)
                 && !before.HasFlag(UnixFileMode.OtherWrite)) return;
             throw new IOException(
-                $"{path} is open to other users (mode {Octal(before)}) and weir may not close it: "
-                + $"chmod {Octal(mode)} it, or give it to weir's user (chown {LibC.EffectiveUser()})");
+                $"{path} is accessible to other users (mode {Octal(before)}) and weir cannot restrict it: run chmod "
+                + $"{Octal(mode)} on it, or change the owner to weir's user (chown {LibC.EffectiveUser()})");
         }
     }
 

@@ -120,7 +120,8 @@ public sealed class PublishTests(BrokerFixture fixture)
 
         await other.FillAsync(queue, 1);
 
-        Assert.Contains(other.Log.Lines, line => line.Contains("exists with other settings", StringComparison.Ordinal)
+        Assert.Contains(other.Log.Lines, line =>
+            line.Contains("exists with different settings", StringComparison.Ordinal)
             && line.Contains("x-max-length-bytes", StringComparison.Ordinal));
     }
 
@@ -145,7 +146,7 @@ public sealed class PublishTests(BrokerFixture fixture)
         Assert.False(isHeard);
         Assert.Equal((PublishOutcome.Confirmed, PublishOutcome.Confirmed), (await under.WaitAsync(Patience), after));
         Assert.Contains(
-            client.Log.Lines, line => line.Contains("the broker accepts nothing", StringComparison.Ordinal));
+            client.Log.Lines, line => line.Contains("the broker blocks publishing", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -161,7 +162,7 @@ public sealed class PublishTests(BrokerFixture fixture)
         var outcome = await client.Broker.PublishAsync("q", BrokerClient.Message(1), default).WaitAsync(Patience);
 
         Assert.Equal(PublishOutcome.NotSent, outcome);
-        Assert.Contains("does not take the credentials; check the user name", client.Broker.Status.LastError,
+        Assert.Contains("rejected the credentials; check the user name", client.Broker.Status.LastError,
             StringComparison.Ordinal);
         Assert.DoesNotContain("wr0ng-secret", client.Broker.Status + string.Join('\n', client.Log.Lines),
             StringComparison.Ordinal);

@@ -48,7 +48,7 @@ public sealed class AuditTests : IAsyncLifetime
         await _store.KillAsync();
         var silent = await AuditAsync(node);
         Assert.Equal(2, silent.ExitCode);
-        Assert.Contains("it answers 502", silent.Errors);
+        Assert.Contains("the endpoint returned 502", silent.Errors);
     }
 
     [Fact]

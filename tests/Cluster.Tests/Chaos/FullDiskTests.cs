@@ -67,7 +67,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : NumberedTrial(outp
             .Select(entry => entry.FullName);
 
         Assert.Empty(open);
-        Assert.Contains("Weir has closed it", weir.Log, StringComparison.Ordinal);
+        Assert.Contains("restricted its permissions", weir.Log, StringComparison.Ordinal);
         Assert.True(File.Exists(Path.Combine(_disk.Folder, "store.db")));
     }
 

@@ -56,7 +56,7 @@ public sealed class ReconciliationTests(ITestOutputHelper output) : NumberedTria
         await using var weir = Start();
         await Sink.WaitAsync(arrivals => arrivals.Any(), Patience, "a push that is stored and not answered");
         await Sink.LeaveAsync();
-        await weir.SaidAsync("the endpoint does not take entries");
+        await weir.SaidAsync("the endpoint is not accepting entries");
 
         Sink.Mood = () => SinkMood.Accept;
         await Sink.ReturnAsync();

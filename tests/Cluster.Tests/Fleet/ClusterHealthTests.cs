@@ -27,8 +27,8 @@ public sealed class ClusterHealthTests
         var oddAgent = fleet.StartAgent("h1", Tenants, shards: 32);
         foreach (var refused in new[] { odd, oddAgent })
         {
-            await refused.SaidAsync("this node takes no part in the cluster");
-            await refused.HealthSaysAsync("cluster.shards: the cluster weir has 16 shards, this node ");
+            await refused.SaidAsync("this node is not participating in the cluster");
+            await refused.HealthSaysAsync("cluster.shards: the cluster weir has 16 shards, but this node has ");
         }
 
         // The others go on, and show all shards with their owner.
@@ -83,8 +83,8 @@ public sealed class ClusterHealthTests
 
         var cluster = await StatusAsync(agent, answer => ConditionsOf(answer).Contains("unknown"));
         Assert.DoesNotContain("gone", ConditionsOf(cluster));
-        Assert.Contains("it accepts nothing", TroubleOf(cluster), StringComparison.Ordinal);
-        await agent.HealthSaysAsync("cluster.broker: the broker accepts nothing since");
+        Assert.Contains("publishing is blocked", TroubleOf(cluster), StringComparison.Ordinal);
+        await agent.HealthSaysAsync("cluster.broker: the broker has been blocked since");
     }
 
     [Fact]
@@ -94,9 +94,9 @@ public sealed class ClusterHealthTests
 
         var writer = fleet.StartWriter("w0", more: "username = \"guest\"\npassword = \"wrong\"");
 
-        await writer.HealthSaysAsync("does not take the credentials");
+        await writer.HealthSaysAsync("rejected the credentials");
         var cluster = await StatusAsync(writer, answer => TroubleOf(answer).Length > 0);
-        Assert.Contains("does not take the credentials", TroubleOf(cluster), StringComparison.Ordinal);
+        Assert.Contains("rejected the credentials", TroubleOf(cluster), StringComparison.Ordinal);
     }
 
     private static IEnumerable<JsonElement> ShardsOf(JsonElement cluster) =>

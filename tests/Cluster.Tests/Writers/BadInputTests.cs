@@ -52,15 +52,17 @@ public sealed class BadInputTests(ITestOutputHelper output)
         (await Machine.RunAsync(host.Program, "cluster", "prepare", other, "--address", writer.Machine.Address))
             .Expect(0);
 
-        (await host.ClusterAsync("join", fleet.HostToken.Remove(40, 1))).Expect(1, "mistyped", "copy the whole word");
-        (await host.ClusterAsync("join", $"{other}/hosts/token")).Expect(1, "of another cluster", "weir cluster token");
+        (await host.ClusterAsync("join", fleet.HostToken.Remove(40, 1))).Expect(1, "mistyped", "copy the whole token");
+        (await host.ClusterAsync("join", $"{other}/hosts/token"))
+            .Expect(1, "belongs to a different cluster", "weir cluster token");
         // A token is good for the whole second in which it expires.
         await Eventually.SeeAsync(
             "the token's end", () => Task.FromResult(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
             now => now > JoinToken.Read(expired).ExpiresAt);
         (await host.ClusterAsync("join", expired)).Expect(1, "a token that expired at", "weir cluster token");
 
-        await FleetNode.RefusalAsync(fleet.Writers, "writer", "foreign_token", "a token that its cluster has not made");
+        await FleetNode.RefusalAsync(
+            fleet.Writers, "writer", "foreign_token", "a token that its cluster did not issue");
         await FleetNode.RefusalAsync(fleet.Writers, "writer", "expired_token", "a token that expired at");
         Assert.Null(Membership.Read(host.Storage));
     }
@@ -74,7 +76,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await fleet.Writers[1].ShowsAsync("/api/v1/hosts", "name", host.Name, "is_revoked", "true");
         fleet.Lines.Write(host.Name, 10);
 
-        await RefusedAsync(fleet, host, "revoked", "whose certificate is revoked");
+        await RefusedAsync(fleet, host, "revoked", "its certificate is revoked");
         await host.ShowsAsync("lanes", "tenant", "t0", "state", "misconfigured");
         Assert.Equal(1, fleet.Lines.CountArrived(fleet.Sinks[0], host.Name, "t0"));
         await JoinAgainAsync(fleet, host);
@@ -147,18 +149,18 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await fleet.StartAsync(writers: 2, hosts: 2);
 
         await odd.Process.HealthSaysAsync(
-            "the writer w0 has the endpoint e1 in loki.write.default, and this one has not");
+            "the writer w0 has the endpoint e1 in loki.write.default, but this one does not");
         await FleetNode.RefusalAsync([odd], "writer", "different_endpoints", "give all writers the same endpoints");
         (await whole.AskAsync("status")).Expect(0, "give all writers the same endpoints", "clock");
         await CallActorPortAsync(fleet.Hosts[0], whole);
 
         disk.Fill();
-        (await odd.AskAsync("cluster", "limit", "t0", "1GiB")).Expect(0, "database has not taken it yet");
-        await odd.Process.HealthSaysAsync("make room on the disk of");
+        (await odd.AskAsync("cluster", "limit", "t0", "1GiB")).Expect(0, "not in the writer's database yet");
+        await odd.Process.HealthSaysAsync("check the disk of");
         await odd.MetricAsync("weir_fleet_database_failures_total", failures => failures > 0);
         await fleet.Lines.FlowAsync(fleet.Hosts);
         disk.Free();
-        await odd.Process.SaidAsync("the database works again");
+        await odd.Process.SaidAsync("the database has recovered");
         await fleet.Lines.ArrivedOnceAsync();
     }
 
@@ -184,7 +186,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         });
 
         Assert.True(read == 0 && broken is not TimeoutException, $"the connection stays: {broken}");
-        await FleetNode.RefusalAsync([writer], "writer", "actor_port", "is for writers alone");
+        await FleetNode.RefusalAsync([writer], "writer", "actor_port", "is only for writers");
     }
 
     private static async Task<FleetNode> JoinAsync(TrialFleet fleet, string name)
@@ -199,7 +201,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
     private static async Task JoinAgainAsync(TrialFleet fleet, FleetNode host)
     {
         await host.StopAsync();
-        (await host.ClusterAsync("leave")).Expect(1, "lines wait in the spool");
+        (await host.ClusterAsync("leave")).Expect(1, "undelivered lines");
         (await host.ClusterAsync("leave", "--force")).Expect(0, "has left");
         await host.JoinAsync(fleet.HostToken);
         await fleet.Lines.ArrivedAsync(host.Name);

@@ -46,7 +46,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
         await host.StopAsync();
         foreach (var copy in (FleetNode[])[idle, running]) FleetFixture.CopyStorage(host.Storage, copy.Storage);
         await host.StartAsync();
-        await host.Process.SaidAsync("a writer answers");
+        await host.Process.SaidAsync("connected to a writer");
 
         (await idle.ClusterAsync("leave", "--force")).Expect(0, "is not revoked");
         await running.StartAsync();
@@ -72,7 +72,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
 
         await fleet.Lines.FlowAsync(host);
         (await writer.AskAsync("cluster", "revoke", host.Name)).Expect(0);
-        await host.Process.SaidAsync("whose certificate is revoked");
+        await host.Process.SaidAsync("its certificate is revoked");
         await host.StopAsync();
         await ExpireAsync(writer, host);
         await host.StartAsync();

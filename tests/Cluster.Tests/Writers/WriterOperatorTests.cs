@@ -38,8 +38,8 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
         foreach (var any in (Ask[])[writer.AskAsync, ask]) await SeeAsync(fleet, any);
         Assert.DoesNotMatch(@"\bh1\b", (await desk.AskAsync("nodes")).Expect(0, "h0"));
         Assert.NotEqual(0, (await desk.AskAsync("drain", "h1")).ExitCode);
-        (await desk.AskAsync("cluster", "revoke", "h1")).Expect(1, "ask a writer");
-        (await Machine.RunAsync(desk.Asking($"{token}0", "nodes"))).Expect(1, "wrong operator's token");
+        (await desk.AskAsync("cluster", "revoke", "h1")).Expect(1, "use a writer");
+        (await Machine.RunAsync(desk.Asking($"{token}0", "nodes"))).Expect(1, "invalid operator or reader token");
         await TailAsync(fleet, desk.Asking(token, "tail", """{host="h1"}"""));
         await SteerLanesAsync(fleet, ask);
         await ResendAsync(fleet, ask);

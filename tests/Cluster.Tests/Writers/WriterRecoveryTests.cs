@@ -106,13 +106,13 @@ public sealed class WriterRecoveryTests(ITestOutputHelper output)
         Assert.Empty(Directory.GetFiles(writer.Storage, "decisions.db", SearchOption.AllDirectories));
 
         await postgres.LeaveAsync();
-        (await writer.AskAsync("cluster", "limit", "t0", "1GiB")).Expect(0, "database has not taken it yet");
-        await writer.Process.HealthSaysAsync($"see whether PostgreSQL runs at 127.0.0.1:{postgres.Port}");
+        (await writer.AskAsync("cluster", "limit", "t0", "1GiB")).Expect(0, "not in the writer's database yet");
+        await writer.Process.HealthSaysAsync($"check that PostgreSQL is running at 127.0.0.1:{postgres.Port}");
         await writer.MetricAsync("weir_fleet_database_failures_total", failures => failures > 0);
         await fleet.Lines.FlowAsync(fleet.Hosts[0]);
         await postgres.ReturnAsync();
 
-        await writer.Process.SaidAsync("the database works again");
+        await writer.Process.SaidAsync("the database has recovered");
         Assert.DoesNotContain(PostgresServer.Password, writer.Log, StringComparison.Ordinal);
     }
 

@@ -47,7 +47,7 @@ public sealed class SymbolPushClientTests
         var answer = await client.PushAsync([Block(("up", 1))], "", default);
 
         Assert.Equal((PushOutcome.Answered, 415), (answer.Outcome, answer.Status));
-        Assert.Contains("it answered 204", answer.Detail, StringComparison.Ordinal);
+        Assert.Contains("the endpoint returned 204", answer.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

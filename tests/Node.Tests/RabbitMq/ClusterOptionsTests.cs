@@ -73,7 +73,7 @@ public sealed class ClusterOptionsTests
     }
 
     [Theory]
-    [InlineData("""cluster { roles = ["agent"] }""", "no broker is named")]
+    [InlineData("""cluster { roles = ["agent"] }""", "no broker is configured")]
     public void What_is_missing_at_the_start_is_said_with_what_to_do(string text, string expected)
     {
         var options = ClusterOverrides.None.Apply(Read(text), out var problems);
@@ -84,13 +84,13 @@ public sealed class ClusterOptionsTests
     }
 
     [Theory]
-    [InlineData("roles = [\"boss\"]", "\"boss\" is no role")]
+    [InlineData("roles = [\"boss\"]", "\"boss\" is not a role")]
     [InlineData("roles = []", "at least one")]
     [InlineData("name = \"a.b\"", "letters, digits")]
     [InlineData("shards = 0", "shards")]
     [InlineData("shard_max_bytes = \"1KiB\"", "shard_max_bytes")]
-    [InlineData("password = \"topsecret\"", "a password needs its user")]
-    [InlineData("username = \"u\"\npassword = \"topsecret\"\npassword_file = \"f\"", "exclude each other")]
+    [InlineData("password = \"topsecret\"", "a password requires a username")]
+    [InlineData("username = \"u\"\npassword = \"topsecret\"\npassword_file = \"f\"", "mutually exclusive")]
     [InlineData("brokers = [\"http://u:topsecret@x\"]", "amqp://host:5672")]
     public void A_wrong_argument_is_refused_where_it_stands(string argument, string expected)
     {
@@ -111,15 +111,15 @@ public sealed class ClusterOptionsTests
 
         Assert.Null(overrides.Apply(null, out var problems));
 
-        Assert.Contains("\"many\" is no number from 1 to 1024", Assert.Single(problems), StringComparison.Ordinal);
+        Assert.Contains("\"many\" is not a number from 1 to 1024", Assert.Single(problems), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("agent", "no broker is named")]
+    [InlineData("agent", "no broker is configured")]
     [InlineData("writer", "WEIR_CLUSTER_BROKER")]
-    [InlineData("agent,agent", "no broker is named")]
-    [InlineData("boss", "\"boss\" is no role")]
-    [InlineData("agent,boss", "\"boss\" is no role")]
+    [InlineData("agent,agent", "no broker is configured")]
+    [InlineData("boss", "\"boss\" is not a role")]
+    [InlineData("agent,boss", "\"boss\" is not a role")]
     [InlineData(",", "at least one")]
     public void A_role_that_a_node_without_a_broker_cannot_have_is_refused(string roles, string expected)
     {

@@ -13,8 +13,8 @@ public sealed class ClusterSettingTests
     [Fact]
     public async Task A_block_that_is_as_it_was_at_the_start_is_healthy()
     {
-        await SaysAsync(Block, Block with { Broker = new Secret("amqp://one") }, HealthState.Healthy, "in force");
-        await SaysAsync(atStart: null, Block, HealthState.Healthy, "in force");
+        await SaysAsync(Block, Block with { Broker = new Secret("amqp://one") }, HealthState.Healthy, "in effect");
+        await SaysAsync(atStart: null, Block, HealthState.Healthy, "in effect");
     }
 
     [Fact]

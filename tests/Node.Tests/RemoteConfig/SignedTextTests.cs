@@ -54,8 +54,8 @@ public sealed class SignedTextTests : IDisposable
     {
         var secret = Write(_key.ExportPkcs8PrivateKeyPem());
 
-        Assert.Contains("it holds a PRIVATE KEY", KeyFile.ProblemOf(secret), StringComparison.Ordinal);
-        Assert.Contains("it holds none", KeyFile.ProblemOf(Write("")), StringComparison.Ordinal);
+        Assert.Contains("it contains a PRIVATE KEY", KeyFile.ProblemOf(secret), StringComparison.Ordinal);
+        Assert.Contains("no key was found", KeyFile.ProblemOf(Write("")), StringComparison.Ordinal);
         Assert.NotNull(SignedText.ProblemOf(SignedText.Sign(Text, "//", _key), secret + ".gone"));
     }
 

@@ -37,7 +37,7 @@ public sealed class FullDiskTests : IDisposable
         var again = await rig.CommitAsync(SpoolRig.Fragment(99, 5000));
         await rig.ReopenAsync();
 
-        Assert.Equal((SpoolLimit.Disk, true), (full.Limit, full.Message.Contains("the disk of the spool is full")));
+        Assert.Equal((SpoolLimit.Disk, true), (full.Limit, full.Message.Contains("the spool's disk is full")));
         Assert.Equal(0, held.Fragments);
         Assert.Equal(again[0].Id, Assert.Single(await rig.ReadAllAsync()).Id);
     }

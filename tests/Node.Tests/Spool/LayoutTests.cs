@@ -26,7 +26,7 @@ public sealed class LayoutTests
         var read = await rig.ReadAllAsync();
         var backlog = Assert.Single(await rig.Spool.ListBacklogsAsync(default));
         var (positions, letters) = (rig.Spool.PositionsAtOpen, await rig.LettersAsync());
-        var log = rig.Log.Lines.Count(line => line.Message.Contains("brought to the layout of this version"));
+        var log = rig.Log.Lines.Count(line => line.Message.Contains("migrated to this version's layout"));
         await rig.ReopenAsync();
 
         Assert.Equal([4294967312, 4294967899], read.Select(one => one.Id));
@@ -36,7 +36,8 @@ public sealed class LayoutTests
         Assert.Equal("{\"inode\":3}", positions[1].Context);
         Assert.Equal(["ingester_error", "damaged"], letters.Select(letter => letter.Reason));
         Assert.Equal((13, 0, "t"), (letters[1].Facts.Entries, letters[1].Body.Length, letters[1].Lane.Tenant));
-        Assert.Equal((1, 1), (log, rig.Log.Lines.Count(line => line.Message.Contains("brought to the layout"))));
+        Assert.Equal(
+            (1, 1), (log, rig.Log.Lines.Count(line => line.Message.Contains("migrated to this version's layout"))));
         Assert.Equal([4294967312, 4294967899], (await rig.ReadAllAsync()).Select(one => one.Id));
         Assert.Equal(2, (await rig.LettersAsync()).Count);
     }
@@ -92,8 +93,8 @@ public sealed class LayoutTests
         rig.Execute($"PRAGMA user_version = {SpoolSchema.Layout.Version}");
         rig.Open();
 
-        Assert.Contains($"layout {SpoolSchema.Layout.Version + 1}, made by a newer weir", refused.Message);
-        Assert.Contains("run the newer one", refused.Message);
+        Assert.Contains($"layout {SpoolSchema.Layout.Version + 1} from a newer version", refused.Message);
+        Assert.Contains("run the newer version", refused.Message);
         Assert.Single(await rig.ReadAllAsync());
     }
 

@@ -201,7 +201,7 @@ public sealed class SegmentHolesTests
 
         Assert.InRange(during, 5_000_000, SpoolOptions.BytesMin);
         Assert.InRange(after, 0, during / 2);
-        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("could not be freed"));
+        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("cannot free the space"));
         AssertSame(stalled, await rig.ReadAllAsync(Stalled));
     }
 

@@ -119,7 +119,7 @@ public sealed class SpoolRecoveryTests
         Assert.Equal(stored.Select(one => one.Id), (await damaged.ReadAllAsync()).Select(one => one.Id));
         Assert.Equal(stored[0].Id, Assert.Single(await damaged.ReadAllAsync(SpoolRig.LaneOf("b"))).Id);
         Assert.Equal(missing ? 0 : 1, Directory.GetFiles(damaged.Directory, "spool.db.damaged-*").Length);
-        Assert.Contains(damaged.Log.Lines, line => line.Message.Contains("made again from the segments"));
+        Assert.Contains(damaged.Log.Lines, line => line.Message.Contains("rebuilt from the segments"));
         Assert.True((await damaged.CommitAsync(SpoolRig.Fragment(3)))[0].Id > stored[1].Id);
     }
 

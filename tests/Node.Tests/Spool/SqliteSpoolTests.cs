@@ -259,7 +259,7 @@ public sealed class SqliteSpoolTests
         Assert.Equal(2, rig.Metric("weir_spool_dead_letters_discarded_total"));
         Assert.Equal(21, rig.Metric("weir_spool_dead_letter_entries_discarded_total"));
         Assert.Equal(3, rig.Metric("weir_spool_dead_letters "));
-        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("the oldest of the tenant that has the most"));
+        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("the oldest from the tenant with the most"));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class StorageFolderTests : IDisposable
         Assert.Equal(OwnersFile, File.GetUnixFileMode(Path.Combine(Storage, "store.db-wal")));
         Assert.Equal(OwnersFolder, File.GetUnixFileMode(Path.Combine(Storage, "spool/segments")));
         Assert.Equal(OwnersFile, File.GetUnixFileMode(Path.Combine(Storage, "spool/segments/0000000001.seg")));
-        Assert.Contains("Weir has closed it", said, StringComparison.Ordinal);
+        Assert.Contains("restricted its permissions", said, StringComparison.Ordinal);
         Assert.Contains("0755", said, StringComparison.Ordinal);
         Assert.Equal(said, _output.ToString());
     }
@@ -58,7 +58,7 @@ public sealed class StorageFolderTests : IDisposable
         Assert.Equal(OwnersFile, File.GetUnixFileMode(Path.Combine(Storage, "store.db")));
         Assert.Equal(OwnersFolder, File.GetUnixFileMode(Path.Combine(Storage, "spool")));
         Assert.NotEqual(OwnersFile, File.GetUnixFileMode(Path.Combine(Storage, "notes.txt")));
-        Assert.Contains("a folder of its own is better", _output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("a dedicated folder is recommended", _output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -53,6 +53,6 @@ internal static class ClusterCommand
     /// <exception cref="IOException">The folder has none.</exception>
     public static Membership ReadMembership(string storage) => Membership.Read(storage)
         ?? throw new EnrolmentException(
-            $"the node in {storage} is in no cluster: name its folder with --storage.path, or run `weir cluster "
+            $"the node in {storage} is not in a cluster: specify its folder with --storage.path, or run `weir cluster "
             + "create`");
 }

@@ -12,7 +12,7 @@ namespace Weir.Node.Cluster.Commands;
 internal static class ClusterDecisionCommands
 {
     public const string NotStored =
-        "weir: it is in force, but the writer's database has not taken it yet: `weir status` says why";
+        "weir: the change is in effect, but not in the writer's database yet: see `weir status`";
 
     public static Command CreateHosts()
     {
@@ -151,8 +151,8 @@ internal static class ClusterDecisionCommands
                     $"/api/v1/tenants/{Uri.EscapeDataString(parsed.GetValue(tenant)!)}/limit?rate={perSecond}"
                     + $"&burst={(parsed.GetValue(burst) is { } text ? BytesOf(text) : perSecond)}", null, cancel);
                 client.Output.WriteLine(Readable.Line(limited.RateBytes > 0
-                    ? $"tenant {limited.Tenant} is held to {Readable.Bytes(limited.RateBytes)} a second"
-                    : $"tenant {limited.Tenant} has the limits of the configuration"));
+                    ? $"tenant {limited.Tenant} is limited to {Readable.Bytes(limited.RateBytes)} per second"
+                    : $"tenant {limited.Tenant} uses the configured limits"));
                 if (!limited.IsStored) client.Errors.WriteLine(NotStored);
                 return ExitCodes.Done;
             });

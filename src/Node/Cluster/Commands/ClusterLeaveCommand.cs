@@ -6,6 +6,7 @@ using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Cluster.Commands;
 
@@ -78,15 +79,15 @@ internal static class ClusterLeaveCommand
         if (!isForced && spool?.Waiting is > 0 and var waiting)
         {
             throw new EnrolmentException(
-                $"{waiting} lines wait in the spool: start the node, and let `weir drain` end it when none does; "
-                + "--force leaves all the same");
+                $"the spool has {Amount.Of(waiting, "undelivered line")}: start the node and run `weir drain` first, "
+                + "or use --force to leave anyway");
         }
 
         var outcome = member.IsWriter ? Outcome.Done : await RevokeAsync(member, proxy, cancel);
         Directory.Delete(member.Folder, recursive: true);
         return "This node has left its cluster. It needs endpoints of its own, or another cluster." + outcome switch
         {
-            Outcome.Unreachable => $"\nNo writer answers. On one of them: weir cluster revoke {member.Id}",
+            Outcome.Unreachable => $"\nNo writer is reachable. Run on a writer: weir cluster revoke {member.Id}",
             Outcome.Shared => "\nIts certificate is not revoked, because a copy of its storage folder uses it too. "
                 + $"If no host needs it any more, run on a writer: weir cluster revoke {member.Id}",
             _ => "",

@@ -40,7 +40,7 @@ internal static class ClusterTokenCommands
             var authority = !File.Exists(founding) ? Authority.Create(Authority.SlotsDefault)
                 : new Authority(JoinToken.Read(await File.ReadAllTextAsync(founding)).Key
                     ?? throw new EnrolmentException(
-                        $"{founding} is no founding token: remove it, or name another folder"));
+                        $"{founding} is not a founding token: remove it, or specify another folder"));
             var expiresAt = TimeProvider.System.GetUtcNow() + LifeOf(parsed.GetValue(life)!);
             await SaveAsync(founding, JoinToken.Write(FoundingToken(authority, named)));
             await SaveAsync(Path.Combine(root, "writers", "operator-token"), authority.OperatorToken);
@@ -91,7 +91,7 @@ internal static class ClusterTokenCommands
         Array.ConvertAll(addresses, address => WriterAddress.Complete(address, WriterAddress.PortDefault));
 
     public static Option<string[]> AddressOption(string description) =>
-        new("--address") { Description = $"{description}, as HOST or HOST:PORT; may be given several times." };
+        new("--address") { Description = $"{description}, as HOST or HOST:PORT; can be repeated." };
 
     private static Option<string> LifeOption(TimeSpan standard) => new("--expires")
     {
@@ -101,7 +101,7 @@ internal static class ClusterTokenCommands
 
     public static TimeSpan LifeOf(string text) =>
         GoDuration.TryParse(text, out var life, out _) && life > TimeSpan.Zero
-        ? life : throw new EnrolmentException($"--expires {text} is no duration: write it as 30m or 720h");
+        ? life : throw new EnrolmentException($"--expires {text} is not a duration: use a value such as 30m or 720h");
 
     private static Task SaveAsync(string path, string token)
     {

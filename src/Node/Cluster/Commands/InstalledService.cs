@@ -26,7 +26,7 @@ internal static partial class InstalledService
         if (!Environment.IsPrivilegedProcess || SetUser(StorageFolder.OwnerOf(Storage)) != 0)
         {
             throw new EnrolmentException(
-                "Weir's service is installed here: run this with sudo, or give --storage.path for a node of your own");
+                "Weir's service is installed here: run this with sudo, or set --storage.path for a separate node");
         }
 
         try

@@ -29,10 +29,10 @@ internal static class LocalWriter
         {
             throw new EnrolmentException(failure.StatusCode switch
             {
-                StatusCode.Unimplemented => $"the running writer is of a release without {feature}; upgrade it",
+                StatusCode.Unimplemented => $"the running writer does not support {feature}; upgrade it",
                 StatusCode.DeadlineExceeded => $"the writer at {address} is not ready; `weir status` says why",
                 StatusCode.PermissionDenied =>
-                    $"the writer at {address} uses another storage folder; name it with --storage.path",
+                    $"the writer at {address} uses another storage folder; specify it with --storage.path",
                 _ => $"the writer at {address} is unreachable ({WriterChannel.Describe(failure)}); start it, because "
                     + $"it must be running for {feature}",
             });

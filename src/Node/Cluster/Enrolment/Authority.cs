@@ -140,11 +140,11 @@ internal sealed class Authority
         if (token is null || !CryptographicOperations.FixedTimeEquals(token.Signature.Span, SignatureOf(token)))
         {
             return Refusals.Of("foreign_token",
-                "the writer refuses a token that its cluster has not made; get one with `weir cluster token`");
+                "the writer rejected a token that its cluster did not issue; get one with `weir cluster token`");
         }
 
         return token.ExpiresAt >= now.ToUnixTimeSeconds() ? null : Refusals.Of("expired_token",
-            $"the writer refuses a token that expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}, and "
+            $"the writer rejected a token that expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}, and "
             + $"its clock says {now:u}; get a new one with `weir cluster token`");
     }
 

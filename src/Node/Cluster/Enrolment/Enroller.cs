@@ -74,11 +74,11 @@ internal static class Enroller
         var tried = string.Join(", ", failures.Select(one => $"{one.Address} ({one.Why})"));
         throw failures.TrueForAll(one => one.Why == WriterChannel.Foreign)
             ? new EnrolmentException(
-                $"the token is of another cluster than the server at {failures[0].Address}; get a new one with "
-                + "`weir cluster token` on that writer")
+                $"the token belongs to a different cluster than the server at {failures[0].Address}; get a new one "
+                + "with `weir cluster token` on that writer")
             : new EnrolmentException(
-                $"no writer answers: {tried}; see whether the writer runs and this host can reach its port; if the "
-                + "address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
+                $"no writer is reachable: {tried}; check that the writer is running and that this host can reach its "
+                + "port; if the address is wrong, start the writer with --cluster.advertise-addr", mayPass: true);
     }
 
     /// <summary>Asks a writer of another cluster without the token, so that it logs and counts the refusal too.

@@ -44,7 +44,7 @@ internal sealed record FleetSettings
         catch (Exception absent) when (absent is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new EnrolmentException(
-                $"there is no token in {TokenFile}; put one of `weir cluster token` there", mayPass: true);
+                $"there is no token in {TokenFile}; create one with `weir cluster token`", mayPass: true);
         }
     }
 

@@ -27,15 +27,15 @@ internal static class JoinToken
     {
         text = text.Trim().TrimStart('\uFEFF');
         if (text.StartsWith(Authority.OperatorPrefix, StringComparison.Ordinal))
-            throw new EnrolmentException("this is an operator's token; `weir cluster token` prints one to join with");
+            throw new EnrolmentException("this is an operator token; `weir cluster token` prints one to join with");
         if (text.StartsWith(Authority.ReaderPrefix, StringComparison.Ordinal))
-            throw new EnrolmentException("this is a reader's token; `weir cluster token` prints one to join with");
+            throw new EnrolmentException("this is a reader token; `weir cluster token` prints one to join with");
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
             throw new EnrolmentException($"a token begins with {Prefix}; `weir cluster token` on a writer prints one");
         var token = Decode(text.AsSpan(Prefix.Length)) ?? throw new EnrolmentException(
-            "the token is mistyped or cut off; copy the whole word that `weir cluster token` prints");
+            "the token is mistyped or truncated; copy the whole token that `weir cluster token` prints");
         return token.Protocol <= RotatedWriterVersion ? token
-            : throw new EnrolmentException("the token is of a newer version of Weir; upgrade this node");
+            : throw new EnrolmentException("the token is from a newer version of Weir; upgrade this node");
     }
 
     private static TokenContent? Decode(ReadOnlySpan<char> text)

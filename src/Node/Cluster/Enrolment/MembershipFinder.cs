@@ -35,7 +35,7 @@ internal static class MembershipFinder
             }
             catch (EnrolmentException away) when (away.MayPass)
             {
-                if (away.Message != said) log.Write(LogSeverity.Warn, "cluster", $"waits to join: {away.Message}");
+                if (away.Message != said) log.Write(LogSeverity.Warn, "cluster", $"waiting to join: {away.Message}");
                 said = away.Message;
                 await Task.Delay(Pause.Delay(failures), time, cancel);
             }

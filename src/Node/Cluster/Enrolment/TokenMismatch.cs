@@ -14,8 +14,8 @@ internal static class TokenMismatch
         if (token.IsForWriters != member.IsWriter)
             return $"it is for {(token.IsForWriters ? "writers" : "hosts")}; {Leave}";
         if (member.IsWriter || CompareKeys(member, token) < 0) return null;
-        if (!HasSameTenants(member, token)) return $"it has other tenants than this host's certificate; {Join}";
-        return token.Addresses.Intersect(member.Addresses).Any() ? null : $"it has other writer addresses; {Join}";
+        if (!HasSameTenants(member, token)) return $"its tenants differ from those in this host's certificate; {Join}";
+        return token.Addresses.Intersect(member.Addresses).Any() ? null : $"it has different writer addresses; {Join}";
     }
 
     /// <returns>How many key rotations the token is ahead of the node; 0 for a token of another cluster.</returns>

@@ -31,7 +31,7 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
     /// <exception cref="EnrolmentException">It is no address.</exception>
     public static string Complete(string address, int port) => IsOne(address) ? address
         : IsOne($"{address}:{port}") ? $"{address}:{port}"
-        : throw new EnrolmentException($"{address} is no address: write it as writer-1.example.com:{PortDefault}");
+        : throw new EnrolmentException($"{address} is not an address: use the form writer-1.example.com:{PortDefault}");
 
     /// <exception cref="EnrolmentException">A setting is no address.</exception>
     public static WriterAddress Of(StoredMembership settings)
@@ -39,7 +39,8 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
         var text = settings.ListenAddress.Length > 0 ? settings.ListenAddress : $":{PortDefault}";
         if (!ListenEndpoint.TryParse(text, IPAddress.Any, out var listen)
             || listen.Port is 0 or > ushort.MaxValue - ActorPortAfter)
-            throw new EnrolmentException($"--cluster.listen-addr {text} is no address: write it as :{PortDefault}");
+            throw new EnrolmentException(
+                $"--cluster.listen-addr {text} is not an address: use the form :{PortDefault}");
         var isAny = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
         var advertised = settings.AdvertiseAddress.Length > 0 ? Complete(settings.AdvertiseAddress, listen.Port)
             : new IPEndPoint(isAny ? FindOwn() : listen.Address, listen.Port).ToString();

@@ -13,7 +13,7 @@ namespace Weir.Node.Cluster.Enrolment;
 internal sealed class WriterChannel : IDisposable
 {
     /// <summary>The message of a call to a server of another cluster.</summary>
-    public const string Foreign = "it is no writer of this cluster";
+    public const string Foreign = "the peer is not a writer of this cluster";
 
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
 

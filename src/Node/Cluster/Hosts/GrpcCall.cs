@@ -34,7 +34,7 @@ internal sealed class GrpcCall<TSent, TReceived>(
             throw CallFault.Of(failure, cancel);
         }
 
-        throw new CallException("it has ended the call");
+        throw new CallException("the peer ended the call");
     }
 
     public void Dispose() => end?.Dispose();
@@ -49,5 +49,5 @@ internal static class CallFault
 
     public static Exception Of(Exception failure, CancellationToken cancel) =>
         cancel.IsCancellationRequested ? new OperationCanceledException(cancel)
-        : new CallException(failure is RpcException said ? WriterChannel.Describe(said) : "the connection broke");
+        : new CallException(failure is RpcException said ? WriterChannel.Describe(said) : "the connection was lost");
 }

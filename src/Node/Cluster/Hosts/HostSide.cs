@@ -80,7 +80,7 @@ internal sealed class HostSide : IDisposable
             {
                 if (++failures > 1) continue;
                 _events.Log.Write(LogSeverity.Warn, "cluster",
-                    "what the writers have told cannot be stored: make room on the disk; Weir tries again",
+                    "cannot store the fleet information from the writers: free space on the disk; Weir retries",
                     new LogField("error", failure.Message));
             }
         }

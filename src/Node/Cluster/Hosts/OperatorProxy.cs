@@ -79,7 +79,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
         }
 
         await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway,
-            $"no writer answers: {failure}; without an operator's token this node answers for itself");
+            $"no writer is reachable: {failure}; omit the operator token to query only this node");
     }
 
     private static async Task CopyAsync(HttpResponseMessage answer, HttpContext context)

@@ -84,8 +84,8 @@ internal sealed record ClusterSettings(
     {
         if (Keys.Authority.Trust.IsWriter(shown)) return true;
         var caller = NodeCertificates.Read(shown, Keys.Authority.PublicKey);
-        var text = $"the writer refuses a caller on its port {Address.ActorPort}, which is for writers alone; hosts "
-            + $"call {Address.Advertised}";
+        var text = $"the writer rejected a connection on its port {Address.ActorPort}, which is only for writers; "
+            + $"hosts connect to {Address.Advertised}";
         Refused.Refused(
             caller is { IsWriter: true } ? Refusals.RotatedKey : Refusals.Of("actor_port", text), caller?.Name ?? peer);
         return false;

@@ -22,7 +22,7 @@ internal sealed class EnrolmentService(
             ?? tokens.Check(GetId(request.Token))
             ?? (key is null ? Refusals.OfMalformed("malformed", "a node without a key") : null)
             ?? (request.Name.Length is 0 or > NodeCertificates.NameLengthMax || request.Name.Any(char.IsControl)
-                ? Refusals.Of("name", $"the writer refuses the name of a node; give --cluster.node-name 1 to "
+                ? Refusals.Of("name", "the writer rejected the node name; set --cluster.node-name to 1 to "
                     + $"{NodeCertificates.NameLengthMax} printable characters") : null)
             ?? (decisions.IsRevoked(NodeCertificates.IdOf(key!)) ? Refusals.Revoked : null);
         if (refusal is not null)

@@ -20,7 +20,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
             var file = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = path };
             return new(
                 "SQLite.MS", new Secret(file.ToString()), "decisions",
-                $"if it lasts, make room on the disk of {path}, or see whether that disk fails");
+                $"if this persists, check the disk of {path} for free space and errors");
         }
 
         var server = Parse(postgres.Reveal());
@@ -28,7 +28,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         var cluster = Convert.ToHexStringLower(member.Stored.Authority.Span[..8]);
         return new(
             "PostgreSQL", new Secret(server.ConnectionString), $"decisions-{cluster}-{member.Stored.Journal}",
-            $"see whether PostgreSQL runs at {server.Host}:{server.Port}, and check --cluster.database");
+            $"check that PostgreSQL is running at {server.Host}:{server.Port}, and check --cluster.database");
     }
 
     private static NpgsqlConnectionStringBuilder Parse(string text)
@@ -59,8 +59,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         {
             // Not its message, which may repeat the password.
             throw new EnrolmentException(
-                "--cluster.database cannot be read: write it as "
-                + "postgres://user:password@host:5432/weir?sslmode=require");
+                "--cluster.database is invalid: use the form postgres://user:password@host:5432/weir?sslmode=require");
         }
     }
 }

@@ -41,15 +41,15 @@ internal sealed class JournalHealth(string remedy, NodeEvents events, TimeProvid
             _trouble = null;
         }
 
-        events.Log.Write(LogSeverity.Info, "cluster", "the database works again, and has all decisions");
+        events.Log.Write(LogSeverity.Info, "cluster", "the database has recovered and has all decisions");
     }
 
     public void NoteFailure(Exception failure)
     {
         var cause = failure is Akka.Persistence.RecoveryTimedOutException or Akka.Pattern.OpenCircuitException
-            ? "it does not answer" : failure.GetBaseException().Message.TrimEnd('.');
-        var text = $"the database of this writer fails: {cause}; {remedy}; lines flow meanwhile, but of pauses and "
-            + "revocations this writer knows only what it has in memory or hears from other writers";
+            ? "no response" : failure.GetBaseException().Message.TrimEnd('.');
+        var text = $"this writer's database is failing: {cause}; {remedy}; delivery continues, but this writer knows "
+            + "only the pauses and revocations that it has in memory or receives from other writers";
         bool isNews;
         lock (_gate) (isNews, _trouble) = (_trouble is null, (text, _trouble?.Since ?? time.GetUtcNow()));
         _failures.Increment();

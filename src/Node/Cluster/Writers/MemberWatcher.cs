@@ -53,7 +53,7 @@ internal sealed class MemberWatcher(
         else
         {
             log.Write(LogSeverity.Warn, "cluster",
-                "the cluster has given up a writer that does not answer: the others do its work", writer);
+                "removed an unreachable writer from the cluster: the others take over its work", writer);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class ProtobufSerializer(ExtendedActorSystem system) : Serialize
         ClusterDecision => "decision.v1",
         ClusterDecisions => "snapshot.v1",
         DecisionSet => "decisions.v1",
-        _ => throw new SerializationException($"{o.GetType().Name} is no message of writers"),
+        _ => throw new SerializationException($"{o.GetType().Name} is not a writer message"),
     };
 
     public override byte[] ToBinary(object obj) =>
@@ -39,6 +39,6 @@ internal sealed class ProtobufSerializer(ExtendedActorSystem system) : Serialize
         "decision.v1" => ClusterDecision.Parser.ParseFrom(bytes),
         "snapshot.v1" => ClusterDecisions.Parser.ParseFrom(bytes),
         "decisions.v1" => DecisionSet.Empty.With(ClusterDecisions.Parser.ParseFrom(bytes).Decisions),
-        _ => throw new SerializationException($"{manifest} is a message of a newer version of Weir"),
+        _ => throw new SerializationException($"{manifest} is a message from a newer version of Weir"),
     };
 }

@@ -14,7 +14,7 @@ internal sealed class RevisionService(
     {
         door.RequireWriter(context);
         if (request.WhatCase == ChangeRequest.WhatOneofCase.None)
-            return new ChangeAnswer { Problem = "the coordinating writer does not know this change; upgrade it" };
+            return new ChangeAnswer { Problem = "the coordinating writer does not support this change; upgrade it" };
         return await coordinator.ChangeAsync(request, context.CancellationToken)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, "this writer is not the coordinator"));
     }

@@ -16,8 +16,8 @@ internal sealed class TokenAccess(
     private static readonly TimeSpan RequestLifeMax = TimeSpan.FromDays(45);
 
     private static readonly Refusal WrongToken = Refusals.Of("operator_token",
-        "the writer refuses a wrong operator's token or reader's token; copy the whole token, or create one with "
-        + "`weir cluster token --name NAME` and --operator or --reader on a writer");
+        "the writer rejected an invalid operator or reader token; copy the whole token, or create one with `weir "
+        + "cluster token --name NAME` and --operator or --reader on a writer");
 
     private readonly OpenLinks _reading = new();
 

@@ -58,8 +58,9 @@ internal sealed class WriterCluster(
     /// <summary>Why it is a member of no cluster, with the remedy; null when it is one.</summary>
     public (string Text, DateTimeOffset Since)? Trouble =>
         _outside is { } outside && time.GetUtcNow() - outside.Since >= JoinWithin
-            ? ("this writer is in no cluster, and works for the hosts that call it; see whether its actor port "
-                + $"{settings.Address.ActorPort} is free, and it reaches those of the others{outside.Target}",
+            ? ("this writer is not connected to a cluster, but still serves hosts; check that its actor port "
+                + $"{settings.Address.ActorPort} is free and that it can reach the other writers' actor "
+                + $"ports{outside.Target}",
                 outside.Since)
             : null;
 
@@ -162,7 +163,7 @@ internal sealed class WriterCluster(
             if (ClusterChoice.Choose(self, others) is { } chosen)
             {
                 if (wasMember) break;
-                if (_outside is { } outside) _outside = outside with { Target = $": it tries {chosen.ActorAddress}" };
+                if (_outside is { } outside) _outside = outside with { Target = $": trying {chosen.ActorAddress}" };
                 cluster.Join(Address.Parse(chosen.ActorAddress));
             }
 
@@ -173,7 +174,7 @@ internal sealed class WriterCluster(
         }
 
         events.Log.Write(LogSeverity.Warn, "cluster",
-            "this writer was cut off from other writers: it joins them again, and works for hosts meanwhile");
+            "this writer was cut off from other writers: rejoining, and still serving hosts");
     }
 
     private void Note(Introduction other)

@@ -12,8 +12,10 @@ internal static class WriterGauges
         MetricRegistry metrics, Intake intake, MessageRouter router, WriterCluster cluster, HostInventory inventory)
     {
         var hosts = metrics.Gauge("weir_fleet_hosts", "Hosts that report to this writer.").With();
-        var members = metrics.Gauge("weir_fleet_members", "Writers in this writer's cluster; 0: it is in none.").With();
-        var held = metrics.Gauge("weir_fleet_offered_bytes", "Compressed bytes of the offers that it holds.").With();
+        var members = metrics.Gauge("weir_fleet_members",
+            "Writers in this writer's cluster, or 0 if it is not in one.").With();
+        var held = metrics.Gauge("weir_fleet_offered_bytes",
+            "Compressed bytes of the offers that this writer holds.").With();
         metrics.OnCollect(() =>
         {
             hosts.Set(router.HostCount);

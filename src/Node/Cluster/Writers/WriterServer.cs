@@ -75,8 +75,8 @@ internal sealed class WriterServer : IAsyncDisposable
         catch (Exception taken) when (taken is IOException or System.Net.Sockets.SocketException)
         {
             throw new IOException(
-                $"the writer cannot listen on {_address}: {taken.GetBaseException().Message.TrimEnd('.')}: stop what "
-                + "listens there, or give another address (--cluster.listen-addr)", taken);
+                $"the writer cannot listen on {_address}: {taken.GetBaseException().Message.TrimEnd('.')}: stop the "
+                + "process that uses it, or set another address (--cluster.listen-addr)", taken);
         }
     }
 

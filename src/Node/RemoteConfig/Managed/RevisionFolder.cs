@@ -14,8 +14,8 @@ internal static class RevisionFolder
     {
         if (!Directory.Exists(path))
         {
-            throw new IOException($"{path} {(File.Exists(path) ? "is a file" : "does not exist")}; "
-                + "give the folder that contains the *.alloy files of all hosts");
+            throw new IOException($"{path} {(File.Exists(path) ? "is a file" : "does not exist")}; specify the folder "
+                + "that contains the *.alloy files of all hosts");
         }
 
         var (files, bytes) = (new Dictionary<string, string>(), 0L);

@@ -31,8 +31,8 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         if (fleet.Directories is not { } directories)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                "only a fleet's writers can plan a folder. On a host, pass an operator token with --token-file. "
-                + "To plan for this node alone, give a file.");
+                "only a fleet's writers can plan a folder. On a host, pass an operator token with --token-file. To "
+                + "plan for this node alone, specify a file.");
             return;
         }
         if (await PlanRequest.ReadAsync(context) is not { } request) return;

@@ -29,7 +29,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
         if (message is null)
         {
             await RefuseAsync(context, StatusCodes.Status415UnsupportedMediaType, "unimplemented",
-                $"messages are {MediaType} here, and not compressed");
+                $"expected an uncompressed {MediaType} body");
             return;
         }
 
@@ -43,7 +43,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
             }
 
             await RefuseAsync(context, StatusCodes.Status400BadRequest, "invalid_argument",
-                "this is no message of collector.v1, or it has no id");
+                "expected a collector.v1 message with an id");
         }
         catch (NoConfigurationException none)
         {
@@ -52,7 +52,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
         catch (IOException full)
         {
             await RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, "unavailable",
-                $"the server cannot keep what it decides: {full.Message}");
+                $"the server cannot store the rollout state: {full.Message}");
         }
     }
 

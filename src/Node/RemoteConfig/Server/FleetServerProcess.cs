@@ -39,15 +39,16 @@ internal static class FleetServerProcess
         try
         {
             if (!Directory.Exists(settings.Folder))
-                throw new IOException($"there is no folder {settings.Folder}: make it, with a default.alloy in it");
+                throw new IOException(
+                    $"the folder {settings.Folder} does not exist: create it and add a default.alloy");
             var isPublic = !IPAddress.IsLoopback(settings.Address.Address);
             var access = new AdminAccess(
                 new HttpBlockOptions { Tls = settings.Tls },
                 AdminToken.Read(settings.TokenFile, Environment.GetEnvironmentVariable(AdminToken.Variable)),
                 isPublic, time);
             if (access.IsShut)
-                throw new IOException($"{settings.Address} can be reached by others: give --server.http.token-file, or "
-                    + $"set {AdminToken.Variable}");
+                throw new IOException($"{settings.Address} is reachable from other hosts: set --server.http.token-file "
+                    + $"or {AdminToken.Variable}");
             var versions = new VersionFolder(settings.StoragePath);
             var fleet = new FleetService(
                 new Rollout(versions.ReadState(), settings.Settles, settings.Together), versions, time);

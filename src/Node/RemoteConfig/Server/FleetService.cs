@@ -85,8 +85,8 @@ internal sealed class FleetService(Rollout rollout, VersionFolder versions, Time
             string[] names = [request.Id, request.Attributes.GetValueOrDefault(HostName, request.Id)];
             var file = FileSelection.Find(rollout.Files, names, request.Attributes)
                 ?? throw new NoConfigurationException(
-                    "the server has no file without mistakes for this node; write default.alloy there, which is for "
-                    + "all nodes, and see `weir rollout`");
+                    "the server has no valid file for this node; create default.alloy there, which applies to all "
+                    + "nodes, and see `weir rollout`");
             version = rollout.Choose(request, file, time.GetUtcNow());
         });
         // What this server never had, another one gave: the node keeps it until its turn comes.

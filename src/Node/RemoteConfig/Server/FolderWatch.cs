@@ -47,7 +47,7 @@ internal sealed class FolderWatch(
         }
         catch (IOException full)
         {
-            log.Write(LogSeverity.Error, Part, "the state of rollouts cannot be kept: no node gets anything new",
+            log.Write(LogSeverity.Error, Part, "cannot store the rollout state: nodes receive no updates",
                 new LogField("error", full.Message));
         }
 
@@ -78,7 +78,7 @@ internal sealed class FolderWatch(
         _seen[path] = file.Text;
         if (string.IsNullOrWhiteSpace(file.Text))
         {
-            const string empty = "the file is empty: where nodes are to run nothing of it, write a comment into it";
+            const string empty = "the file is empty: if its nodes should run nothing, add a comment";
             Refuse(path, empty, empty);
             return;
         }
@@ -91,7 +91,7 @@ internal sealed class FolderWatch(
         }
 
         fleet.Offer(Path.GetFileName(path), file.Text);
-        log.Write(LogSeverity.Info, Part, "a configuration is served", new LogField("file", path));
+        log.Write(LogSeverity.Info, Part, "serving a configuration", new LogField("file", path));
     }
 
     private void Refuse(string path, string first, string all)

@@ -41,13 +41,13 @@ internal static class RolloutCommand
         if (view.Files.Count == 0)
         {
             screen.WriteLine(
-                "No file is served: write default.alloy, or one for a node, into the folder.", Tone.Warning);
+                "No file is served: add default.alloy, or a file for a node, to the folder.", Tone.Warning);
         }
 
         foreach (var file in view.Files)
         {
             if (file.Stopped.Length > 0)
-                screen.WriteLine($"{file.Name} goes to no other node: {file.Stopped}", Tone.Bad);
+                screen.WriteLine($"rollout of {file.Name} stopped: {file.Stopped}", Tone.Bad);
             foreach (var line in file.Mistake.Split('\n').Where(line => line.Length > 0))
                 screen.WriteLine(line, Tone.Bad);
         }
@@ -62,17 +62,17 @@ internal static class RolloutCommand
         nodes.Print(screen);
     }
 
-    private static Cell StateOf(FileView file) => file.Mistake.Length > 0 ? new Cell("has mistakes", Tone.Bad)
+    private static Cell StateOf(FileView file) => file.Mistake.Length > 0 ? new Cell("has errors", Tone.Bad)
         : file.Stopped.Length > 0 ? new Cell("stopped", Tone.Bad)
-        : file.Updated < file.Nodes ? new Cell("on its way", Tone.Warning)
+        : file.Updated < file.Nodes ? new Cell("rolling out", Tone.Warning)
         : new Cell("done", Tone.Good);
 
     private static Cell StateOf(FleetNode node) =>
-        node.Outcome == ConfigurationOutcome.Failed ? new Cell("refused it", Tone.Bad)
-        : node.File.Length == 0 ? new Cell("found no file for it", Tone.Bad)
+        node.Outcome == ConfigurationOutcome.Failed ? new Cell("rejected", Tone.Bad)
+        : node.File.Length == 0 ? new Cell("no matching file", Tone.Bad)
         : node.Trouble.Length > 0 ? new Cell(node.Trouble, Tone.Bad)
-        : node.RunsSince is null ? new Cell("has not confirmed it yet", Tone.Warning)
-        : new Cell("runs it", Tone.Good);
+        : node.RunsSince is null ? new Cell("not confirmed yet", Tone.Warning)
+        : new Cell("running", Tone.Good);
 
     private static string Short(string version) => version.Length > VersionShown ? version[..VersionShown] : version;
 

@@ -15,7 +15,8 @@ internal sealed class RolloutRoutes(FleetService fleet) : IAdminRoutes
             var node = (string)context.Request.RouteValues["node"]!;
             return fleet.Forget(node)
                 ? AdminServer.TextAsync(context, StatusCodes.Status200OK, $"{node} is forgotten")
-                : AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, $"no node {node} has asked here");
+                : AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                    $"no node {node} has contacted this server");
         });
     }
 }

@@ -106,12 +106,12 @@ internal static class ServeConfigCommand
             var (certificate, key) = (parsed.GetValue(_certificate)!, parsed.GetValue(_key)!);
             var isDuration = GoDuration.TryParse(settles, out var settleTime, out _) && settleTime >= TimeSpan.Zero;
             problem = !ListenEndpoint.TryParse(address, IPAddress.Any, out var endpoint)
-                    ? $"{_address.Name} {address} is no address: write it as 127.0.0.1:12347"
+                    ? $"{_address.Name} {address} is not an address: use the form 127.0.0.1:12347"
                 : !isDuration
-                    ? $"{_settles.Name} {settles} is no duration: write it as 1m"
+                    ? $"{_settles.Name} {settles} is not a duration: use a value such as 1m"
                 : parsed.GetValue(_together) < 1 ? $"{_together.Name} must be 1 or more"
                 : certificate.Length == 0 != (key.Length == 0)
-                    ? $"{_certificate.Name} and {_key.Name} belong together: give both"
+                    ? $"{_certificate.Name} and {_key.Name} must be set together"
                 : "";
             if (problem.Length > 0) return false;
             settings = new FleetServerSettings(

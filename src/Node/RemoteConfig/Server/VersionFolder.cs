@@ -37,7 +37,7 @@ internal sealed class VersionFolder
         catch (JsonException damaged)
         {
             throw new IOException(
-                $"{_state} is damaged: {damaged.Message}: remove it, and the nodes tell the server what they run");
+                $"{_state} is damaged: {damaged.Message}: remove it, and the nodes will report their versions again");
         }
     }
 

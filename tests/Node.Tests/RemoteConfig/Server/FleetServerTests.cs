@@ -58,10 +58,10 @@ public sealed class FleetServerTests : IAsyncLifetime
         Write("default.alloy", First);
         var options = new RemotecfgOptions { Url = _server.Address.ToString(), Id = "a", Name = "Anna" };
 
-        var first = await RunAsync(options, HealthState.Healthy, "runs");
+        var first = await RunAsync(options, HealthState.Healthy, "is running");
         var seen = Assert.Single(_fleet.View.Nodes);
         await _server.DisposeAsync();
-        var next = await RunAsync(options, HealthState.Degraded, "the last good configuration runs on");
+        var next = await RunAsync(options, HealthState.Degraded, "using the last good configuration");
 
         Assert.Equal((First, First), (first, next));
         Assert.Equal(("Anna", "default.alloy"), (seen.Name, seen.File));
@@ -83,7 +83,7 @@ public sealed class FleetServerTests : IAsyncLifetime
         var run = await RunAsync(options, HealthState.Unhealthy, "it is not signed");
 
         Assert.Null(run);
-        Assert.Equal("a refused it: the configuration cannot be trusted: it is not signed; sign it with "
+        Assert.Equal("a rejected it: the configuration cannot be trusted: it is not signed; sign it with "
             + "`weir sign-config --key-file=KEY FILE`", _fleet.View.Files.Single().Stopped);
     }
 
@@ -96,8 +96,8 @@ public sealed class FleetServerTests : IAsyncLifetime
         await RunAsync(options, HealthState.Unhealthy, "there is no configuration yet; write default.alloy there");
         RolloutCommand.Print(_fleet.View, Screen.Of(shown));
 
-        Assert.Contains("No file is served: write default.alloy", shown.ToString(), StringComparison.Ordinal);
-        Assert.Matches("(?m)^Anna .* found no file for it$", shown.ToString());
+        Assert.Contains("No file is served: add default.alloy", shown.ToString(), StringComparison.Ordinal);
+        Assert.Matches("(?m)^Anna .* no matching file$", shown.ToString());
     }
 
     [Fact]
