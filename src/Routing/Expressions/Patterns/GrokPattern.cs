@@ -11,7 +11,7 @@ internal sealed class GrokPattern
     /// <summary>Of a pattern with all that it names put in. The largest known ones have 10 000.</summary>
     private const int CharactersMax = PatternCompiler.InstructionsMax;
 
-    private const int DepthMax = 30; // patterns within each other: one that refers to itself has no end
+    private const int DepthMax = 30; // patterns within each other: one that names itself has no end
 
     private readonly GoRegex _regex;
     private readonly List<(int Group, string Name, string Type)> _fields;
