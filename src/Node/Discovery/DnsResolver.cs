@@ -34,7 +34,7 @@ public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, 
     private async Task<(DnsAnswer? Answer, string? Problem)> AskAnyAsync(
         ResolverSettings current, string name, DnsType type, CancellationToken cancel)
     {
-        var problem = "no name server answered";
+        var problem = "no name server responded";
         for (var attempt = 0; attempt < current.Attempts; attempt++)
         {
             foreach (var server in current.Servers)
@@ -42,12 +42,12 @@ public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, 
                 var question = new byte[DnsMessage.QuestionBytesMax];
                 var id = (ushort)random.Next(ushort.MaxValue + 1);
                 var length = DnsMessage.WriteQuestion(id, name, type, question);
-                if (length == 0) return (null, "it is no name that DNS knows");
+                if (length == 0) return (null, "not a valid DNS name");
                 try
                 {
                     var answer = await AskAsync(current, server, question.AsMemory(0, length), cancel);
                     if (answer is { Status: DnsStatus.Success or DnsStatus.NameError }) return (answer, null);
-                    problem = $"name server {server} {(answer is null ? "gave a malformed answer" : "refused")}";
+                    problem = $"name server {server} {(answer is null ? "sent a malformed reply" : "sent an error")}";
                 }
                 catch (SocketException fault)
                 {
@@ -59,7 +59,7 @@ public sealed class DnsResolver(Func<ResolverSettings> settings, Random random, 
                 }
                 catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
                 {
-                    problem = $"name server {server} did not answer within {current.Timeout.TotalSeconds} s";
+                    problem = $"name server {server} did not respond within {current.Timeout.TotalSeconds} s";
                 }
             }
         }

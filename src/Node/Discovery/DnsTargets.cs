@@ -28,8 +28,8 @@ public enum DnsTargetType : byte
     Ns,
 }
 
-/// <summary><c>discovery.dns</c> makes targets of DNS records and keeps them current. While a name cannot be looked up,
-/// its last targets stay.</summary>
+/// <summary><c>discovery.dns</c> discovers targets from DNS records. If a lookup fails, the previous targets for that
+/// name are kept.</summary>
 [Component("discovery.dns", Exports = typeof(DiscoveredTargets))]
 public sealed record DnsTargetsOptions : IValidated
 {
@@ -55,9 +55,9 @@ public sealed record DnsTargetsOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Names.Count == 0) problems.Add("names", "it must have a name");
+        if (Names.Count == 0) problems.Add("names", "at least one name is required");
         if (Type != DnsTargetType.Srv && Port == 0)
-            problems.Add("port", "it must be given, except for records of type SRV");
+            problems.Add("port", "required unless type is SRV");
     }
 }
 

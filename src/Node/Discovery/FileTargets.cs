@@ -8,8 +8,8 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Discovery;
 
-/// <summary><c>discovery.file</c> reads targets from JSON or YAML files and keeps them current. While a file cannot be
-/// read, its last targets stay. Those of a file that is removed end.</summary>
+/// <summary><c>discovery.file</c> discovers targets from JSON or YAML files. If a file cannot be read, its previous
+/// targets are kept. If it is deleted, they are removed.</summary>
 [Component("discovery.file", Exports = typeof(DiscoveredTargets))]
 public sealed record FileTargetsOptions : IValidated
 {
@@ -19,7 +19,8 @@ public sealed record FileTargetsOptions : IValidated
     [Argument("files", Required = true)]
     public IReadOnlyList<string> Files { get; init; } = [];
 
-    /// <summary>How often the files are read. Changes are noticed at once when inotify can watch the folder.</summary>
+    /// <summary>How often the files are read. Changes are detected immediately when inotify can watch the
+    /// folder.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
     [Wait]
@@ -28,7 +29,7 @@ public sealed record FileTargetsOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Files.Count == 0) problems.Add("files", "it must name a file");
+        if (Files.Count == 0) problems.Add("files", "at least one file is required");
         foreach (var file in Files)
         {
             var name = Path.GetFileName(file);
@@ -86,7 +87,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
         if (problem.Length > 0) throw new ComponentException(problem);
         if (warning.Length > 0) Host.Report(HealthState.Degraded, warning);
-        else Host.Report(HealthState.Healthy, $"{found.Count} files are read");
+        else Host.Report(HealthState.Healthy, $"watching {found.Count} files");
     }
 
     private static IReadOnlyList<IReadOnlyDictionary<string, string>> Read(SourceFile file, out string warning)

@@ -10,16 +10,16 @@ using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Node.Discovery;
 
-/// <summary><c>discovery.http</c> asks an HTTP server for targets and keeps them current. While it does not answer, the
-/// last targets stay.</summary>
+/// <summary><c>discovery.http</c> discovers targets by polling an HTTP server. If a request fails, the previous targets
+/// are kept.</summary>
 [Component("discovery.http", Exports = typeof(DiscoveredTargets))]
 public sealed record HttpTargetsOptions : IValidated
 {
-    /// <summary>URL that answers with a JSON list of targets.</summary>
+    /// <summary>URL that returns a JSON list of targets.</summary>
     [Argument("url", Required = true)]
     public string Url { get; init; } = "";
 
-    /// <summary>How often the server is asked.</summary>
+    /// <summary>How often the server is polled.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "10ms")]
     [Wait]
@@ -83,7 +83,7 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
         return TargetGroups.TryRead(
             text, isYaml: false, ("__meta_url", shown), out var targets, out var problem, out var warning)
             ? (targets, warning.Length > 0 ? $"{shown}: {warning}" : "")
-            : throw new ComponentException($"the answer cannot be used: {problem}");
+            : throw new ComponentException($"invalid response: {problem}");
     }
 
     // As Prometheus does it: an answer may take as long as the interval, which the server is told.

@@ -7,7 +7,7 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;
 
-/// <summary><c>discovery.process</c> makes a target of each process of the host.</summary>
+/// <summary><c>discovery.process</c> discovers the processes on the host and exports a target for each.</summary>
 [Component("discovery.process", Exports = typeof(DiscoveredTargets))]
 public sealed record ProcessTargetsOptions
 {
@@ -78,7 +78,7 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     protected override ValueTask LookAsync(ProcessTargetsOptions options, CancellationToken cancel)
     {
         if (!KernelFolder.TryOpen(proc, out var processes))
-            throw new ComponentException($"{proc} cannot be opened: there is no list of processes");
+            throw new ComponentException($"cannot list processes: {proc} cannot be opened");
         _users.Refresh();
         var found = new List<Dictionary<string, string>>();
         using (processes)
@@ -96,7 +96,7 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
         }
 
         Publish(new DiscoveredTargets(Join(found, options.Join)));
-        Host.Report(HealthState.Healthy, $"{found.Count} processes are found");
+        Host.Report(HealthState.Healthy, $"found {found.Count} processes");
         return ValueTask.CompletedTask;
     }
 

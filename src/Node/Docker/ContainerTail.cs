@@ -248,7 +248,7 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         if (_progress.LastError != fault.Message)
         {
             context.Host.Events.Log.Write(isUnreadable ? LogSeverity.Warn : LogSeverity.Info, _source.Component,
-                "a container's log cannot be read now; it is tried again", new("container", name), new("id", id),
+                "cannot read container logs; retrying", new("container", name), new("id", id),
                 new("error", fault.Message));
         }
 

@@ -175,7 +175,7 @@ internal sealed class DiscoveryRun
         _eventsFollowed = fault is null;
         if (isNew)
         {
-            _host.Events.Log.Write(LogSeverity.Warn, _host.Id, "the engine's events are not followed",
+            _host.Events.Log.Write(LogSeverity.Warn, _host.Id, "cannot watch Docker events",
                 new("host", _options.Host), new("error", fault!.Message));
         }
 
@@ -187,17 +187,17 @@ internal sealed class DiscoveryRun
         if (_listFault is { } list)
         {
             _host.Report(HealthState.Unhealthy,
-                $"the engine at {_options.Host} does not list its containers; "
-                + $"the last {_containers.Count} are kept: {list.Message}");
+                $"cannot list the containers of the Docker engine at {_options.Host}; "
+                + $"keeping the last {_containers.Count} containers: {list.Message}");
         }
         else if (_eventsFault is { } events)
         {
             _host.Report(HealthState.Unhealthy,
-                $"new containers are found every {GoDuration.Format(_options.RefreshInterval)} only, "
-                + $"because the engine's events cannot be read: {events.Message}");
+                $"new containers are discovered only every {GoDuration.Format(_options.RefreshInterval)}, "
+                + $"because Docker events cannot be read: {events.Message}");
         }
         else if (_areNetworksDenied)
-            _host.Report(HealthState.Healthy, $"{_containers.Count} containers are targets; {NetworksDenied}");
-        else _host.Report(HealthState.Healthy, $"{_containers.Count} containers are targets");
+            _host.Report(HealthState.Healthy, $"{_containers.Count} containers discovered; {NetworksDenied}");
+        else _host.Report(HealthState.Healthy, $"{_containers.Count} containers discovered");
     }
 }

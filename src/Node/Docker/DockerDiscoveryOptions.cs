@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Library;
 
 namespace Weir.Node.Docker;
 
-/// <summary><c>discovery.docker</c> makes targets of the containers of a Docker engine.</summary>
+/// <summary><c>discovery.docker</c> discovers the containers of a Docker engine and exports them as targets.</summary>
 [Component("discovery.docker", Exports = typeof(DockerDiscoveryExports))]
 public sealed record DockerDiscoveryOptions : IValidated
 {
@@ -12,7 +12,7 @@ public sealed record DockerDiscoveryOptions : IValidated
     [Argument("host", Required = true)]
     public string Host { get; init; } = "";
 
-    /// <summary>Port of containers that expose none.</summary>
+    /// <summary>Port to use for containers that do not expose one.</summary>
     [Argument("port")]
     [Range(Min = "0", Max = "65535")]
     public int Port { get; init; } = 80;
@@ -21,11 +21,13 @@ public sealed record DockerDiscoveryOptions : IValidated
     [Argument("host_networking_host")]
     public string HostNetworkingHost { get; init; } = "localhost";
 
-    /// <summary>Whether containers in several networks only get a target for the first one, by name.</summary>
+    /// <summary>Whether a container in several networks gets targets only for the first network, sorted by
+    /// name.</summary>
     [Argument("match_first_network")]
     public bool MatchFirstNetwork { get; init; } = true;
 
-    /// <summary>How often all containers are listed. Between lists, the engine's events tell what changed.</summary>
+    /// <summary>How often all containers are listed. Between refreshes, changes are detected from Docker
+    /// events.</summary>
     [Argument("refresh_interval")]
     [Range(Min = "1s")]
     [Wait]
@@ -54,7 +56,7 @@ public sealed record DockerDiscoveryOptions : IValidated
             pair.First.Name == pair.Second.Name && pair.First.Values.SequenceEqual(pair.Second.Values));
 }
 
-/// <summary><c>filter</c> is a filter of the engine's own list of containers.</summary>
+/// <summary><c>filter</c> restricts the containers that the Docker API lists.</summary>
 public sealed record DockerFilter
 {
     /// <summary>Name of the filter in the Docker API: <c>label</c>, <c>name</c>, <c>network</c>,

@@ -102,7 +102,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
         catch (JsonException fault)
         {
-            throw new DockerException($"the engine's event stream is not readable: {fault.Message}", cause: fault);
+            throw new DockerException($"cannot read the Docker event stream: {fault.Message}", cause: fault);
         }
     }
 
@@ -151,11 +151,11 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         catch (Exception odd) when (odd is JsonException or NotImplementedException or OverflowException
             or ArgumentException or InvalidOperationException)
         {
-            throw new DockerException($"GET /{path}: the answer is not readable: {odd.Message}", cause: odd);
+            throw new DockerException($"GET /{path}: invalid response: {odd.Message}", cause: odd);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new DockerException($"GET /{path}: no answer within {AnswerTimeout.TotalSeconds} s");
+            throw new DockerException($"GET /{path}: no response within {AnswerTimeout.TotalSeconds} s");
         }
     }
 

@@ -13,11 +13,11 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
 
     /// <summary>What can be written as a host.</summary>
     public const string Hint =
-        "write unix:///var/run/docker.sock, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT";
+        "use unix:///var/run/docker.sock, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT";
 
     /// <returns>What is wrong with a configured host; null: nothing.</returns>
     public static string? ProblemOf(string host) =>
-        TryParse(host, secure: false) is null ? $"{host} is not an address of a Docker engine" : null;
+        TryParse(host, secure: false) is null ? $"{host} is not a valid Docker engine address" : null;
 
     /// <param name="host">As configured.</param>
     /// <param name="secure">TLS is configured, which makes <c>tcp://</c> mean HTTPS, as Docker's own clients
@@ -53,10 +53,10 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
     {
         // What the framework makes of a path that is not there.
         SocketError.AddressNotAvailable =>
-            $"there is no {SocketPath}; start the engine, or mount the socket into Weir's container",
-        SocketError.AccessDenied => $"this user may not open {SocketPath}; add it to the group that owns the socket "
-            + "(usermod -aG docker USER; in a container --group-add with that group's number)",
-        SocketError.ConnectionRefused => $"nothing listens on {SocketPath}; start the engine",
+            $"{SocketPath} does not exist; start Docker, or mount the socket into Weir's container",
+        SocketError.AccessDenied => $"permission denied for {SocketPath}; add the user to the socket's group "
+            + "(usermod -aG docker USER; in a container, use --group-add with the group's ID)",
+        SocketError.ConnectionRefused => $"nothing is listening on {SocketPath}; start Docker",
         _ => fault.Message,
     };
 

@@ -26,19 +26,19 @@ public sealed class DockerMetrics
         _unreadable = metrics.Counter("loki_source_docker_target_parsing_errors_total",
             "Total number of parsing errors while receiving Docker messages.", Component).With(component);
         var dropped = metrics.Counter("weir_source_docker_dropped_lines_total",
-            "Lines dropped on purpose, by reason.", Component, "reason");
+            "Lines dropped intentionally, by reason.", Component, "reason");
         _empty = dropped.With(component, "empty");
         _unwanted = dropped.With(component, Relabel);
         _split = metrics.Counter("weir_source_docker_split_lines_total",
-            "Parts of lines longer than 256 KiB, each delivered as a line of its own.", Component).With(component);
+            "Parts of lines longer than 256 KiB, each delivered as a separate line.", Component).With(component);
         _skipped = metrics.Counter("weir_source_docker_known_lines_total",
-            "Lines that came again after a reconnection and were skipped.", Component).With(component);
+            "Duplicate lines skipped after a reconnection.", Component).With(component);
         Reconnections = metrics.Counter("weir_source_docker_reconnections_total",
-            "Log streams that broke and were opened again.", Component).With(component);
+            "Log streams that were reopened after a failure.", Component).With(component);
         LegacyPositions = metrics.Counter("weir_source_docker_legacy_positions_total",
-            "Positions taken over from a Promtail or Alloy positions file.", Component).With(component);
+            "Positions imported from a Promtail or Alloy positions file.", Component).With(component);
         Containers = metrics.Gauge("weir_source_docker_containers",
-            "Containers whose log is followed or waited for.", Component).With(component);
+            "Containers whose logs are being tailed or waited for.", Component).With(component);
     }
 
     public Metric Reconnections { get; }

@@ -60,7 +60,7 @@ public sealed class DockerSource(
         {
             Log.Write(
                 LogSeverity.Warn, Id, "targets without __meta_docker_container_id are ignored: "
-                + "pass discovery.docker's targets, or keep that label in relabelling",
+                + "pass discovery.docker's targets, or keep that label when relabeling",
                 new LogField("targets", nameless));
         }
 

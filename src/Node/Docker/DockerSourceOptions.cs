@@ -23,13 +23,13 @@ public sealed record DockerSourceOptions : IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Labels for every line. They win over labels of the target.</summary>
+    /// <summary>Labels for every line. They override the target's labels.</summary>
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Rules for the labels of each stream. They see the labels of the target, and
-    /// <c>__meta_docker_container_log_stream</c> with <c>stdout</c> or <c>stderr</c>. Labels that begin with <c>__</c>
-    /// are removed after them.</summary>
+    /// <summary>Relabeling rules for each stream. They can use the target's labels and
+    /// <c>__meta_docker_container_log_stream</c> (<c>stdout</c> or <c>stderr</c>). Labels that begin with <c>__</c> are
+    /// removed afterwards.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
@@ -39,8 +39,8 @@ public sealed record DockerSourceOptions : IValidated
     [Range(Min = "1s")]
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Positions file of Promtail or Alloy. Containers without a position in Weir
-    /// continue from there.</summary>
+    /// <summary>Promtail or Alloy positions file to resume from, for containers that have no position in
+    /// Weir.</summary>
     [Argument("legacy_positions_file")]
     public string LegacyPositionsFile { get; init; } = "";
 

@@ -33,7 +33,7 @@ public sealed class EngineEventFeed(
             try
             {
                 await engine.FollowEventsAsync(Opened, TakeAsync, cancel);
-                report(new DockerException("the engine ended the event stream"));
+                report(new DockerException("Docker closed the event stream"));
             }
             catch (IOException fault)
             {

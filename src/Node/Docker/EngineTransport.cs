@@ -75,7 +75,7 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
         var said = answer.Content.Headers.ContentType?.MediaType == "application/json"
             ? await ReadMessageAsync(answer.Content, cancel) : null;
         var remedy = answer.StatusCode == HttpStatusCode.NotFound
-            ? "; check that host is the address of a Docker engine, and that a proxy before it lets this through" : "";
+            ? "; check that host is the address of a Docker engine, and that any proxy allows this request" : "";
         return new DockerException(
             $"{asked}: {(int)answer.StatusCode} {said ?? answer.ReasonPhrase}{remedy}", answer.StatusCode)
         {

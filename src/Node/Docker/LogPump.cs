@@ -199,7 +199,7 @@ internal sealed class LogPump(
         }
         catch (IOException fault)
         {
-            _fault = new IOException($"the log of {progress.Id} broke off: {fault.Message}", fault);
+            _fault = new IOException($"the log stream of {progress.Id} was interrupted: {fault.Message}", fault);
             return -1;
         }
     }
@@ -262,7 +262,7 @@ internal sealed class LogPump(
     private void ReportComplaint(string complaint)
     {
         context.Host.Events.Log.Write(LogSeverity.Warn, source.Component,
-            "something came that is not a log line",
+            "received data that is not a log line",
             new("container", progress.Name), new("id", progress.Id), new("said", complaint));
         progress.LastError = complaint;
     }

@@ -147,7 +147,7 @@ internal sealed class SourceRun(
     {
         if (fault is not null && fault.Message != _fault)
         {
-            context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "the engine cannot be followed",
+            context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "cannot watch the Docker engine",
                 new LogField("error", fault.Message));
         }
 
@@ -162,10 +162,10 @@ internal sealed class SourceRun(
             if (_fault is { } fault)
             {
                 context.Host.Report(HealthState.Unhealthy,
-                    $"the engine at {options().Host} cannot be followed; it is tried again: {fault}");
+                    $"cannot watch the Docker engine at {options().Host}; retrying: {fault}");
             }
             else if (_problem is { } problem) context.Host.Report(problem.State, problem.Text);
-            else context.Host.Report(HealthState.Healthy, "the engine's events are followed");
+            else context.Host.Report(HealthState.Healthy, "watching Docker events");
         }
     }
 

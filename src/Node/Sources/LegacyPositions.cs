@@ -87,7 +87,7 @@ public sealed class LegacyPositions
             }
             else if (text.LastIndexOf(": ", StringComparison.Ordinal) is var colon and > 0)
                 Add(Unquote(text[..colon]), text[(colon + 2)..], line);
-            else Damage ??= $"this line is not understood: {line.Trim()}";
+            else Damage ??= $"cannot parse line: {line.Trim()}";
         }
     }
 

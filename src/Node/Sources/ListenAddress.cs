@@ -55,7 +55,7 @@ internal sealed record ListenAddress(string Host, int Port)
                 || HandedSockets.OfProcess.FindOther(endpoint, type) is not { } other) throw;
             var setting = type == SocketType.Stream ? "ListenStream" : "ListenDatagram";
             throw new ComponentException(
-                $"systemd holds {other} for Weir, which is another address: write {setting}={endpoint} in the socket "
+                $"systemd passed Weir a socket for another address, {other}: set {setting}={endpoint} in the socket "
                 + "unit");
         }
     }

@@ -89,7 +89,7 @@ public sealed class RebootTests : IDisposable
 
         await ReadAsync(0, async () =>
         {
-            await _host.ReportedAsync(HealthState.Healthy, "followed");
+            await _host.ReportedAsync(HealthState.Healthy, "tailing");
             time.SetClock(TimeSpan.FromDays(-2));
             await StoreAsync(2, Running, 0);
         });

@@ -111,7 +111,7 @@ public sealed class DnsTargetsTests
         var running = component.RunAsync(stop.Token);
         await host.ReportedAsync(HealthState.Healthy, "2 targets");
         fails = true;
-        var problem = await host.ReportedAsync(HealthState.Unhealthy, "refused");
+        var problem = await host.ReportedAsync(HealthState.Unhealthy, "sent an error");
         var last = await host.ExportedAsync<DiscoveredTargets>("both", exported => exported.Targets.Count == 2);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
@@ -164,7 +164,7 @@ public sealed class DnsTargetsTests
             Resolver(refusing.Settings).ResolveAsync("x", DnsType.A, default));
 
         Assert.Single(records);
-        Assert.Contains("refused", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("sent an error", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -141,7 +141,7 @@ public sealed class FileTargetsTests
     }
 
     [Theory]
-    [InlineData("[]", "it must name a file")]
+    [InlineData("[]", "at least one file is required")]
     [InlineData("[\"/a/b.txt\"]", "must be the path of a .json, .yml or .yaml file")]
     [InlineData("[\"/*/b.json\"]", "with at most one * in its name")]
     [InlineData("[\"/a/*b*.json\"]", "with at most one * in its name")]

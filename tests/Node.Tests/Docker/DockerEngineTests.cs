@@ -52,7 +52,7 @@ public sealed class DockerEngineTests
 
         var fault = await Assert.ThrowsAsync<DockerException>(() => engine.ListContainersAsync(true, All, default));
 
-        Assert.StartsWith("GET /containers/json: the answer is not readable", fault.Message);
+        Assert.StartsWith("GET /containers/json: invalid response", fault.Message);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class DockerEngineTests
         _time.Advance(await _time.ArmedAsync());
 
         var fault = await Assert.ThrowsAsync<DockerException>(() => listing.WaitAsync(Signals.Patience));
-        Assert.Equal("GET /containers/json: no answer within 30 s", fault.Message);
+        Assert.Equal("GET /containers/json: no response within 30 s", fault.Message);
     }
 
     [Fact]

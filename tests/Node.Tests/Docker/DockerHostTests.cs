@@ -27,8 +27,8 @@ public sealed class DockerHostTests
 
         var fault = await Assert.ThrowsAsync<DockerException>(() => engine.InspectAsync("web", default));
 
-        Assert.Equal($"GET /containers/web/json: there is no {path}; "
-            + "start the engine, or mount the socket into Weir's container", fault.Message);
+        Assert.Equal($"GET /containers/web/json: {path} does not exist; "
+            + "start Docker, or mount the socket into Weir's container", fault.Message);
     }
 
     [Theory]

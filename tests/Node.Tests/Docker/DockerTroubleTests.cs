@@ -29,7 +29,7 @@ public sealed class DockerTroubleTests
         await trial.Engine.ListenedAsync();
         await trial.Engine.EventAsync("start", "web");
 
-        await trial.Host.ReportedLastAsync("the engine's events are followed");
+        await trial.Host.ReportedLastAsync("watching Docker events");
     }
 
     [Fact]

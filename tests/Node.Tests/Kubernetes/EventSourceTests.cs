@@ -122,13 +122,13 @@ public sealed class EventSourceTests : IAsyncLifetime
     {
         _cluster.Refusal = "events is forbidden";
         await StartAsync();
-        Assert.Contains("cannot be watched", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
+        Assert.Contains("cannot watch", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
 
         _cluster.Refusal = "";
         _cluster.Put(All, Event("a", "1"));
         await _receiver.LinesAsync(1);
 
-        await _host.ReportedAsync(HealthState.Healthy, "events are read");
+        await _host.ReportedAsync(HealthState.Healthy, "watching events");
     }
 
     private static string Event(string name, string message, string more = "") => $$"""

@@ -160,10 +160,10 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
 
         _cluster.Delete(Pods, Pod("a", "10.0.0.1"));
         _cluster.Put(Pods, Pod("b", "10.0.0.2"));
-        await _host.ReportedAsync(HealthState.Healthy, "knows 2 pods");
+        await _host.ReportedAsync(HealthState.Healthy, "watching 2 pods");
         await SendAsync(processor, OtlpSignal.Logs, "10.0.0.1");
         _cluster.Put(Pods, Pod("c", "10.0.0.1"));
-        await _host.ReportedAsync(HealthState.Healthy, "knows 3 pods");
+        await _host.ReportedAsync(HealthState.Healthy, "watching 3 pods");
         await SendAsync(processor, OtlpSignal.Logs, "10.0.0.1");
 
         Assert.Equal("a", ValueOf(0, "k8s.pod.name"));
@@ -260,7 +260,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
 
         _cluster.Delete(Pods, Pod("a", "10.0.0.1"));
 
-        await _host.ReportedLastAsync("knows 0 pods");
+        await _host.ReportedLastAsync("watching 0 pods");
     }
 
     [Fact]
@@ -292,7 +292,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
 
         _running.Add(processor.RunAsync(_stop.Token));
 
-        await _host.ReportedAsync(HealthState.Healthy, "knows 1 pods");
+        await _host.ReportedAsync(HealthState.Healthy, "watching 1 pods");
     }
 
     [Theory]
@@ -335,7 +335,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
             Output = new TelemetryOutputOptions { Logs = [_receiver], Metrics = [_receiver], Traces = [_receiver] },
         }), default);
         _running.Add(processor.RunAsync(_stop.Token));
-        if (pods is not null) await _host.ReportedAsync(HealthState.Healthy, $"knows {pods} pods");
+        if (pods is not null) await _host.ReportedAsync(HealthState.Healthy, $"watching {pods} pods");
         return processor;
     }
 

@@ -63,12 +63,12 @@ public sealed class KubernetesServerTests : IDisposable
 
     [Theory]
     [InlineData("a: [", "the text is no valid YAML")]
-    [InlineData("a: b", "it has no current-context")]
+    [InlineData("a: b", "current-context is not set")]
     [InlineData("current-context: x", "contexts has no \"x\"")]
     [InlineData("{current-context: x, contexts: [{name: x, context: {cluster: c}}]}", "clusters has no \"c\"")]
     [InlineData("{current-context: x, contexts: [{name: x, context: {cluster: c, user: u}}], "
         + "clusters: [{name: c, cluster: {server: 'https://a'}}], users: [{name: u, user: {exec: {command: aws}}}]}",
-        "gets credentials from a program")]
+        "credential plugins are not supported")]
     [InlineData("{current-context: x, contexts: [{name: x, context: {cluster: c}}], "
         + "clusters: [{name: c, cluster: {server: a}}]}", "server: it must begin with http:// or https://")]
     public void What_is_wrong_with_a_kubeconfig_is_named(string text, string expected)

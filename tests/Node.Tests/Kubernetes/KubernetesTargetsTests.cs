@@ -122,7 +122,7 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         _cluster.Break();
 
         await _host.ReportedAsync(
-            HealthState.Unhealthy, "the last 2 targets are kept: GET /api/v1/pods: 403 pods is forbidden");
+            HealthState.Unhealthy, "keeping the last 2 targets: GET /api/v1/pods: 403 pods is forbidden");
     }
 
     [Theory]

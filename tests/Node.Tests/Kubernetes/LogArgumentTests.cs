@@ -41,7 +41,7 @@ public sealed class LogArgumentTests : IAsyncLifetime
         PutPodLogs("shop", "theirs", "them");
 
         await LoadAsync("loki.source.podlogs", arguments);
-        await _graph.HealthAsync("loki.source.podlogs.s", "2 containers are read");
+        await _graph.HealthAsync("loki.source.podlogs.s", "tailing 2 containers");
 
         Assert.Contains($"job={chosen}:web", Assert.Single(await _graph.EntriesAsync()), StringComparison.Ordinal);
     }

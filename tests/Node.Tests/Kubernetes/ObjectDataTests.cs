@@ -51,7 +51,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
         PutSecret("zwölf");
         await _rig.UntilAsync("the new tenant", () => Tenant == "zwölf");
         _cluster.Refusal = "forbidden";
-        await SaysAsync("give Weir's account the right to get secrets in that namespace");
+        await SaysAsync("grant Weir's service account permission to get secrets in that namespace");
 
         Assert.Equal("zwölf", Tenant);
         Assert.True(_rig.Metrics.Sum("weir_remote_kubernetes_failures_total") > 0);
@@ -123,7 +123,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
             }
             """));
 
-        await SaysAsync("no answer within 30ms");
+        await SaysAsync("no response within 30ms");
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         Assert.Empty(await _rig.LoadAsync(SecretText()));
 
-        await SaysAsync("not in Base64");
+        await SaysAsync("not valid base64");
         Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("hunter", StringComparison.Ordinal));
     }
 

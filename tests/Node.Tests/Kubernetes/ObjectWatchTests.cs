@@ -65,7 +65,7 @@ public sealed class ObjectWatchTests : IAsyncLifetime
         _deadlines.Advance(TimeSpan.FromSeconds(660));
         await _cluster.AskedAsync("limit=", times: 2);
 
-        Assert.Contains(_problems, problem => problem.Contains("the watch is silent", StringComparison.Ordinal));
+        Assert.Contains(_problems, problem => problem.Contains("watch received no data", StringComparison.Ordinal));
     }
 
     private Task StartAsync()

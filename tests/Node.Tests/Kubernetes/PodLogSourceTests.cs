@@ -143,7 +143,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p"));
         await StartAsync(new Dictionary<string, string> { ["app"] = "x" });
 
-        Assert.Contains(_host.Log.Lines, line => line.Contains("name no container", StringComparison.Ordinal));
+        Assert.Contains(_host.Log.Lines, line => line.Contains("without a pod container", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -261,7 +261,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         await _host.ReportedAsync(HealthState.Unhealthy, "weir-pod-logs in deploy/kubernetes/pod-logs");
         _cluster.StatusOf = _ => 0;
 
-        await _host.ReportedLastAsync("1 containers are targets");
+        await _host.ReportedLastAsync("1 container targets");
         Assert.Contains("name: weir-pod-logs",
             await File.ReadAllTextAsync($"{Repository.Root}/deploy/kubernetes/pod-logs/roles.yaml"));
     }

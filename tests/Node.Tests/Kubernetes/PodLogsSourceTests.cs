@@ -52,7 +52,7 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
         _cluster.Put(Wanted, PodLogs("others", """ "selector": {"matchLabels": {"app": "none"} } """));
         await StartAsync();
         await _receiver.LinesAsync(1);
-        await _host.ReportedAsync(HealthState.Healthy, "1 containers are read");
+        await _host.ReportedAsync(HealthState.Healthy, "tailing 1 containers");
 
         var entry = Assert.Single(_receiver.Entries);
         Assert.Equal("from web", entry.Line);
@@ -63,17 +63,17 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
     public async Task Objects_and_pods_that_come_and_go_are_followed()
     {
         await StartAsync();
-        await _host.ReportedAsync(HealthState.Healthy, "0 containers are read");
+        await _host.ReportedAsync(HealthState.Healthy, "tailing 0 containers");
 
         _cluster.Put(Wanted, PodLogs("all", """ "selector": {} """));
         await _receiver.LinesAsync(2);
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("q"));
         await _receiver.LinesAsync(4);
-        await _host.ReportedAsync(HealthState.Healthy, "4 containers are read");
+        await _host.ReportedAsync(HealthState.Healthy, "tailing 4 containers");
         _cluster.Delete(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("q"));
-        await _host.ReportedLastAsync("2 containers are read");
+        await _host.ReportedLastAsync("tailing 2 containers");
         _cluster.Delete(Wanted, PodLogs("all", """ "selector": {} """));
-        await _host.ReportedLastAsync("0 containers are read");
+        await _host.ReportedLastAsync("tailing 0 containers");
 
         Assert.Equal(
             ["shop/p:side", "shop/p:web", "shop/q:side", "shop/q:web"],
@@ -81,9 +81,9 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(""" "pipelineStages": [{"json": {} }] """, "it has stages")]
-    [InlineData(""" "pipeline": {"stages": [{"json": {} }]} """, "it has stages")]
-    [InlineData(""" "relabelings": [{"action": "explode"}] """, "\"explode\" is not known")]
+    [InlineData(""" "pipelineStages": [{"json": {} }] """, "stages are not supported")]
+    [InlineData(""" "pipeline": {"stages": [{"json": {} }]} """, "stages are not supported")]
+    [InlineData(""" "relabelings": [{"action": "explode"}] """, "\"explode\" is not a relabel action")]
     [InlineData(""" "relabelings": [{"targetLabel": "a", "regex": "("}] """, "missing closing )")]
     public async Task An_object_that_cannot_be_used_is_named_and_stops_no_other(string spec, string problem)
     {
@@ -124,7 +124,7 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
         _cluster.Refusal = "podlogs is forbidden";
         await StartAsync();
 
-        Assert.Contains("cannot be watched", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
+        Assert.Contains("cannot watch", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
     }
 
     private static string PodLogs(string name, string spec, string labels = "{}", string space = "ops") =>

@@ -32,12 +32,12 @@ internal sealed class Kubeconfig
     private KubernetesServer ServerOf(Value root, HttpClientOptions http)
     {
         var current = Text(root, "current-context");
-        if (current.Length == 0) throw Fault("it has no current-context: run kubectl config use-context");
+        if (current.Length == 0) throw Fault("current-context is not set: run kubectl config use-context");
         var context = Named(root, "contexts", current, "context");
         var cluster = Named(root, "clusters", Text(context, "cluster"), "cluster");
         var user = Text(context, "user") is { Length: > 0 } name ? Named(root, "users", name, "user") : context;
         if (Field(user, "exec") is not null || Field(user, "auth-provider") is not null)
-            throw Fault("its user gets credentials from a program: give the user a token, or use a service account");
+            throw Fault("credential plugins are not supported: give the user a token, or use a service account");
         if (!HttpAddress.TryParse(Text(cluster, "server"), out var address, out var problem))
             throw Fault($"server: {problem}");
         return new KubernetesServer(
@@ -85,7 +85,7 @@ internal sealed class Kubeconfig
         }
         catch (FormatException)
         {
-            throw Fault($"{name}-data is no base64");
+            throw Fault($"{name}-data is not valid base64");
         }
     }
 

@@ -110,7 +110,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                throw Unusable(path, $"the watch is silent for {silenceMax.TotalSeconds:F0} s and was not ended");
+                throw Unusable(path, $"the watch received no data for {silenceMax.TotalSeconds:F0} s");
             }
         }
     }
@@ -199,7 +199,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
             using var answer = await OpenAsync(path, either.Token, method, sent);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
             return await JsonSerializer.DeserializeAsync(body, JsonText.TypeOf<T>(JsonText.Foreign), either.Token)
-                ?? throw new JsonException("it is null");
+                ?? throw new JsonException("the response is null");
         }
         catch (Exception malformed) when (malformed is JsonException or IOException and not KubernetesException)
         {
@@ -207,7 +207,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new KubernetesException($"{Asked(path, method)}: no answer within {AnswerTimeout.TotalSeconds} s");
+            throw new KubernetesException($"{Asked(path, method)}: no response within {AnswerTimeout.TotalSeconds} s");
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         }
         catch (Exception fault) when (fault is IOException or HttpRequestException)
         {
-            throw new KubernetesException($"{Asked(path)}: the watch broke off: {FailureText.Of(fault)}", cause: fault);
+            throw new KubernetesException($"{Asked(path)}: watch interrupted: {FailureText.Of(fault)}", cause: fault);
         }
     }
 

@@ -3,14 +3,14 @@ using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Kubernetes.Api;
 
-/// <summary>How to reach the API of a cluster. Without arguments it is that of the pod's own cluster.</summary>
+/// <summary>Connection to the Kubernetes API. Without arguments, the in-cluster configuration is used.</summary>
 public sealed record KubernetesClientOptions : IValidated
 {
     /// <summary>URL of the API server.</summary>
     [Argument("api_server")]
     public string ApiServer { get; init; } = "";
 
-    /// <summary>Kubeconfig file with address and credentials. Its current context counts.</summary>
+    /// <summary>Kubeconfig file with address and credentials. Its current context is used.</summary>
     [Argument("kubeconfig_file")]
     public string KubeconfigFile { get; init; } = "";
 
@@ -22,13 +22,13 @@ public sealed record KubernetesClientOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (ApiServer.Length > 0 && KubeconfigFile.Length > 0)
-            problems.Add("kubeconfig_file", "api_server and kubeconfig_file exclude each other");
+            problems.Add("kubeconfig_file", "api_server and kubeconfig_file are mutually exclusive");
         if (ApiServer.Length > 0 && !HttpAddress.TryParse(ApiServer, out _, out var problem))
             problems.Add("api_server", problem);
         if (ApiServer.Length == 0 && (Http.IsAuthenticated || Http.Tls is not null))
         {
-            problems.Add("api_server", "credentials and tls_config need the api_server that they are for",
-                "the pod's own cluster and kubeconfig_file have theirs");
+            problems.Add("api_server", "credentials and tls_config require api_server",
+                "the in-cluster configuration and kubeconfig_file provide their own");
         }
     }
 }

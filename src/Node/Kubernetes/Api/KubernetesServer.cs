@@ -23,7 +23,7 @@ internal sealed record KubernetesServer(Uri Address, HttpClientOptions Http, str
         var (host, port) = (environment("KUBERNETES_SERVICE_HOST"), environment("KUBERNETES_SERVICE_PORT"));
         if (string.IsNullOrEmpty(host) || string.IsNullOrEmpty(port))
         {
-            throw new ComponentException("there is no cluster: this process runs in no pod (KUBERNETES_SERVICE_HOST is "
+            throw new ComponentException("no cluster found: Weir is not running in a pod (KUBERNETES_SERVICE_HOST is "
                 + "unset); set kubeconfig_file, or api_server");
         }
 

@@ -4,7 +4,7 @@ using Weir.Routing.Expressions.Patterns;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
-/// <summary><c>extract</c> says what is added to resources. What a resource has already stays.</summary>
+/// <summary><c>extract</c> selects the metadata to add to resources. Existing attributes are not overwritten.</summary>
 public sealed record ExtractOptions : IValidated
 {
     private static readonly string[] Defaults =
@@ -13,8 +13,8 @@ public sealed record ExtractOptions : IValidated
         "k8s.pod.name", "k8s.pod.start_time", "k8s.pod.uid",
     ];
 
-    /// <summary>Attributes by their names. Those of containers need <c>k8s.container.name</c> or <c>container.id</c> in
-    /// the resource, where a pod has several.</summary>
+    /// <summary>Names of the attributes to add. If a pod has several containers, container attributes require
+    /// <c>k8s.container.name</c> or <c>container.id</c> in the resource.</summary>
     [Argument("metadata")]
     public IReadOnlyList<string> Metadata { get; init; } = Defaults;
 
@@ -41,7 +41,7 @@ public sealed record ExtractOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         foreach (var name in Metadata.Where(name => !MetadataNames.All.Contains(name)))
-            problems.Add("metadata", $"\"{name}\" is nothing that is known of pods", $"use {MetadataNames.Listed}");
+            problems.Add("metadata", $"\"{name}\" is not a supported pod attribute", $"use {MetadataNames.Listed}");
     }
 }
 
@@ -58,10 +58,10 @@ public enum MetadataOwner : byte
     Job,
 }
 
-/// <summary>Names a label or annotation, or several by a pattern.</summary>
+/// <summary>Selects one label or annotation by name, or several by a pattern.</summary>
 public sealed record ExtractFieldOptions : IValidated
 {
-    /// <summary>The object that has it.</summary>
+    /// <summary>Kind of object to read the label or annotation from.</summary>
     [EmptyIsDefault]
     [Argument("from")]
     public MetadataOwner From { get; init; }
@@ -74,7 +74,7 @@ public sealed record ExtractFieldOptions : IValidated
     [Argument("key_regex")]
     public string KeyPattern { get; init; } = "";
 
-    /// <summary>Name of the attribute; <c>$1</c> is the first group of <c>key_regex</c>. When it is empty, for example
+    /// <summary>Name of the attribute; <c>$1</c> is the first group of <c>key_regex</c>. Defaults to a name such as
     /// <c>k8s.pod.labels.KEY</c>.</summary>
     [Argument("tag_name")]
     public string AttributeName { get; init; } = "";
@@ -83,7 +83,7 @@ public sealed record ExtractFieldOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Key.Length == 0 == (KeyPattern.Length == 0))
-            problems.Add("key", "exactly one of key and key_regex is needed");
+            problems.Add("key", "exactly one of key and key_regex is required");
         if (!GoRegex.TryCompileAnchored(KeyPattern, out _, out var error)) problems.Add("key_regex", error);
     }
 }

@@ -43,7 +43,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
     {
         if (options.IsPassthrough)
         {
-            Host.Report(HealthState.Healthy, "adds addresses of pods");
+            Host.Report(HealthState.Healthy, "adding pod IP addresses");
             await Task.Delay(Timeout.InfiniteTimeSpan, Time, cancel);
         }
 
@@ -66,10 +66,10 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
                 _listed.TrySetResult();
             }
 
-            if (watch.Problem.Length == 0) Host.Report(HealthState.Healthy, $"knows {_known.Pods.Count} pods");
+            if (watch.Problem.Length == 0) Host.Report(HealthState.Healthy, $"watching {_known.Pods.Count} pods");
             else
             {
-                Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; telemetry uses the "
+                Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; telemetry uses the "
                     + $"cached metadata of {_known.Pods.Count} pods: {watch.Problem}");
             }
         }

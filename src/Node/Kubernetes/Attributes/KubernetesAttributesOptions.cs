@@ -17,8 +17,8 @@ public enum KubernetesAuthentication : byte
     Tls,
 }
 
-/// <summary><c>otelcol.processor.k8sattributes</c> adds to resources what the Kubernetes cluster knows of the pod that
-/// they come from.</summary>
+/// <summary><c>otelcol.processor.k8sattributes</c> adds Kubernetes metadata about the originating pod to
+/// resources.</summary>
 [Component("otelcol.processor.k8sattributes", Exports = typeof(TelemetryExports))]
 public sealed record KubernetesAttributesOptions : IValidated
 {
@@ -27,42 +27,45 @@ public sealed record KubernetesAttributesOptions : IValidated
     [Argument("auth_type")]
     public KubernetesAuthentication Authentication { get; init; }
 
-    /// <summary>Only adds <c>k8s.pod.ip</c>, the address of the sender, and asks no cluster.</summary>
+    /// <summary>Only adds <c>k8s.pod.ip</c>, the address of the sender, and does not query the Kubernetes
+    /// API.</summary>
     [Argument("passthrough")]
     public bool IsPassthrough { get; init; }
 
-    /// <summary>Whether telemetry waits until the pods are known. Without it, the first goes on as it is.</summary>
+    /// <summary>Whether to hold telemetry until pod metadata has loaded. Otherwise, early telemetry is forwarded
+    /// without metadata.</summary>
     [Argument("wait_for_metadata")]
     public bool WaitsForMetadata { get; init; }
 
-    /// <summary>Longest wait. After it, telemetry goes on as it is.</summary>
+    /// <summary>Maximum time to wait for metadata. After that, telemetry is forwarded without it.</summary>
     [Argument("wait_for_metadata_timeout")]
     [Range(Min = "0s", Max = "1h")]
     public TimeSpan MetadataTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Accepted for compatibility: Weir follows the changes of the cluster.</summary>
+    /// <summary>Accepted for compatibility: Weir watches the cluster for changes.</summary>
     [Argument("watch_sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long a pod that was deleted is remembered, for telemetry that comes late.</summary>
+    /// <summary>How long the metadata of a deleted pod is kept for late telemetry.</summary>
     [Argument("pod_delete_grace_period")]
     [Range(Min = "0s", Max = "1h")]
     public TimeSpan DeletedFor { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>What is added.</summary>
+    /// <summary>Metadata to add.</summary>
     [Block("extract")]
     public ExtractOptions Extract { get; init; } = new();
 
-    /// <summary>Which pods are asked for. On each node of a cluster, only its own ones are needed.</summary>
+    /// <summary>Restricts the pods that are watched. When Weir runs on every node, each instance needs only its node's
+    /// pods.</summary>
     [Block("filter")]
     public PodFilterOptions Filter { get; init; } = new();
 
-    /// <summary>How the pod of a resource is found. The first rule that finds one counts. Without this block, it is
-    /// found by its address.</summary>
+    /// <summary>Rules that associate a resource with a pod. The first match is used. Without this block, pods are
+    /// matched by IP address.</summary>
     [Block("pod_association")]
     public IReadOnlyList<PodAssociationOptions> Associations { get; init; } = [];
 
-    /// <summary>Pods that nothing is told of.</summary>
+    /// <summary>Pods to ignore.</summary>
     [Block("exclude")]
     public ExcludeOptions Exclude { get; init; } = new();
 
@@ -77,8 +80,8 @@ public sealed record KubernetesAttributesOptions : IValidated
     {
         if (Authentication == KubernetesAuthentication.Tls)
         {
-            problems.Add("auth_type", "it says nothing of the certificate to use",
-                "name the certificate in a kubeconfig file and use kubeConfig");
+            problems.Add("auth_type", "tls is not supported, because it does not specify a certificate",
+                "specify the certificate in a kubeconfig file and use kubeConfig");
         }
     }
 

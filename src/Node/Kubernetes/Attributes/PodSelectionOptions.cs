@@ -14,11 +14,11 @@ public sealed record PodFilterOptions : IValidated
     [Argument("namespace")]
     public string Namespace { get; init; } = "";
 
-    /// <summary>Only pods with such fields.</summary>
+    /// <summary>Only pods with matching fields.</summary>
     [Block("field")]
     public IReadOnlyList<FilterFieldOptions> Fields { get; init; } = [];
 
-    /// <summary>Only pods with such labels.</summary>
+    /// <summary>Only pods with matching labels.</summary>
     [Block("label")]
     public IReadOnlyList<FilterFieldOptions> Labels { get; init; } = [];
 
@@ -37,7 +37,7 @@ public sealed record PodFilterOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Fields.Any(field => field.Operation is FilterOperation.Exists or FilterOperation.DoesNotExist))
-            problems.Add("field", "fields can only be compared", "use the op equals or not-equals");
+            problems.Add("field", "fields support only comparisons", "set op to equals or not-equals");
     }
 
     private static string Part(string name, IEnumerable<string> selectors) =>
@@ -62,11 +62,11 @@ public sealed record FilterFieldOptions
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
-    /// <summary>What it is compared with.</summary>
+    /// <summary>Value to compare with.</summary>
     [Argument("value")]
     public string Value { get; init; } = "";
 
-    /// <summary>How it is compared. Fields take the first two.</summary>
+    /// <summary>Comparison operator. Fields support only <c>equals</c> and <c>not-equals</c>.</summary>
     [EmptyIsDefault]
     [Argument("op")]
     public FilterOperation Operation { get; init; }
@@ -98,7 +98,7 @@ public enum PodSourceKind : byte
     Connection,
 }
 
-/// <summary><c>source</c> is something that a resource and its pod have in common.</summary>
+/// <summary><c>source</c> specifies a value that must match between a resource and its pod.</summary>
 public sealed record PodSourceOptions : IValidated
 {
     /// <summary><c>connection</c> is the address that the request came from.</summary>
@@ -113,17 +113,17 @@ public sealed record PodSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (From == PodSourceKind.ResourceAttribute && Name.Length == 0)
-            problems.Add("name", "the name of the attribute is missing", "write name = \"k8s.pod.ip\"");
+            problems.Add("name", "the attribute name is required", "set name = \"k8s.pod.ip\"");
     }
 }
 
-/// <summary><c>exclude</c> names pods that nothing is told of.</summary>
+/// <summary><c>exclude</c> lists pods whose metadata is not added.</summary>
 public sealed record ExcludeOptions
 {
     private static readonly ExcludedPodOptions[] Defaults =
         [new() { Name = "jaeger-agent" }, new() { Name = "jaeger-collector" }];
 
-    /// <summary>Without any: <c>jaeger-agent</c> and <c>jaeger-collector</c>.</summary>
+    /// <summary>Pods to ignore. Defaults to <c>jaeger-agent</c> and <c>jaeger-collector</c>.</summary>
     [Block("pod")]
     public IReadOnlyList<ExcludedPodOptions> Pods { get; init; } = [];
 
@@ -133,7 +133,7 @@ public sealed record ExcludeOptions
 /// <summary>Pods by their name.</summary>
 public sealed record ExcludedPodOptions : IValidated
 {
-    /// <summary>Regular expression for a part of the name.</summary>
+    /// <summary>Regular expression that matches any part of the pod name.</summary>
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 

@@ -22,7 +22,7 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
     private static readonly TimeSpan FirstAnswerWait = TimeSpan.FromSeconds(2);
 
     private readonly Metric _failures = host.Events.Metrics.Counter(
-        "weir_remote_kubernetes_failures_total", "Times that the object could not be read.", "component_id")
+        "weir_remote_kubernetes_failures_total", "Failed attempts to read the object.", "component_id")
         .With(host.Id);
 
     private volatile bool _hasData;
@@ -68,21 +68,21 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
                 Data = found.Data?.ToDictionary(one => one.Key, one => ValueOf(one.Value ?? "", isSecret)) ?? [],
             });
             _hasData = true;
-            Host.Report(HealthState.Healthy, $"{about} is read");
+            Host.Report(HealthState.Healthy, $"loaded {about}");
         }
         catch (KubernetesException fault)
         {
             throw Failed($"{about} cannot be read: {fault.Message}; " + (fault.Status is HttpStatusCode.Forbidden
-                ? $"give Weir's account the right to get {resource} in that namespace"
+                ? $"grant Weir's service account permission to get {resource} in that namespace"
                 : $"check that the API server at {api.Host} is running and accepts Weir's credentials"));
         }
         catch (FormatException)
         {
-            throw Failed($"{about} has a value that is not in Base64: check that {api.Host} is an API server");
+            throw Failed($"{about} has a value that is not valid base64: check that {api.Host} is an API server");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw Failed($"{about} cannot be read: no answer within {GoDuration.Format(options.PollTimeout)}; check "
+            throw Failed($"{about} cannot be read: no response within {GoDuration.Format(options.PollTimeout)}; check "
                 + $"that the API server at {api.Host} is running");
         }
     }

@@ -24,13 +24,13 @@ public abstract record ObjectDataOptions : IValidated
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>How often it is read.</summary>
+    /// <summary>How often the object is polled.</summary>
     [Argument("poll_frequency")]
     [Wait]
     [Range(Min = "10ms")]
     public TimeSpan PollFrequency { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Longest wait for an answer. More than 30 seconds count as 30.</summary>
+    /// <summary>Request timeout, capped at 30 seconds.</summary>
     [Argument("poll_timeout")]
     [Wait]
     [Range(Min = "1ms")]
@@ -52,7 +52,7 @@ public abstract record ObjectDataOptions : IValidated
 /// <summary>Exports of <c>remote.kubernetes.secret</c> and <c>remote.kubernetes.configmap</c>.</summary>
 public sealed record ObjectDataExports
 {
-    /// <summary>The values by key: secrets of a Secret, strings of a ConfigMap.</summary>
+    /// <summary>The values by key: secrets for a Secret, strings for a ConfigMap.</summary>
     [Export("data")]
     public required IReadOnlyDictionary<string, Value> Data { get; init; }
 }

@@ -56,8 +56,8 @@ internal sealed class EventSource(
         void Report()
         {
             if (watches.Find(watch => watch.Problem is { Length: > 0 }) is { } failing)
-                Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched: {failing.Problem}");
-            else Host.Report(HealthState.Healthy, "events are read");
+                Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}: {failing.Problem}");
+            else Host.Report(HealthState.Healthy, "watching events");
         }
     }
 

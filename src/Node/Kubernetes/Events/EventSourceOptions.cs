@@ -14,7 +14,7 @@ public enum EventFormat : byte
     Json,
 }
 
-/// <summary><c>loki.source.kubernetes_events</c> makes a line of each event of a Kubernetes cluster.</summary>
+/// <summary><c>loki.source.kubernetes_events</c> collects Kubernetes events as log lines.</summary>
 [Component("loki.source.kubernetes_events")]
 public sealed record EventSourceOptions : IClusteredOptions, IValidated
 {
@@ -22,15 +22,15 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Label <c>job</c> of the lines.</summary>
+    /// <summary>Value of the <c>job</c> label.</summary>
     [Argument("job_name")]
     public string JobName { get; init; } = "loki.source.kubernetes_events";
 
-    /// <summary>How an event becomes a line.</summary>
+    /// <summary>Format of the log lines.</summary>
     [Argument("log_format")]
     public EventFormat Format { get; init; }
 
-    /// <summary>Namespaces whose events are wanted. When it is empty, those of the whole cluster.</summary>
+    /// <summary>Namespaces to watch for events. If empty, all namespaces are watched.</summary>
     [Argument("namespaces")]
     public IReadOnlyList<string> Namespaces { get; init; } = [];
 
@@ -49,14 +49,14 @@ public sealed record EventSourceOptions : IClusteredOptions, IValidated
     public void Validate(OptionProblems problems)
     {
         if (JobName.Length == 0)
-            problems.Add("job_name", "it is empty", "to remove the label, send the lines through a loki.relabel");
+            problems.Add("job_name", "must not be empty", "to remove the label, send the lines through a loki.relabel");
     }
 }
 
 /// <summary><c>clustering</c> lets one of the nodes that have this component read the events.</summary>
 public sealed record EventClusteringOptions
 {
-    /// <summary>Whether it does. Otherwise each node reads them all.</summary>
+    /// <summary>Enables clustering. Otherwise every node reads all events.</summary>
     [Argument("enabled", Required = true)]
     public bool Enabled { get; init; }
 }

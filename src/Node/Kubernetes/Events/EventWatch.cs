@@ -99,7 +99,7 @@ internal sealed class EventWatch(
         if (version < _version)
         {
             host.Events.Log.Write(LogSeverity.Warn, host.Id,
-                "the cluster counts its changes anew, as after a restore: all its events are read again",
+                "the cluster's resource version was reset, for example by a restore: rereading all events",
                 new LogField("events", events.Count));
             _version = 0;
         }

@@ -8,7 +8,7 @@ namespace Weir.Node.Kubernetes.Logs;
 [Component("loki.source.kubernetes")]
 public sealed record PodLogOptions : IClusteredOptions
 {
-    /// <summary>Containers from <c>discovery.kubernetes</c> with the role pod. Targets that name no namespace, pod,
+    /// <summary>Containers from <c>discovery.kubernetes</c> with the role pod. Targets without a namespace, pod,
     /// container and UID are ignored.</summary>
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
@@ -21,7 +21,7 @@ public sealed record PodLogOptions : IClusteredOptions
     [Block("client")]
     public KubernetesClientOptions Client { get; init; } = new();
 
-    /// <summary>Divides the containers over the nodes of the cluster of Weir.</summary>
+    /// <summary>Distributes the containers across Weir nodes.</summary>
     [Block("clustering")]
     public PodClusteringOptions? Clustering { get; init; }
 
@@ -29,10 +29,10 @@ public sealed record PodLogOptions : IClusteredOptions
     public bool IsClustered => Clustering is { Enabled: true };
 }
 
-/// <summary><c>clustering</c> divides the containers over the nodes that have this component.</summary>
+/// <summary><c>clustering</c> distributes the containers across the nodes that have this component.</summary>
 public sealed record PodClusteringOptions
 {
-    /// <summary>Whether it does.</summary>
+    /// <summary>Enables clustering.</summary>
     [Argument("enabled", Required = true)]
     public bool Enabled { get; init; }
 }

@@ -54,8 +54,8 @@ internal sealed class PodLogSource(
 
         if (nameless > 0)
         {
-            Log.Write(LogSeverity.Warn, Id, "targets that name no container of a pod are ignored: pass those of "
-                + "discovery.kubernetes with the role pod, or keep its __meta labels in relabelling",
+            Log.Write(LogSeverity.Warn, Id, "targets without a pod container are ignored: use targets from "
+                + "discovery.kubernetes with the role pod, or keep its __meta labels when relabeling",
                 new LogField("targets", nameless));
         }
 
@@ -72,7 +72,7 @@ internal sealed class PodLogSource(
         lock (_reporting)
         {
             if (_tails?.Problem is { } problem) Host.Report(problem.State, problem.Text);
-            else Host.Report(HealthState.Healthy, $"{_arguments.Current!.Targets.Count} containers are targets");
+            else Host.Report(HealthState.Healthy, $"{_arguments.Current!.Targets.Count} container targets");
         }
     }
 

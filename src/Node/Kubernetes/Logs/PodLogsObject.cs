@@ -22,7 +22,7 @@ internal sealed record PodLogsObject : KubernetesObject
         {
             var defaults = new RuleOptions();
             if (!Enum.TryParse<RelabelAction>(one.Action ?? "replace", ignoreCase: true, out var action))
-                problems.Add("action", $"\"{one.Action}\" is not known");
+                problems.Add("action", $"\"{one.Action}\" is not a relabel action");
             var rule = new RuleOptions
             {
                 Action = action,

@@ -13,12 +13,12 @@ public sealed record PodLogsOptions : IClusteredOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Whether lines keep the labels <c>__meta_kubernetes_…</c>, for the components that follow.</summary>
+    /// <summary>Whether lines keep the <c>__meta_kubernetes_…</c> labels for downstream components.</summary>
     [Argument("preserve_discovered_labels")]
     public bool PreservesDiscoveredLabels { get; init; }
 
-    /// <summary>Whether containers that were never read are read from now on. Otherwise from their first
-    /// line.</summary>
+    /// <summary>Whether containers without a stored position are read from the end of their log instead of the
+    /// beginning.</summary>
     [Argument("tail_from_end")]
     public bool TailFromEnd { get; init; }
 
@@ -26,15 +26,15 @@ public sealed record PodLogsOptions : IClusteredOptions
     [Block("client")]
     public KubernetesClientOptions Client { get; init; } = new();
 
-    /// <summary>Divides the containers over the nodes of the cluster of Weir.</summary>
+    /// <summary>Distributes the containers across Weir nodes.</summary>
     [Block("clustering")]
     public PodClusteringOptions? Clustering { get; init; }
 
-    /// <summary>Which <c>PodLogs</c> objects count.</summary>
+    /// <summary>Selects the <c>PodLogs</c> objects to use.</summary>
     [Block("selector")]
     public LabelSelectorOptions Selector { get; init; } = new();
 
-    /// <summary>In which namespaces <c>PodLogs</c> objects count.</summary>
+    /// <summary>Selects the namespaces in which <c>PodLogs</c> objects are discovered.</summary>
     [Block("namespace_selector")]
     public LabelSelectorOptions NamespaceSelector { get; init; } = new();
 
@@ -49,11 +49,11 @@ public sealed record PodLogsOptions : IClusteredOptions
 /// <summary><c>node_filter</c> selects the pods of one node.</summary>
 public sealed record NodeFilterOptions
 {
-    /// <summary>Whether it does.</summary>
+    /// <summary>Enables the node filter.</summary>
     [Argument("enabled")]
     public bool Enabled { get; init; }
 
-    /// <summary>Name of the node. When it is empty, the environment variable <c>NODE_NAME</c>.</summary>
+    /// <summary>Name of the node. Defaults to the environment variable <c>NODE_NAME</c>.</summary>
     [Argument("node_name")]
     public string NodeName { get; init; } = "";
 }
@@ -92,7 +92,7 @@ public sealed record MatchExpressionOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Operator is not ("In" or "NotIn" or "Exists" or "DoesNotExist"))
-            problems.Add("operator", $"\"{Operator}\" is none", "use In, NotIn, Exists or DoesNotExist");
-        if (Operator is "In" or "NotIn" && Values.Count == 0) problems.Add("values", $"{Operator} needs values");
+            problems.Add("operator", $"\"{Operator}\" is not supported", "use In, NotIn, Exists or DoesNotExist");
+        if (Operator is "In" or "NotIn" && Values.Count == 0) problems.Add("values", $"{Operator} requires values");
     }
 }

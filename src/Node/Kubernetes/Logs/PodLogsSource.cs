@@ -62,9 +62,9 @@ internal sealed class PodLogsSource(
 
     private void Report(KubernetesApi api, string problem, IReadOnlyList<string> unusable)
     {
-        var count = $"{_targets.Count} containers are read";
+        var count = $"tailing {_targets.Count} containers";
         if (problem.Length > 0)
-            Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; {count}: {problem}");
+            Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; {count}: {problem}");
         else if (unusable.Count > 0)
             Host.Report(HealthState.Unhealthy, $"{count}; a PodLogs object cannot be used: {unusable[0]}");
         else if (_tails?.Problem is { } unread) Host.Report(unread.State, unread.Text);

@@ -34,7 +34,7 @@ internal sealed class PodLogsTargets(KubernetesApi api, PodLogsOptions options, 
             if (!selector.Matches(wanted.Metadata.Labels)
                 || !spaces.Matches(_namespaces.Find("", wanted.Metadata.Namespace)?.Metadata.Labels)) continue;
             var rules = wanted.RulesOf(out var problem);
-            if (wanted.Spec is { HasStages: true }) problem = "it has stages: put them into a loki.process";
+            if (wanted.Spec is { HasStages: true }) problem = "stages are not supported: move them to loki.process";
             if (problem.Length > 0)
             {
                 problems.Add($"{wanted.Key}: {problem}");
@@ -63,7 +63,7 @@ internal sealed class PodLogsTargets(KubernetesApi api, PodLogsOptions options, 
         if (!filter.Enabled) return "";
         var name = filter.NodeName.Length > 0 ? filter.NodeName : Environment.GetEnvironmentVariable("NODE_NAME") ?? "";
         return name.Length > 0 ? "&fieldSelector=" + Uri.EscapeDataString($"spec.nodeName={name}")
-            : throw new ComponentException("node_filter needs a node_name, or the environment variable NODE_NAME");
+            : throw new ComponentException("node_filter requires node_name or the environment variable NODE_NAME");
     }
 
     private bool Selects(PodLogsObject wanted, Pod pod) =>

@@ -9,19 +9,19 @@ internal sealed class PodMetrics(NodeEvents events, string component)
     private const string Id = "component_id";
 
     private readonly Metric _lines = events.Metrics.Counter(
-        "weir_source_kubernetes_entries_total", "Lines that were read.", Id).With(component);
+        "weir_source_kubernetes_entries_total", "Lines read.", Id).With(component);
 
     private readonly Metric _known = events.Metrics.Counter("weir_source_kubernetes_known_lines_total",
-        "Lines that came again after a reconnection and were skipped.", Id).With(component);
+        "Duplicate lines skipped after a reconnection.", Id).With(component);
 
     private readonly Metric _unreadable = events.Metrics.Counter("weir_source_kubernetes_unreadable_lines_total",
-        "What the cluster sent in place of lines.", Id).With(component);
+        "Data from the cluster that could not be parsed as log lines.", Id).With(component);
 
     public Metric Reconnections { get; } = events.Metrics.Counter("weir_source_kubernetes_reconnections_total",
-        "Log streams that broke or could not be opened.", Id).With(component);
+        "Log streams that failed or could not be opened.", Id).With(component);
 
     public Metric Containers { get; } = events.Metrics.Gauge("weir_source_kubernetes_containers",
-        "Containers whose log is followed or waited for.", Id).With(component);
+        "Containers whose logs are being tailed or waited for.", Id).With(component);
 
     public void Add(in LineCounts counts)
     {

@@ -216,7 +216,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         if (_progress.LastError != fault.Message)
         {
             context.Host.Events.Log.Write(LogSeverity.Info, _source.Component,
-                "a container's log cannot be read now; it is tried again", new("container", target.Name),
+                "cannot read container logs; retrying", new("container", target.Name),
                 new("error", fault.Message));
         }
 

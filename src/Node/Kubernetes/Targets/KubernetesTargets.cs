@@ -58,8 +58,8 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
         if (objects.Problem.Length == 0) Host.Report(HealthState.Healthy, $"{count} targets");
         else
         {
-            Host.Report(HealthState.Unhealthy, $"the cluster at {api.Host} cannot be watched; the last {count} "
-                + $"targets are kept: {objects.Problem}");
+            Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; keeping the last {count} "
+                + $"targets: {objects.Problem}");
         }
     }
 }

@@ -17,7 +17,7 @@ public enum KubernetesRole : byte
     Ingress,
 }
 
-/// <summary><c>discovery.kubernetes</c> makes targets of the objects of a Kubernetes cluster.</summary>
+/// <summary><c>discovery.kubernetes</c> discovers targets from the objects of a Kubernetes cluster.</summary>
 [Component("discovery.kubernetes", Exports = typeof(DiscoveredTargets))]
 public sealed record KubernetesTargetsOptions : IValidated
 {
@@ -29,11 +29,11 @@ public sealed record KubernetesTargetsOptions : IValidated
     [Inline]
     public KubernetesClientOptions Client { get; init; } = new();
 
-    /// <summary>Namespaces to look in. Without this block, all.</summary>
+    /// <summary>Namespaces to search. Without this block, all namespaces are searched.</summary>
     [Block("namespaces")]
     public NamespacesOptions Namespaces { get; init; } = new();
 
-    /// <summary>Selects among the objects of a role. Of several for one role, the last counts.</summary>
+    /// <summary>Filters the objects of a role. If a role has several blocks, the last one is used.</summary>
     [Block("selectors")]
     public IReadOnlyList<SelectorOptions> Selectors { get; init; } = [];
 
@@ -46,7 +46,7 @@ public sealed record KubernetesTargetsOptions : IValidated
     {
         foreach (var selector in Selectors.Where(selector => !Reads(selector.Role)))
         {
-            problems.Add("selectors", $"the role {Word(Role)} reads no objects of the role {Word(selector.Role)}",
+            problems.Add("selectors", $"the role {Word(Role)} does not support {Word(selector.Role)} selectors",
                 selector.Role == KubernetesRole.Node && Role == KubernetesRole.Pod
                     ? "set node = true in attach_metadata" : $"select by the role {Word(Role)}");
         }
@@ -69,7 +69,7 @@ public sealed record NamespacesOptions
     [Argument("names")]
     public IReadOnlyList<string> Names { get; init; } = [];
 
-    /// <summary>Whether the namespace of this pod is one of them.</summary>
+    /// <summary>Whether to include the namespace of Weir's own pod.</summary>
     [Argument("own_namespace")]
     public bool OwnNamespace { get; init; }
 }
@@ -81,11 +81,12 @@ public sealed record SelectorOptions
     [Argument("role", Required = true)]
     public KubernetesRole Role { get; init; }
 
-    /// <summary>Selector by labels, as <c>kubectl -l</c> takes it.</summary>
+    /// <summary>Label selector, in the syntax of <c>kubectl -l</c>.</summary>
     [Argument("label")]
     public string Label { get; init; } = "";
 
-    /// <summary>Selector by fields, as <c>kubectl --field-selector</c> takes it: <c>spec.nodeName=a</c>.</summary>
+    /// <summary>Field selector, in the syntax of <c>kubectl --field-selector</c>, such as
+    /// <c>spec.nodeName=a</c>.</summary>
     [Argument("field")]
     public string Field { get; init; } = "";
 }
@@ -94,7 +95,7 @@ public sealed record SelectorOptions
 public sealed record AttachMetadataOptions
 {
     /// <summary>Whether targets get labels and annotations of their node. For the roles pod, endpoints and
-    /// endpointslice. With the role pod, pods of nodes that <c>selectors</c> leaves out are no targets.</summary>
+    /// endpointslice. With the role pod, pods on nodes that <c>selectors</c> excludes are skipped.</summary>
     [Argument("node")]
     public bool Node { get; init; }
 

@@ -13,7 +13,7 @@ internal static class BuildInfo
     public static void Write(ExpositionWriter page, string exporter)
     {
         var name = exporter + "_build_info";
-        page.Head(name, "Always 1; the labels say what serves these metrics.", "gauge");
+        page.Head(name, "Always 1; the labels identify the build that serves these metrics.", "gauge");
         page.Sample(name, 1,
             ("branch", ""), ("goarch", RuntimeInformation.ProcessArchitecture == Architecture.X64 ? "amd64" : "arm64"),
             ("goos", "linux"), ("goversion", ""), ("revision", ""), ("tags", ""), ("version", Version));

@@ -71,7 +71,7 @@ internal sealed class ExporterPages
         string id, PageQuery query, IBufferWriter<byte> destination, CancellationToken cancel) =>
         _pages.TryGetValue(id, out var page)
             ? page.Write(query, new ExpositionWriter(destination), cancel)
-            : ValueTask.FromResult($"no exporter runs as {id}");
+            : ValueTask.FromResult($"exporter {id} is not running");
 
     private Page Add(string id, Func<PageQuery, ExpositionWriter, CancellationToken, ValueTask<string>> write)
     {

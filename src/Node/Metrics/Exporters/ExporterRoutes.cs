@@ -24,7 +24,7 @@ internal sealed class ExporterRoutes(ExporterPages pages) : IAdminRoutes
         if (problem.Length > 0)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
-                $"{problem}: /api/v1/components lists the components that run");
+                $"{problem}: /api/v1/components lists the running components");
             return;
         }
 

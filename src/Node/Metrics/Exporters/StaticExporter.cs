@@ -8,7 +8,7 @@ using Weir.Routing.Pipeline.Scraping;
 
 namespace Weir.Node.Metrics.Exporters;
 
-/// <summary><c>prometheus.exporter.static</c> exposes metrics that stand in the configuration.</summary>
+/// <summary><c>prometheus.exporter.static</c> exposes metrics defined in the configuration.</summary>
 [Component("prometheus.exporter.static", Exports = typeof(DiscoveredTargets), Stability = Stability.Experimental)]
 public sealed record StaticExporterOptions : IValidated
 {
@@ -25,7 +25,7 @@ public sealed record StaticExporterOptions : IValidated
         if (new PageReader().TryRead(ToPage(), ExpositionFormat.Text, new PageOptions(0), samples, out var problem))
             problem = samples.Problem;
         _ = samples.Fail(); // gives its batches back
-        if (problem.Length > 0) problems.Add("text", problem, "write a sample in each line: name{label=\"value\"} 1");
+        if (problem.Length > 0) problems.Add("text", problem, "write one sample per line: name{label=\"value\"} 1");
     }
 
     internal byte[] ToPage() => Encoding.UTF8.GetBytes(Text.Trim() + "\n");

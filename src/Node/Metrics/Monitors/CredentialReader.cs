@@ -107,11 +107,11 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
         if (file.Text.Length == 0) return "";
         if (options is not ServiceMonitorsOptions { AllowsFiles: true })
         {
-            throw file.Wrong($"it names a file of Weir's node; use {instead} with a Secret"
+            throw file.Wrong($"access to files on Weir's node is not allowed; use {instead} with a Secret"
                 + (options is ServiceMonitorsOptions ? ", or set allow_arbitrary_file_access = true" : ""));
         }
 
-        if (file.Text.Contains('\0', StringComparison.Ordinal)) throw file.Wrong("it is no path");
+        if (file.Text.Contains('\0', StringComparison.Ordinal)) throw file.Wrong("not a valid path");
         Files.Add(file.Path);
         return file.Text;
     }
@@ -125,7 +125,7 @@ internal sealed class CredentialReader(WatchPool pool, string @namespace, Monito
     private string ValueOf(SpecField reference, bool isSecret)
     {
         var (name, key) = (reference["name"].RequiredText(), reference["key"].RequiredText());
-        if (name is "." or "..") throw reference["name"].Wrong("it is no name in Kubernetes");
+        if (name is "." or "..") throw reference["name"].Wrong("not a valid Kubernetes name");
         var watch = pool.Share(
             $"{isSecret} {@namespace}/{name}", () => new DataWatch(pool, isSecret, @namespace, name));
         if (!Named.TryGetValue(watch, out var known)) Named[watch] = known = watch.Known;

@@ -59,7 +59,7 @@ internal sealed class DataWatch(WatchPool pool, bool isSecret, string @namespace
         }
         catch (FormatException)
         {
-            return new(null, Trouble.Invalid($"{About} has a value that is not in Base64"));
+            return new(null, Trouble.Invalid($"{About} has a value that is not valid base64"));
         }
     }
 

@@ -125,6 +125,6 @@ internal sealed class MonitorComponent : Component<MonitorOptions>
         Trouble? TroubleOf(ObjectWatch<MonitorObject> list) =>
             list.Problem is { Length: > 0 } problem ? Trouble.OfApi(problem, list.Status)
             : list.IsListed || !isLate ? null
-            : Trouble.OfApi($"no list within informer_sync_timeout, {GoDuration.Format(options.SyncTimeout)}", 0);
+            : Trouble.OfApi($"not synced within informer_sync_timeout, {GoDuration.Format(options.SyncTimeout)}", 0);
     }
 }

@@ -11,10 +11,10 @@ internal sealed class MonitorHealth(IComponentHost host)
 {
     private readonly MetricFamily _failures = host.Events.Metrics.Counter(
         "weir_operator_failures_total",
-        "Troubles that began, by reason: forbidden, missing_kind, unreachable, invalid.", "component_id", "reason");
+        "Problems detected, by reason: forbidden, missing_kind, unreachable, invalid.", "component_id", "reason");
 
     private readonly MetricFamily _resources = host.Events.Metrics.Gauge(
-        "weir_operator_resources", "Resources that count, by state: ok, troubled.", "component_id", "state");
+        "weir_operator_resources", "Selected resources, by state: ok, troubled.", "component_id", "state");
 
     private readonly Lock _gate = new();
     private HashSet<Trouble> _known = [];

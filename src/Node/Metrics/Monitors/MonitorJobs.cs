@@ -49,7 +49,7 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
         var reading = new MonitorReading(resource, options, pool);
         foreach (var place in reading.IsWaiting ? [] : reading.Files)
         {
-            host.Events.Log.Write(LogSeverity.Warn, host.Id, "a ServiceMonitor names a file of this node",
+            host.Events.Log.Write(LogSeverity.Warn, host.Id, "a ServiceMonitor references a file on this node",
                 new LogField("resource", resource.Key), new LogField("field", place));
         }
 

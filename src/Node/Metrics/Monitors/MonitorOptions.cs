@@ -7,37 +7,38 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
 
-/// <summary><c>prometheus.operator.servicemonitors</c> scrapes what the ServiceMonitors of a Kubernetes cluster
-/// select.</summary>
+/// <summary><c>prometheus.operator.servicemonitors</c> scrapes the targets selected by Kubernetes ServiceMonitor
+/// resources.</summary>
 [Component("prometheus.operator.servicemonitors")]
 public sealed record ServiceMonitorsOptions : MonitorOptions
 {
-    /// <summary>Whether a ServiceMonitor may name files of this node: <c>bearerTokenFile</c>, and <c>caFile</c>,
-    /// <c>certFile</c> and <c>keyFile</c> of <c>tlsConfig</c>. Whoever may write one can then have any file sent
-    /// to a server of theirs.</summary>
+    /// <summary>Whether a ServiceMonitor may reference files on this node: <c>bearerTokenFile</c>, and <c>caFile</c>,
+    /// <c>certFile</c> and <c>keyFile</c> of <c>tlsConfig</c>. Anyone who can write a ServiceMonitor can then have any
+    /// file sent to their own server.</summary>
     [Argument("allow_arbitrary_file_access")]
     public bool AllowsFiles { get; init; }
 
     internal override MonitorKind Kind => new("ServiceMonitor", "v1", "servicemonitors", EndpointJobs.OfServices);
 }
 
-/// <summary><c>prometheus.operator.podmonitors</c> scrapes what the PodMonitors of a Kubernetes cluster
-/// select.</summary>
+/// <summary><c>prometheus.operator.podmonitors</c> scrapes the targets selected by Kubernetes PodMonitor
+/// resources.</summary>
 [Component("prometheus.operator.podmonitors")]
 public sealed record PodMonitorsOptions : MonitorOptions
 {
     internal override MonitorKind Kind => new("PodMonitor", "v1", "podmonitors", EndpointJobs.OfPods);
 }
 
-/// <summary><c>prometheus.operator.probes</c> has probers check what the Probes of a Kubernetes cluster name.</summary>
+/// <summary><c>prometheus.operator.probes</c> scrapes probers for the targets defined by Kubernetes Probe
+/// resources.</summary>
 [Component("prometheus.operator.probes")]
 public sealed record ProbesOptions : MonitorOptions
 {
     internal override MonitorKind Kind => new("Probe", "v1", "probes", ProbeJobs.Of);
 }
 
-/// <summary><c>prometheus.operator.scrapeconfigs</c> scrapes what the ScrapeConfigs of a Kubernetes cluster
-/// name.</summary>
+/// <summary><c>prometheus.operator.scrapeconfigs</c> scrapes the targets defined by Kubernetes ScrapeConfig
+/// resources.</summary>
 [Component("prometheus.operator.scrapeconfigs", Stability = Stability.Experimental)]
 public sealed record ScrapeConfigsOptions : MonitorOptions
 {
@@ -60,17 +61,17 @@ public abstract record MonitorOptions : IValidated, IClusteredOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Namespaces in which resources count. When it is empty, all. A resource may select targets in
-    /// others.</summary>
+    /// <summary>Namespaces to search for resources. Defaults to all. A resource can select targets in other
+    /// namespaces.</summary>
     [Argument("namespaces")]
     public IReadOnlyList<string> Namespaces { get; init; } = [];
 
-    /// <summary>Where the addresses behind a service are read. Only ServiceMonitors need them.</summary>
+    /// <summary>Kubernetes role used to discover the endpoints of a service. Applies only to ServiceMonitors.</summary>
     [Argument("kubernetes_role")]
     public ServiceRole Role { get; init; }
 
-    /// <summary>Longest wait for the first list of the resources. After it the component is unhealthy, scrapes what it
-    /// knows, and goes on asking.</summary>
+    /// <summary>Timeout for the initial sync of resources. After it, the component reports unhealthy, scrapes the
+    /// targets found so far, and keeps retrying.</summary>
     [Argument("informer_sync_timeout")]
     [Range(Min = "1ms")]
     [Wait]
@@ -80,11 +81,11 @@ public abstract record MonitorOptions : IValidated, IClusteredOptions
     [Block("client")]
     public KubernetesClientOptions Client { get; init; } = new();
 
-    /// <summary>Which resources count.</summary>
+    /// <summary>Selects the resources to use.</summary>
     [Block("selector")]
     public LabelSelectorOptions Selector { get; init; } = new();
 
-    /// <summary>A rule for all targets. These rules come before those of a resource.</summary>
+    /// <summary>A relabeling rule for all targets. These rules run before a resource's own rules.</summary>
     [Block("rule")]
     public IReadOnlyList<RuleOptions> Rules { get; init; } = [];
 
@@ -109,21 +110,22 @@ public abstract record MonitorOptions : IValidated, IClusteredOptions
     }
 }
 
-/// <summary><c>scrape</c> says how the targets of all resources are scraped.</summary>
+/// <summary><c>scrape</c> configures how the targets of all resources are scraped.</summary>
 public sealed record MonitorScrapeOptions
 {
-    /// <summary>How often a target is scraped whose resource does not say it. 0: every minute.</summary>
+    /// <summary>Scrape interval for resources that do not set one. 0 means 1 minute.</summary>
     [Argument("default_scrape_interval")]
     [Range(Min = "0s")]
     public TimeSpan Interval { get; init; }
 
-    /// <summary>Longest time for such a scrape. 0: 10 seconds. A shorter interval shortens it.</summary>
+    /// <summary>Scrape timeout for resources that do not set one, capped at the interval. 0 means 10 seconds.</summary>
     [Argument("default_scrape_timeout")]
     [Range(Min = "0s")]
     [Wait]
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Most samples of a page whose resource has no <c>sampleLimit</c>. 0: no limit.</summary>
+    /// <summary>Maximum number of samples per scrape for resources without a <c>sampleLimit</c>. 0 means no
+    /// limit.</summary>
     [Argument("default_sample_limit")]
     public uint SampleLimit { get; init; }
 
@@ -131,15 +133,15 @@ public sealed record MonitorScrapeOptions
     [Argument("scrape_native_histograms")]
     public bool NativeHistograms { get; init; }
 
-    /// <summary>Whether histograms with both forms are read in both.</summary>
+    /// <summary>Whether to also scrape the classic form of a native histogram.</summary>
     [Argument("scrape_classic_histograms")]
     public bool ClassicHistograms { get; init; }
 
-    /// <summary>Whether classic histograms become native ones that keep their bounds.</summary>
+    /// <summary>Whether to convert classic histograms to native histograms with custom buckets.</summary>
     [Argument("convert_classic_histograms_to_nhcb")]
     public bool ConvertsClassicHistograms { get; init; }
 
-    /// <summary>Most buckets of a native histogram. When there are more, buckets are merged.</summary>
+    /// <summary>Maximum number of buckets in a native histogram. When there are more, buckets are merged.</summary>
     [Argument("native_histogram_bucket_limit")]
     public uint BucketLimit { get; init; }
 
@@ -155,7 +157,7 @@ public sealed record MonitorScrapeOptions
     [Argument("enable_type_and_unit_labels")]
     public bool AddsTypeAndUnit { get; init; }
 
-    /// <summary>Whether counters that began since the last scrape get a sample 0 at that time.</summary>
+    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool AddsStartSamples { get; init; }
 

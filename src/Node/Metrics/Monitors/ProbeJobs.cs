@@ -21,7 +21,7 @@ internal static class ProbeJobs
         };
 
         var (listed, ingress) = (spec["targets"]["staticConfig"], spec["targets"]["ingress"]);
-        if (!listed.IsSet && !ingress.IsSet) throw spec["targets"].Wrong("it needs staticConfig or ingress");
+        if (!listed.IsSet && !ingress.IsSet) throw spec["targets"].Wrong("staticConfig or ingress is required");
         List<RuleOptions> rules = spec["jobName"].Text is { Length: > 0 } job ? [Rule.Set("job", job)] : [];
         rules.AddRange(listed.IsSet ? [Rule.Copy(Rule.Address, Target)] : RulesOfIngress());
         rules.AddRange([Rule.Copy(Target, "instance"), Rule.Set(Rule.Address, prober["url"].RequiredText())]);

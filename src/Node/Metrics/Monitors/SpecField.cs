@@ -14,7 +14,7 @@ internal readonly record struct SpecField(JsonElement Value, string Path)
     public bool IsSet => Value.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
 
     /// <summary>"" where it is absent.</summary>
-    public string Text => Is(JsonValueKind.String, "a text") ? Value.GetString()! : "";
+    public string Text => Is(JsonValueKind.String, "a string") ? Value.GetString()! : "";
 
     public bool? Flag => Value.ValueKind == JsonValueKind.True ? true
         : Is(JsonValueKind.False, "true or false") ? false : null;
@@ -41,7 +41,7 @@ internal readonly record struct SpecField(JsonElement Value, string Path)
 
     public string TextOr(string other) => Text is { Length: > 0 } text ? text : other;
 
-    public string RequiredText() => Text is { Length: > 0 } text ? text : throw Wrong("it must be given");
+    public string RequiredText() => Text is { Length: > 0 } text ? text : throw Wrong("a value is required");
 
     /// <summary>The elements of a list.</summary>
     public IReadOnlyList<SpecField> Items(int countMax = int.MaxValue)

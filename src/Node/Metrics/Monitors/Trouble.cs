@@ -15,7 +15,7 @@ internal sealed record Trouble(string Reason, string Text)
     public static Trouble OfApi(string problem, HttpStatusCode status) => status switch
     {
         HttpStatusCode.Forbidden => new("forbidden",
-            $"{problem}; give Weir's account that right, as the roles in deploy/kubernetes/monitoring do"),
+            $"{problem}; grant Weir's service account that permission, as in deploy/kubernetes/monitoring"),
         HttpStatusCode.NotFound => new("missing_kind",
             $"{problem}; the cluster does not have this kind: install its CustomResourceDefinition"),
         _ => new("unreachable", $"{problem}; check that the API server is running and accepts Weir's credentials"),

@@ -75,7 +75,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             return PageAnswer.Failed(ScrapeFailure.Timeout,
-                $"no whole page within scrape_timeout, {target.Timeout.TotalSeconds} s");
+                $"no complete response within scrape_timeout, {target.Timeout.TotalSeconds} s");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or InvalidDataException)
         {
@@ -106,7 +106,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         using var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
         if (answer.StatusCode != HttpStatusCode.OK)
             return PageAnswer.Failed(ScrapeFailure.Status,
-                $"it answered {(int)answer.StatusCode} {answer.ReasonPhrase}".TrimEnd());
+                $"server returned HTTP status {(int)answer.StatusCode} {answer.ReasonPhrase}".TrimEnd());
         await using var body = await answer.Content.ReadAsStreamAsync(cancel);
         var isCompressed = answer.Content.Headers.ContentEncoding.Contains("gzip", StringComparer.OrdinalIgnoreCase);
         await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
@@ -116,7 +116,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
         if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
             return PageAnswer.Failed(ScrapeFailure.Page,
-                "it answered with a web page, not with metrics: look at metrics_path and the port");
+                "the response is a web page, not metrics: check metrics_path and the port");
         return new PageAnswer(format, ScrapeFailure.None, "");
     }
 

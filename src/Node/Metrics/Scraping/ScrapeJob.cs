@@ -32,7 +32,7 @@ internal sealed record ScrapeJob(
         }
 
         var refusal = options.TargetLimit > 0 && targets.Count > options.TargetLimit
-            ? $"target_limit exceeded: {targets.Count} targets, not {options.TargetLimit} at the most" : "";
+            ? $"target_limit exceeded: {targets.Count} targets, the limit is {options.TargetLimit}" : "";
         var rules = options.Rules;
         // Before this node began, or on another one of the cluster, newer samples may have been sent.
         if (options is { StartTimestampZeroIngestion: true, IsClustered: false })

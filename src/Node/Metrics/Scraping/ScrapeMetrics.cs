@@ -13,19 +13,19 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
     private static readonly double[] LatencyBounds = [0.0001, 0.001, 0.01, 0.1, 1, 10, 60];
 
     private readonly MetricFamily _failures = metrics.Counter(
-        "weir_scrape_failures_total", "Scrapes that gave no samples, by reason.", Id, "reason");
+        "weir_scrape_failures_total", "Failed scrapes, by reason.", Id, "reason");
 
     private readonly MetricFamily _intervals = metrics.Histogram("prometheus_target_interval_length_seconds",
         "Actual intervals between scrapes.", [], Id, "interval");
 
     private readonly Metric _givenUp = metrics.Counter(
         "weir_scrape_samples_given_up_total",
-        "Samples that found no place before a stop: the spool took nothing, or what follows failed.", Id)
+        "Samples dropped on stop because the spool rejected writes or a downstream component failed.", Id)
         .With(component);
 
     private readonly Metric _bodySizeExceeded = metrics.Counter(
         "prometheus_target_scrapes_exceeded_body_size_limit_total",
-        "Scrapes that failed because the page was too large.", Id).With(component);
+        "Scrapes that failed because the response was too large.", Id).With(component);
 
     private readonly Metric _targetsExceeded = metrics.Counter(
         "prometheus_target_scrape_pool_exceeded_target_limit_total",
@@ -33,7 +33,7 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
 
     private readonly Metric _samplesExceeded = metrics.Counter(
         "prometheus_target_scrapes_exceeded_sample_limit_total",
-        "Scrapes that failed because the page had too many samples.", Id).With(component);
+        "Scrapes that failed because the response had too many samples.", Id).With(component);
 
     /// <inheritdoc/>
     public string Source => component;
@@ -49,18 +49,18 @@ internal sealed class ScrapeMetrics(MetricRegistry metrics, string component, Le
         "prometheus_forwarded_samples_total", "Samples sent to downstream components.", Id).With(component);
 
     public Metric Latency { get; } = metrics.Histogram(
-        "prometheus_fanout_latency", "Seconds that it took to hand a batch of samples on.", LatencyBounds, Id)
+        "prometheus_fanout_latency", "Seconds spent forwarding a batch of samples.", LatencyBounds, Id)
         .With(component);
 
     /// <summary>The target's last scrape was still at work, or its samples waited for what follows.</summary>
     public Metric Skipped { get; } = metrics.Counter(
-        "weir_scrape_skipped_total", "Scrapes left out because the one before was not done.", Id).With(component);
+        "weir_scrape_skipped_total", "Scrapes skipped while the previous one was running.", Id).With(component);
 
     public Metric Duplicates { get; } = metrics.Counter("prometheus_target_scrapes_sample_duplicate_timestamp_total",
-        "Samples left out because the page had their series already.", Id).With(component);
+        "Samples dropped because their series was duplicated in the response.", Id).With(component);
 
     public Metric OutOfBounds { get; } = metrics.Counter("prometheus_target_scrapes_sample_out_of_bounds_total",
-        "Samples left out because their time is too far off.", Id).With(component);
+        "Samples dropped because their timestamp is out of bounds.", Id).With(component);
 
     /// <inheritdoc/>
     public void GiveUp(int lines)

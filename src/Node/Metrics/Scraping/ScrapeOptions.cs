@@ -52,8 +52,8 @@ public enum NameEscaping
     AllowUtf8,
 }
 
-/// <summary><c>prometheus.scrape</c> reads the metrics of targets at a regular interval. Limits are
-/// off when they are 0.</summary>
+/// <summary><c>prometheus.scrape</c> scrapes metrics from targets at a regular interval. A limit of 0 disables that
+/// limit.</summary>
 [Component("prometheus.scrape")]
 public sealed record ScrapeOptions : IValidated, IClusteredOptions
 {
@@ -71,8 +71,7 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Value of the label <c>job</c> for targets that do not have it. When it is empty, the
-    /// id of the component.</summary>
+    /// <summary>Value of the label <c>job</c> for targets that do not have it. Defaults to the component ID.</summary>
     [Argument("job_name")]
     public string JobName { get; init; } = "";
 
@@ -81,14 +80,14 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Range(Min = "10ms")]
     public TimeSpan ScrapeInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Longest time for a scrape. It must not be longer than the interval. When it is not set, 10
-    /// seconds, or the interval when that is shorter.</summary>
+    /// <summary>Scrape timeout. Must not exceed the interval. Defaults to 10 seconds, or the interval if that is
+    /// shorter.</summary>
     [Argument("scrape_timeout")]
     [Range(Min = "1ms")]
     [Wait]
     public TimeSpan? ScrapeTimeout { get; init; }
 
-    /// <summary>Path of the page with the metrics.</summary>
+    /// <summary>HTTP path of the metrics endpoint.</summary>
     [Argument("metrics_path")]
     public string MetricsPath { get; init; } = "/metrics";
 
@@ -101,12 +100,12 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Parameters { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();
 
-    /// <summary>Whether labels in the page win over labels of the target. Otherwise they get
-    /// the prefix <c>exported_</c>.</summary>
+    /// <summary>Whether scraped labels override conflicting target labels. Otherwise they get the prefix
+    /// <c>exported_</c>.</summary>
     [Argument("honor_labels")]
     public bool HonorLabels { get; init; }
 
-    /// <summary>Whether samples keep the timestamps in the page.</summary>
+    /// <summary>Whether samples keep the timestamps that the target exposes.</summary>
     [Argument("honor_timestamps")]
     public bool HonorTimestamps { get; init; } = true;
 
@@ -118,16 +117,16 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("track_timestamps_staleness")]
     public bool TrackTimestampsStaleness { get; init; }
 
-    /// <summary>Formats to ask for, best first. When native histograms are on, protobuf
-    /// comes first by default.</summary>
+    /// <summary>Protocols to negotiate, in order of preference. When native histograms are on, protobuf comes first by
+    /// default.</summary>
     [Argument("scrape_protocols")]
     public IReadOnlyList<ScrapeProtocol> ScrapeProtocols { get; init; } = TextFirst;
 
-    /// <summary>The old way to ask for protobuf first and to read native histograms.</summary>
+    /// <summary>Legacy setting that prefers protobuf and enables native histograms.</summary>
     [Argument("enable_protobuf_negotiation")]
     public bool EnableProtobufNegotiation { get; init; }
 
-    /// <summary>Format of answers without a content type.</summary>
+    /// <summary>Protocol to assume for responses without a content type.</summary>
     [EmptyIsDefault]
     [Argument("scrape_fallback_protocol")]
     public ScrapeProtocol ScrapeFallbackProtocol { get; init; } = ScrapeProtocol.PrometheusText004;
@@ -136,16 +135,16 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("scrape_native_histograms")]
     public bool ScrapeNativeHistograms { get; init; }
 
-    /// <summary>Whether histograms with both forms are read in both.</summary>
+    /// <summary>Whether to also scrape the classic form of a native histogram.</summary>
     [Argument("scrape_classic_histograms")]
     public bool ScrapeClassicHistograms { get; init; }
 
-    /// <summary>Whether classic histograms become native ones that keep their bounds.</summary>
+    /// <summary>Whether to convert classic histograms to native histograms with custom buckets.</summary>
     [Argument("convert_classic_histograms_to_nhcb")]
     public bool ConvertClassicHistogramsToNhcb { get; init; }
 
-    /// <summary>Most buckets of a native histogram. When there are more, buckets are merged. If that is not
-    /// enough, the scrape fails.</summary>
+    /// <summary>Maximum number of buckets in a native histogram. When there are more, buckets are merged. If that is
+    /// not enough, the scrape fails.</summary>
     [Argument("native_histogram_bucket_limit")]
     public uint NativeHistogramBucketLimit { get; init; }
 
@@ -153,8 +152,8 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("native_histogram_min_bucket_factor")]
     public double NativeHistogramMinBucketFactor { get; init; }
 
-    /// <summary>Whether counters that began since the last scrape get a sample 0 at that time. Only OpenMetrics says
-    /// when they began.</summary>
+    /// <summary>Whether counters that started since the last scrape get a zero sample at their start time. Only
+    /// OpenMetrics provides start times.</summary>
     [Argument("start_timestamp_zero_ingestion")]
     public bool StartTimestampZeroIngestion { get; init; }
 
@@ -166,17 +165,17 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("metric_name_validation_scheme")]
     public NameValidation MetricNameValidationScheme { get; init; }
 
-    /// <summary>How targets are asked to write other names. When it is not set: <c>underscores</c>, or
-    /// <c>allow-utf-8</c> when all names are valid.</summary>
+    /// <summary>Escaping scheme to request for names with non-legacy characters. Defaults to <c>underscores</c>, or
+    /// <c>allow-utf-8</c> with UTF-8 name validation.</summary>
     [EmptyIsDefault]
     [Argument("metric_name_escaping_scheme")]
     public NameEscaping? MetricNameEscapingScheme { get; init; }
 
-    /// <summary>Whether targets may compress their answer.</summary>
+    /// <summary>Whether targets may compress their responses.</summary>
     [Argument("enable_compression")]
     public bool EnableCompression { get; init; } = true;
 
-    /// <summary>Adds the timeout, the sample limit and the page size of each scrape as metrics.</summary>
+    /// <summary>Adds the timeout, the sample limit and the response size of each scrape as metrics.</summary>
     [Argument("extra_metrics")]
     public bool ExtraMetrics { get; init; }
 
@@ -184,27 +183,27 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
     [Argument("scrape_failure_log_file")]
     public string ScrapeFailureLogFile { get; init; } = "";
 
-    /// <summary>Largest page, uncompressed. 0: 128 MiB.</summary>
+    /// <summary>Maximum uncompressed response size. 0 means 128 MiB.</summary>
     [Argument("body_size_limit")]
     public ByteSize BodySizeLimit { get; init; }
 
-    /// <summary>Most samples of a page. When there are more, the scrape fails.</summary>
+    /// <summary>Maximum number of samples per scrape. When there are more, the scrape fails.</summary>
     [Argument("sample_limit")]
     public uint SampleLimit { get; init; }
 
-    /// <summary>Most targets. When there are more, all scrapes fail.</summary>
+    /// <summary>Maximum number of targets. When there are more, all scrapes fail.</summary>
     [Argument("target_limit")]
     public uint TargetLimit { get; init; }
 
-    /// <summary>Most labels of a series. When one has more, the scrape fails.</summary>
+    /// <summary>Maximum number of labels per series. When one has more, the scrape fails.</summary>
     [Argument("label_limit")]
     public uint LabelLimit { get; init; }
 
-    /// <summary>Longest name of a label, in bytes. When one is longer, the scrape fails.</summary>
+    /// <summary>Maximum length of a label name, in bytes. When one is longer, the scrape fails.</summary>
     [Argument("label_name_length_limit")]
     public uint LabelNameLengthLimit { get; init; }
 
-    /// <summary>Longest value of a label, in bytes. When one is longer, the scrape fails.</summary>
+    /// <summary>Maximum length of a label value, in bytes. When one is longer, the scrape fails.</summary>
     [Argument("label_value_length_limit")]
     public uint LabelValueLengthLimit { get; init; }
 
@@ -256,15 +255,15 @@ public sealed record ScrapeOptions : IValidated, IClusteredOptions
 
         if (Scheme is not ("http" or "https")) problems.Add("scheme", "it must be \"http\" or \"https\"");
         if (EnableProtobufNegotiation && !IsTextFirst)
-            problems.Add("enable_protobuf_negotiation", "scrape_protocols says already what targets are asked for");
-        if (ScrapeProtocols.Count == 0) problems.Add("scrape_protocols", "it must name a protocol");
+            problems.Add("enable_protobuf_negotiation", "cannot be combined with custom scrape_protocols");
+        if (ScrapeProtocols.Count == 0) problems.Add("scrape_protocols", "at least one protocol is required");
         if (ScrapeProtocols.Distinct().Count() < ScrapeProtocols.Count)
-            problems.Add("scrape_protocols", "it names a protocol twice");
+            problems.Add("scrape_protocols", "contains a duplicate protocol");
         if (ReadsNativeHistograms && !Protocols.Contains(ScrapeProtocol.PrometheusProto))
-            problems.Add("scrape_native_histograms", "only protobuf has native histograms",
+            problems.Add("scrape_native_histograms", "native histograms require protobuf",
                 "add \"PrometheusProto\" to scrape_protocols");
         if (MetricNameEscapingScheme == NameEscaping.AllowUtf8 && MetricNameValidationScheme == NameValidation.Legacy)
-            problems.Add("metric_name_escaping_scheme", "names with other characters are not taken",
+            problems.Add("metric_name_escaping_scheme", "allow-utf-8 cannot be used with legacy name validation",
                 "set metric_name_validation_scheme = \"utf8\"");
     }
 }

@@ -207,7 +207,7 @@ internal sealed class TargetScraper(
         var reasons = new List<string>();
         if (counts.Duplicates > 0) reasons.Add("the response has a duplicate series");
         if (counts.OutOfBounds > 0) reasons.Add("samples are more than 10 min ahead or 30 days old");
-        return "samples are left out: " + string.Join(", ", reasons);
+        return "samples were dropped: " + string.Join(", ", reasons);
     }
 
     private async ValueTask SendAsync(TargetSamples samples, CancellationToken cancel)

@@ -18,35 +18,35 @@ internal sealed class FaroMetrics(MetricRegistry metrics, string component)
     /// <summary>By <see cref="FaroKind"/>.</summary>
     private readonly Metric[] _items =
     [
-        metrics.Counter("faro_receiver_logs_total", "Logs that were taken.", Id).With(component),
-        metrics.Counter("faro_receiver_exceptions_total", "Exceptions that were taken.", Id).With(component),
-        metrics.Counter("faro_receiver_measurements_total", "Measurements that were taken.", Id).With(component),
-        metrics.Counter("faro_receiver_events_total", "Events that were taken.", Id).With(component),
+        metrics.Counter("faro_receiver_logs_total", "Logs accepted.", Id).With(component),
+        metrics.Counter("faro_receiver_exceptions_total", "Exceptions accepted.", Id).With(component),
+        metrics.Counter("faro_receiver_measurements_total", "Measurements accepted.", Id).With(component),
+        metrics.Counter("faro_receiver_events_total", "Events accepted.", Id).With(component),
     ];
 
     private readonly MetricFamily _errors = metrics.Counter("faro_receiver_exporter_errors_total",
-        "Requests whose lines or traces the pipeline did not take.", Id, "exporter");
+        "Requests whose lines or traces the pipeline did not accept.", Id, "exporter");
 
     private readonly MetricFamily _durations = metrics.Histogram("faro_receiver_request_duration_seconds",
-        "Time from a request to its answer.", Seconds, Id, "method", "route", "status_code", "ws");
+        "Request duration in seconds.", Seconds, Id, "method", "route", "status_code", "ws");
 
     private readonly MetricFamily _received = metrics.Histogram("faro_receiver_request_message_bytes",
         "Size of the requests.", Sizes, Id, "method", "route");
 
     private readonly MetricFamily _sent = metrics.Histogram("faro_receiver_response_message_bytes",
-        "Size of the answers.", Sizes, Id, "method", "route");
+        "Size of the responses.", Sizes, Id, "method", "route");
 
     private readonly MetricFamily _requests = metrics.Gauge("faro_receiver_inflight_requests",
-        "Requests that wait for their answer.", Id, "method", "route");
+        "Requests in flight.", Id, "method", "route");
 
     private readonly MetricFamily _decisions = metrics.Counter("faro_receiver_rate_limiter_requests_total",
-        "Requests of each application, by whether its limit allowed them.", Id, "app", "env", "allowed");
+        "Requests per application, by whether the rate limit allowed them.", Id, "app", "env", "allowed");
 
     private readonly MetricFamily _apps = metrics.Gauge("faro_receiver_rate_limiter_active_app",
-        "Applications that have a limit of their own.", Id);
+        "Applications that have their own rate limit.", Id);
 
     private readonly MetricFamily _refused = metrics.Counter("weir_faro_refused_requests_total",
-        "Requests that were not taken, by reason: origin, credentials, rate, size, malformed, slow, busy.",
+        "Rejected requests, by reason: origin, credentials, rate, size, malformed, slow, busy.",
         Id, "reason");
 
     public void Took(FaroPayload payload)

@@ -66,7 +66,7 @@ internal sealed class FaroPayload
         }
         catch (JsonException malformed)
         {
-            throw new PushException($"the request must be JSON, as Faro sends it: {malformed.Message}");
+            throw new PushException($"the request must be a Faro JSON payload: {malformed.Message}");
         }
     }
 
@@ -159,7 +159,7 @@ internal sealed class FaroPayload
     {
         var (fields, time) = (new FaroFields(), item["timestamp"]);
         fields.Set("timestamp", PayloadText.ToGoTime(time.IsMissing ? "0001-01-01T00:00:00Z" : time.Text)
-            ?? throw time.Wrong("a time of RFC 3339"));
+            ?? throw time.Wrong("an RFC 3339 timestamp"));
         fields.Set("kind", word);
         _items.Add(Counted(new FaroItem(kind, fields, frames)));
         return fields;

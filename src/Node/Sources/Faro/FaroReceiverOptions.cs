@@ -24,7 +24,8 @@ public enum FaroRateStrategy : byte
 [Component("faro.receiver")]
 public sealed record FaroReceiverOptions
 {
-    /// <summary>Labels of each line. One with an empty value gets that of the line's field of its name.</summary>
+    /// <summary>Labels for every line. A label with an empty value is set from the line's field of the same
+    /// name.</summary>
     [Argument("extra_log_labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
@@ -41,7 +42,7 @@ public sealed record FaroReceiverOptions
     [Block("sourcemaps")]
     public SourceMapOptions SourceMaps { get; init; } = new();
 
-    /// <summary>Who gets lines and traces.</summary>
+    /// <summary>Receivers of lines and traces.</summary>
     [Block("output", Required = true)]
     public FaroOutputOptions Output { get; init; } = new();
 }
@@ -51,30 +52,29 @@ public sealed record FaroServerOptions
 {
     private const long PayloadBytesCeiling = 64 * 1024 * 1024;
 
-    /// <summary>Address to listen on. When it is empty, all addresses of the host.</summary>
+    /// <summary>Address to listen on. Defaults to all addresses of the host.</summary>
     [Argument("listen_address")]
     public string Address { get; init; } = "127.0.0.1";
 
-    /// <summary>Port to listen on. 0: any free port.</summary>
+    /// <summary>Port to listen on. 0 means any free port.</summary>
     [Range(Min = "0", Max = "65535")]
     [Argument("listen_port")]
     public int Port { get; init; } = 12347;
 
-    /// <summary>Origins of the pages that may send from another origin. <c>*</c> stands for any characters.</summary>
+    /// <summary>Origins allowed to send cross-origin (CORS) requests. <c>*</c> matches any characters.</summary>
     [Argument("cors_allowed_origins")]
     public IReadOnlyList<string> Origins { get; init; } = [];
 
-    /// <summary>Key that requests must have in the header <c>X-API-Key</c>. When it is empty, none is asked
-    /// for.</summary>
+    /// <summary>Key that requests must send in the <c>X-API-Key</c> header. If empty, no key is required.</summary>
     [Argument("api_key")]
     public Secret ApiKey { get; init; } = new("");
 
-    /// <summary>Largest request, packed or unpacked; 64 MiB at the most. 0: 64 MiB.</summary>
+    /// <summary>Maximum request size, compressed or uncompressed, capped at 64 MiB. 0 means 64 MiB.</summary>
     [Argument("max_allowed_payload_size")]
     public ByteSize PayloadSizeMax { get; init; } = new(5 * 1024 * 1024);
 
-    /// <summary>The headers of a request go with its traces, for <c>from_context</c> of <c>otelcol.auth.headers</c>.
-    /// Those that may hold a secret do not.</summary>
+    /// <summary>Whether request headers are propagated with traces, for <c>from_context</c> in
+    /// <c>otelcol.auth.headers</c>. Headers that may contain secrets are excluded.</summary>
     [Argument("include_metadata")]
     public bool IncludeMetadata { get; init; }
 
@@ -86,7 +86,7 @@ public sealed record FaroServerOptions
         PayloadSizeMax.Bytes is > 0 and < PayloadBytesCeiling ? PayloadSizeMax.Bytes : PayloadBytesCeiling;
 }
 
-/// <summary><c>rate_limiting</c> answers requests above a rate with status 429.</summary>
+/// <summary><c>rate_limiting</c> rejects requests above a rate with status 429.</summary>
 public sealed record FaroRateOptions
 {
     /// <summary>Whether the rate is limited.</summary>
@@ -98,18 +98,18 @@ public sealed record FaroRateOptions
     [Argument("strategy")]
     public FaroRateStrategy Strategy { get; init; }
 
-    /// <summary>Requests a second.</summary>
+    /// <summary>Allowed requests per second.</summary>
     [Range(Min = "0")]
     [Argument("rate")]
     public double PerSecond { get; init; } = 50;
 
-    /// <summary>Requests at once after a quiet time.</summary>
+    /// <summary>Maximum number of requests in a burst.</summary>
     [Range(Min = "0")]
     [Argument("burst_size")]
     public double Burst { get; init; } = 100;
 }
 
-/// <summary><c>output</c> names who gets lines and traces. What nobody gets is dropped.</summary>
+/// <summary><c>output</c> sets the receivers of lines and traces. Data without a receiver is dropped.</summary>
 public sealed record FaroOutputOptions
 {
     /// <summary>Receivers of logs, exceptions, measurements and events, a line each.</summary>

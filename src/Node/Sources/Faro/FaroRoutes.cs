@@ -27,7 +27,7 @@ internal sealed class FaroRoutes(
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly Answer Foreign = new(StatusCodes.Status403Forbidden,
-        "this page may not send: add its origin to cors_allowed_origins of faro.receiver", "origin");
+        "origin not allowed: add it to cors_allowed_origins of faro.receiver", "origin");
 
     private static readonly Answer TooOften = new(StatusCodes.Status429TooManyRequests,
         "too many requests: send less often, or raise rate in rate_limiting of faro.receiver", "rate");
@@ -54,7 +54,7 @@ internal sealed class FaroRoutes(
     private static Answer Busy(string why) => new(StatusCodes.Status503ServiceUnavailable, why, "busy");
 
     private static Answer TooLarge(string why) => new(StatusCodes.Status413PayloadTooLarge,
-        $"{why}: send less at once, or raise max_allowed_payload_size of faro.receiver", "size");
+        $"{why}: send smaller batches, or raise max_allowed_payload_size of faro.receiver", "size");
 
     private async Task ServeAsync(HttpContext context, string route, Func<HttpContext, Task<Answer>> decide)
     {
@@ -88,19 +88,19 @@ internal sealed class FaroRoutes(
         if (!HttpMethods.IsPost(request.Method))
         {
             context.Response.Headers.Allow = "POST, OPTIONS";
-            return new Answer(StatusCodes.Status405MethodNotAllowed, "method not allowed: send with POST");
+            return new Answer(StatusCodes.Status405MethodNotAllowed, "method not allowed: use POST");
         }
 
         if (!isAdmitted && PageOrigins.IsUnasked(request)) return Foreign;
         if (!HasKey(request, settings.Options.Server))
         {
             return new Answer(StatusCodes.Status401Unauthorized,
-                "unauthorized: the header X-API-Key must have the api_key of faro.receiver", "credentials");
+                "unauthorized: the X-API-Key header must match the api_key of faro.receiver", "credentials");
         }
 
         if (!settings.Rates.AllowsRequest()) return TooOften;
         return host.Events.SpoolTrouble is null && !host.Events.HeldSources.Backlogged.ContainsKey(host.Id)
-            ? await TryTakeAsync(context, settings) : Busy("the spool takes nothing at the moment");
+            ? await TryTakeAsync(context, settings) : Busy("the spool is not accepting writes");
     }
 
     private async Task<Answer> TryTakeAsync(HttpContext context, FaroSettings settings)
@@ -116,7 +116,7 @@ internal sealed class FaroRoutes(
         }
         catch (PayloadLimitException large)
         {
-            return new Answer(StatusCodes.Status413PayloadTooLarge, $"{large.Message}: send less at once", "size");
+            return new Answer(StatusCodes.Status413PayloadTooLarge, $"{large.Message}: send smaller batches", "size");
         }
         catch (BadHttpRequestException refused)
         {
@@ -131,7 +131,7 @@ internal sealed class FaroRoutes(
         }
         catch (Exception over) when (over is OperationCanceledException or IOException)
         {
-            return new Answer(StatusCodes.Status408RequestTimeout, "the request did not come in time", "slow");
+            return new Answer(StatusCodes.Status408RequestTimeout, "timed out reading the request", "slow");
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class FaroRoutes(
                 if (batches.Count > 0 && !isPosted)
                 {
                     foreach (var batch in batches) batch.Dispose();
-                    return NotTaken(push, "too many requests wait for the pipeline");
+                    return NotTaken(push, "too many requests are waiting for the pipeline");
                 }
             }
         }
@@ -170,7 +170,7 @@ internal sealed class FaroRoutes(
         }
 
         if (push.Lines > 0 && !await IsDurableAsync(push, context.RequestAborted))
-            return NotTaken(push, "the pipeline does not keep up: the request is not durable yet");
+            return NotTaken(push, "the pipeline cannot keep up: the request is not durable yet");
         metrics.Took(payload);
         if (push.Batches is [.., TelemetryBatch { Metadata.Refusal: { } refusal }])
         {

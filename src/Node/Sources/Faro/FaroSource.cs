@@ -83,7 +83,7 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         }
         catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
         {
-            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; it is tried again");
+            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
             await Task.Delay(RetryDelay, Time, cancel);
         }
         finally

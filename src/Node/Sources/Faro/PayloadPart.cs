@@ -65,7 +65,7 @@ internal readonly struct PayloadPart(JsonElement value, string path)
     }
 
     public PushException Wrong(string wanted) =>
-        new($"{(path.Length == 0 ? "the request" : path)} must be {wanted}, as Faro sends it");
+        new($"{(path.Length == 0 ? "the request" : path)} must be {wanted} in a Faro payload");
 
     private bool Has(JsonValueKind kind, string wanted) =>
         !IsMissing && (value.ValueKind == kind ? true : throw Wrong(wanted));

@@ -11,7 +11,7 @@ namespace Weir.Node.Sources.FileLog;
 
 internal enum FileLogStart : byte { End, Beginning }
 
-/// <summary><c>otelcol.receiver.filelog</c> reads files, and makes log records of their lines.</summary>
+/// <summary><c>otelcol.receiver.filelog</c> reads lines from files as OpenTelemetry log records.</summary>
 [Component("otelcol.receiver.filelog")]
 internal sealed record FileLogOptions : IValidated
 {
@@ -23,27 +23,28 @@ internal sealed record FileLogOptions : IValidated
     [Argument("include", Required = true)]
     public IReadOnlyList<string> Include { get; init; } = [];
 
-    /// <summary>Globs of files that are left out.</summary>
+    /// <summary>Globs of files to exclude.</summary>
     [Argument("exclude")]
     public IReadOnlyList<string> Exclude { get; init; } = [];
 
-    /// <summary>Leaves out files that were last written longer ago. 0: none.</summary>
+    /// <summary>Excludes files last modified longer ago than this. 0 disables the check.</summary>
     [Range(Min = "0s")]
     [Argument("exclude_older_than")]
     public TimeSpan ExcludeOlderThan { get; init; }
 
-    /// <summary>Where files begin that are there at the first start. Later ones are read whole.</summary>
+    /// <summary>Where to start reading files that exist at the first start. Files created later are read from the
+    /// beginning.</summary>
     [Argument("start_at")]
     public FileLogStart StartAt { get; init; }
 
-    /// <summary>Each is an object with a <c>type</c>. They run in their order.</summary>
+    /// <summary>Operators to run, in order. Each is an object with a <c>type</c>.</summary>
     [Argument("operators")]
     public IReadOnlyList<Value> Operators { get; init; } = [];
 
     [Inline]
     public FileAttributeOptions FileAttributes { get; init; } = new();
 
-    /// <summary>IANA name of the files' encoding. A byte order mark wins over it.</summary>
+    /// <summary>IANA name of the files' encoding. A byte order mark overrides it.</summary>
     [Argument("encoding")]
     public string Encoding { get; init; } = "utf-8";
 
@@ -51,26 +52,26 @@ internal sealed record FileLogOptions : IValidated
     [Argument("compression")]
     public string Compression { get; init; } = "";
 
-    /// <summary>After so long without a write, a last line without a line feed is sent, and so is an open block of
-    /// <c>multiline</c>. 0: they wait.</summary>
+    /// <summary>Idle time after which a last line without a line feed, or an incomplete <c>multiline</c> record, is
+    /// flushed. 0 disables flushing.</summary>
     [Range(Min = "0s")]
     [Argument("force_flush_period")]
     public TimeSpan FlushPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A longer text becomes several records. More than 1 MiB counts as 1 MiB.</summary>
+    /// <summary>Maximum record size, capped at 1 MiB. Longer text is split into several records.</summary>
     [Range(Min = "4B")]
     [Argument("max_log_size")]
     public ByteSize RecordSizeMax { get; init; } = new(FileLogSource.RecordBytesMax);
 
-    /// <summary>Whether spaces and tabs at the start of a record stay.</summary>
+    /// <summary>Whether to preserve leading spaces and tabs in a record.</summary>
     [Argument("preserve_leading_whitespaces")]
     public bool KeepsLeadingSpace { get; init; }
 
-    /// <summary>Whether those at its end stay.</summary>
+    /// <summary>Whether to preserve trailing spaces and tabs in a record.</summary>
     [Argument("preserve_trailing_whitespaces")]
     public bool KeepsTrailingSpace { get; init; }
 
-    /// <summary>How often files are checked that inotify cannot watch.</summary>
+    /// <summary>Polling interval for files that inotify cannot watch.</summary>
     [Range(Min = "1ms", Max = "24h")]
     [Argument("poll_interval")]
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(200);
@@ -80,33 +81,34 @@ internal sealed record FileLogOptions : IValidated
     [Unread]
     public IStorageHandler? Storage { get; init; }
 
-    /// <summary>Has no effect: a file is known by its inode, its first KiB and the bytes before its position.</summary>
+    /// <summary>Has no effect: a file is identified by its inode, its first KiB and the bytes before its
+    /// position.</summary>
     [Argument("fingerprint_size")]
     public ByteSize FingerprintSize { get; init; } = new(1024);
 
-    /// <summary>Has no effect, and is warned of: each file stays open, so that no rotation is missed.</summary>
+    /// <summary>Has no effect, and causes a warning: each file stays open, so that no rotation is missed.</summary>
     [Range(Min = "1")]
     [Argument("max_concurrent_files")]
     public int FilesMax { get; init; } = FilesDefault;
 
-    /// <summary>Has no effect: files are not read in turns.</summary>
+    /// <summary>Has no effect: files are not read in batches.</summary>
     [Range(Min = "0")]
     [Argument("max_batches")]
     public int BatchesMax { get; init; }
 
-    /// <summary>Has no effect, and is warned of: Weir locks no file that it reads.</summary>
+    /// <summary>Has no effect, and causes a warning: Weir does not lock the files that it reads.</summary>
     [Argument("acquire_fs_lock")]
     public bool Locks { get; init; }
 
-    /// <summary>Has no effect: the kernel sees by itself that a file is read in order.</summary>
+    /// <summary>Has no effect: the kernel detects sequential reads automatically.</summary>
     [Argument("file_cache_advise")]
     public bool AdvisesCache { get; init; }
 
-    /// <summary>Has no effect: <c>true</c> is refused, because Weir deletes no file that it reads.</summary>
+    /// <summary>Has no effect: <c>true</c> is rejected, because Weir does not delete the files that it reads.</summary>
     [Argument("delete_after_read")]
     public bool Deletes { get; init; }
 
-    /// <summary>Has no effect: <c>true</c> is refused, because a position has no number of a record.</summary>
+    /// <summary>Has no effect: <c>true</c> is rejected, because positions do not store record numbers.</summary>
     [Argument("include_file_record_number")]
     public bool NumbersRecords { get; init; }
 
@@ -141,22 +143,22 @@ internal sealed record FileLogOptions : IValidated
 
     public void Validate(OptionProblems problems)
     {
-        if (Include.Count == 0) problems.Add("include", "it is empty", "name files, such as \"/var/log/*.log\"");
+        if (Include.Count == 0) problems.Add("include", "must not be empty", "add a glob like \"/var/log/*.log\"");
         CheckGlobs("include", Include, problems);
         CheckGlobs("exclude", Exclude, problems);
         CheckOperators(problems);
         if (TextFormat.Find(EncodingName) is null)
-            problems.Add("encoding", $"Weir cannot read \"{Encoding}\"", "use an IANA name, such as utf-8 or utf-16le");
+            problems.Add("encoding", $"\"{Encoding}\" is not supported", "use an IANA name, such as utf-8 or utf-16le");
         if (Compression is not ("" or Gzip))
-            problems.Add("compression", $"Weir cannot read \"{Compression}\"",
-                "give files of gzip a receiver of their own, with compression = \"gzip\"");
+            problems.Add("compression", $"\"{Compression}\" is not supported",
+                "use a separate receiver for gzip files, with compression = \"gzip\"");
         if (Compression == Gzip && StartAt == FileLogStart.End)
             problems.Add(
                 "compression", "a compressed file cannot be read from its end", "set start_at = \"beginning\"");
         if (FileAttributes.Attributes.Values.Any(OperatorSettings.HasExpression))
-            problems.Add("attributes", "Weir does not evaluate EXPR(…)", $"use sys.env, or {OperatorSettings.UseOttl}");
+            problems.Add("attributes", "EXPR(…) is not supported", $"use sys.env, or {OperatorSettings.UseOttl}");
         if (FileAttributes.Resource.Values.Any(OperatorSettings.HasExpression))
-            problems.Add("resource", "Weir does not evaluate EXPR(…)", $"use sys.env, or {OperatorSettings.UseOttl}");
+            problems.Add("resource", "EXPR(…) is not supported", $"use sys.env, or {OperatorSettings.UseOttl}");
         CheckLacking(problems);
     }
 
@@ -177,8 +179,8 @@ internal sealed record FileLogOptions : IValidated
         try
         {
             if (new OperatorList(Operators, TimeProvider.System).Container is not null && Multiline is not null)
-                problems.Add("multiline", "it would join the lines that the operator container has to read one by one",
-                    "remove it: container joins the parts of a line");
+                problems.Add("multiline", "cannot be combined with the container operator, which reads single lines",
+                    "remove it: the container operator joins partial lines");
         }
         catch (OperatorException wrong)
         {
@@ -189,25 +191,25 @@ internal sealed record FileLogOptions : IValidated
     private void CheckLacking(OptionProblems problems)
     {
         if (Deletes)
-            problems.Add("delete_after_read", "Weir deletes no file that it reads",
-                "remove it, and let logrotate or a timer delete old files: none is read twice");
+            problems.Add("delete_after_read", "deleting files is not supported",
+                "remove it, and let logrotate or a timer delete old files: no file is read twice");
         if (NumbersRecords)
-            problems.Add("include_file_record_number", "Weir does not number the records of a file",
-                "remove it: their observed times have their order");
+            problems.Add("include_file_record_number", "record numbers are not supported",
+                "remove it: observed timestamps preserve the order of records");
         if (Header is not null)
-            problems.Add("header", "Weir does not read attributes from the head of a file",
-                "remove it; take them from log.file.path with a regex_parser, or set them in attributes");
+            problems.Add("header", "reading attributes from a file header is not supported",
+                "remove it; extract them from log.file.path with a regex_parser, or set them in attributes");
         if (Order is not null)
-            problems.Add("ordering_criteria", "Weir reads all files that match, not the first few",
-                "remove it; leave files out with exclude or exclude_older_than");
-        if (Locks) problems.Warn("acquire_fs_lock", "it has no effect: Weir locks no file", "remove it");
+            problems.Add("ordering_criteria", "not supported: Weir reads all matching files",
+                "remove it; skip files with exclude or exclude_older_than");
+        if (Locks) problems.Warn("acquire_fs_lock", "it has no effect: Weir does not lock files", "remove it");
         if (FilesMax < FilesDefault)
             problems.Warn("max_concurrent_files", "it has no effect: each file that matches stays open",
-                "leave old files out with exclude_older_than");
+                "skip old files with exclude_older_than");
     }
 }
 
-/// <summary><c>multiline</c> joins lines into one record, such as a stack trace. It takes one of the two
+/// <summary><c>multiline</c> joins lines into one record, such as a stack trace. Set exactly one of the two
 /// patterns.</summary>
 internal sealed record FileLogMultilineOptions : IValidated
 {
@@ -215,11 +217,11 @@ internal sealed record FileLogMultilineOptions : IValidated
     [Argument("line_start_pattern")]
     public string Start { get; init; } = "";
 
-    /// <summary>Regular expression that matches in its last line.</summary>
+    /// <summary>Regular expression that matches in the last line of a record.</summary>
     [Argument("line_end_pattern")]
     public string End { get; init; } = "";
 
-    /// <summary>Whether what the pattern matches is left out of the record.</summary>
+    /// <summary>Whether the matched text is removed from the record.</summary>
     [Argument("omit_pattern")]
     public bool OmitsPattern { get; init; }
 
@@ -229,15 +231,15 @@ internal sealed record FileLogMultilineOptions : IValidated
     {
         var name = Start.Length > 0 ? "line_start_pattern" : "line_end_pattern";
         if (Start.Length > 0 == End.Length > 0)
-            problems.AddToBlock("exactly one of line_start_pattern and line_end_pattern is needed");
+            problems.AddToBlock("exactly one of line_start_pattern and line_end_pattern is required");
         else if (!GoRegex.TryCompile(Pattern, out _, out var error)) problems.Add(name, error);
         else if (Pattern.Contains('\n', StringComparison.Ordinal) || Pattern.Replace(
             @"[^\n]", "", StringComparison.Ordinal).Contains(@"\n", StringComparison.Ordinal))
-            problems.Warn(name, "it is matched with one line at a time, which has no line feed", "write ^ or $");
+            problems.Warn(name, "the pattern is matched against single lines, without the line feed", "use ^ or $");
     }
 }
 
-/// <summary>The block has no effect: while what follows is full, reading waits. Nothing is given up.</summary>
+/// <summary>The block has no effect: reading pauses under backpressure, and no records are dropped.</summary>
 internal sealed record FileLogRetryOptions
 {
     [Argument("enabled")]
@@ -253,8 +255,7 @@ internal sealed record FileLogRetryOptions
     public TimeSpan MaxElapsedTime { get; init; } = TimeSpan.FromMinutes(5);
 }
 
-/// <summary>The block has no effect: it is refused, because Weir does not read attributes from the head of a
-/// file.</summary>
+/// <summary>The block has no effect: it is rejected, because Weir does not read attributes from file headers.</summary>
 internal sealed record FileHeaderOptions
 {
     [Argument("pattern")]
@@ -264,7 +265,7 @@ internal sealed record FileHeaderOptions
     public IReadOnlyList<Value> Operators { get; init; } = [];
 }
 
-/// <summary>The block has no effect: it is refused, because Weir reads all files that match.</summary>
+/// <summary>The block has no effect: it is rejected, because Weir reads all files that match.</summary>
 internal sealed record FileOrderOptions
 {
     [Argument("regex")]
@@ -280,7 +281,7 @@ internal sealed record FileOrderOptions
     public IReadOnlyList<FileSortOptions> Sorts { get; init; } = [];
 }
 
-/// <summary>The block has no effect, as the one around it.</summary>
+/// <summary>The block has no effect, like its parent block.</summary>
 internal sealed record FileSortOptions
 {
     [Argument("sort_type")]

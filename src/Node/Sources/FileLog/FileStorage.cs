@@ -14,10 +14,10 @@ internal sealed class FileStorage(IComponentHost host, AlloyStorage alloy)
         var folder = options.Directory.Length > 0 || alloy.Folder.Length == 0
             ? options.Directory : Path.Combine(alloy.Folder, Id);
         WarnOf(folder, "receiver_*",
-            "Weir does not read Alloy's offsets: a file without a position in the spool begins as start_at says. "
-            + "Delete the file to end this warning");
+            "Weir does not read Alloy's offsets: a file without a position in the spool is read from start_at. "
+            + "Delete the file to clear this warning");
         WarnOf(folder, "exporter_*",
-            "Weir does not send what waits in Alloy's queue: let Alloy run until its queue is empty, "
+            "Weir does not send the data in Alloy's queue: let Alloy run until its queue is empty, "
             + "then delete the file");
         return ValueTask.CompletedTask;
     }

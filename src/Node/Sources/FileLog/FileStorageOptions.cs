@@ -3,27 +3,28 @@ using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Sources.FileLog;
 
-/// <summary><c>otelcol.storage.file</c> stands for the spool, which keeps all queues and positions on disk.</summary>
+/// <summary><c>otelcol.storage.file</c> represents the spool, which keeps all queues and positions on disk.</summary>
 [Component("otelcol.storage.file", Exports = typeof(FileStorageExports))]
 internal sealed record FileStorageOptions : IValidated
 {
-    /// <summary>Where Alloy kept its files. Weir writes nothing there, and warns of files that it finds.</summary>
+    /// <summary>Alloy's storage directory. Weir does not write to it, and warns about files that it finds
+    /// there.</summary>
     [Argument("directory")]
     public string Directory { get; init; } = "";
 
-    /// <summary>Has no effect: Weir makes the folder of <c>--storage.path</c>, and no other.</summary>
+    /// <summary>Has no effect: Weir creates only the <c>--storage.path</c> folder.</summary>
     [Argument("create_directory")]
     public bool CreatesDirectory { get; init; } = true;
 
-    /// <summary>Has no effect: only its owner may enter the spool.</summary>
+    /// <summary>Has no effect: the spool is accessible only to its owner.</summary>
     [Argument("directory_permissions")]
     public string DirectoryPermissions { get; init; } = "0750";
 
-    /// <summary>Has no effect: the spool flushes its commits to the disk by itself.</summary>
+    /// <summary>Has no effect: the spool flushes its commits to disk automatically.</summary>
     [Argument("fsync")]
     public bool Flushes { get; init; }
 
-    /// <summary>Has no effect: a node locks its spool once, at its start.</summary>
+    /// <summary>Has no effect: a node locks its spool once, at startup.</summary>
     [Argument("timeout")]
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -38,11 +39,11 @@ internal sealed record FileStorageOptions : IValidated
         // People name a folder because it is on a volume that outlasts the container.
         if (Directory.Length > 0)
             problems.Warn("directory", "Weir keeps queues and positions in its spool, not in this folder",
-                "put --storage.path on a disk that outlasts restarts");
+                "put --storage.path on a persistent disk");
     }
 }
 
-/// <summary>The block has no effect: the spool frees the space of what is delivered.</summary>
+/// <summary>The block has no effect: the spool frees the space of delivered data.</summary>
 internal sealed record StorageCompactionOptions
 {
     [Argument("check_interval")]

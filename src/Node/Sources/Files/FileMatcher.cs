@@ -33,7 +33,7 @@ internal static class FileMatcher
     {
         if (!pattern.TryGetValue(PathLabel, out var path) || path.Length == 0)
         {
-            matches.Problems.Add($"a target has no {PathLabel}: give it the path of its files");
+            matches.Problems.Add($"a target has no {PathLabel}: set it to a file path or glob");
             return;
         }
 

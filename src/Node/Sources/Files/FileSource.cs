@@ -137,7 +137,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         {
             if (target.TryGetValue(FileMatcher.PathLabel, out var path) && path.Length > 0)
                 matches.Targets.Add(FileMatcher.TargetOf(target, AbsolutePath.Of(path)));
-            else matches.Problems.Add($"a target has no {FileMatcher.PathLabel}: give it the path of its file");
+            else matches.Problems.Add($"a target has no {FileMatcher.PathLabel}: set it to a file path");
         }
 
         return matches;

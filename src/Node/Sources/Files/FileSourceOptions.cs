@@ -18,11 +18,11 @@ public sealed record FileSourceOptions : IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>IANA name of the files' encoding. When it is empty, UTF-8. A byte order mark wins over it.</summary>
+    /// <summary>IANA name of the files' encoding. Defaults to UTF-8. A byte order mark overrides it.</summary>
     [Argument("encoding")]
     public string Encoding { get; init; } = "";
 
-    /// <summary>Positions file of Promtail or Alloy. Files without a position in Weir continue from there.</summary>
+    /// <summary>Promtail or Alloy positions file to resume from, for files that have no position in Weir.</summary>
     [Argument("legacy_positions_file")]
     public string LegacyPositionsFile { get; init; } = "";
 
@@ -39,7 +39,7 @@ public sealed record FileSourceOptions : IValidated
     [Block("decompression")]
     public DecompressionOptions? Decompression { get; init; }
 
-    /// <summary>How often files are checked that inotify cannot watch.</summary>
+    /// <summary>Polling of files that inotify cannot watch.</summary>
     [Block("file_watch")]
     public FileWatchOptions FileWatch { get; init; } = new();
 
@@ -83,7 +83,7 @@ public sealed record FileMatchOptions
     [Argument("sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Ignores files that were last written longer ago. 0: reads all files.</summary>
+    /// <summary>Ignores files last modified longer ago than this. 0 disables the check.</summary>
     [Argument("ignore_older_than")]
     public TimeSpan IgnoreOlderThan { get; init; }
 }

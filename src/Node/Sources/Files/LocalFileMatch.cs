@@ -11,17 +11,17 @@ namespace Weir.Node.Sources.Files;
 public sealed record LocalFileMatchOptions
 {
     /// <summary>Patterns in <c>__path__</c>, with the labels of their files. <c>__path_exclude__</c> can have a pattern
-    /// of files to leave out.</summary>
+    /// of files to exclude.</summary>
     [Argument("path_targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> PathTargets { get; init; } = [];
 
-    /// <summary>How often the component looks for new files. They are noticed at once when inotify can
-    /// watch the directory.</summary>
+    /// <summary>How often the component looks for new files. They are detected immediately when inotify can watch the
+    /// directory.</summary>
     [Range(Min = "10ms", Max = "24h")]
     [Argument("sync_period")]
     public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Ignores files that were last written longer ago. 0: finds all files.</summary>
+    /// <summary>Ignores files last modified longer ago than this. 0 disables the check.</summary>
     [Argument("ignore_older_than")]
     public TimeSpan IgnoreOlderThan { get; init; }
 }

@@ -33,7 +33,7 @@ internal sealed class RenamedJobs(IComponentHost host, ISourcePositions position
         foreach (var copy in copies) positions.Begin(copy).Release();
         foreach (var copy in copies) await positions.ResumeAsync(copy.Source, cancel);
         _inherited.UnionWith(readers.SelectMany(reader => former[reader]).Select(position => position.Source));
-        host.Events.Log.Write(LogSeverity.Info, host.Id, "continues from the positions of a job that no longer exists",
+        host.Events.Log.Write(LogSeverity.Info, host.Id, "resuming from the positions of a job that no longer exists",
             new("from", removed[0].Component), new("positions", copies.Count));
     }
 

@@ -42,7 +42,7 @@ internal sealed class FirehoseRecords(
         catch (JsonException malformed)
         {
             lines.Discard();
-            throw new PushException($"the body is no request of Firehose: {malformed.Message}");
+            throw new PushException($"the body is not a Firehose request: {malformed.Message}");
         }
         catch (PushesBusyException)
         {

@@ -25,7 +25,7 @@ internal sealed class FirehoseRoutes(
     private readonly PushAccess _access = access;
     private readonly Func<FirehoseSourceOptions> _options = options;
 
-    protected override string Credentials => $"the access_key of its configuration, in the header {AccessKey}";
+    protected override string Credentials => $"the configured access_key in the {AccessKey} header";
 
     public override void Map(IEndpointRouteBuilder routes) => routes.MapPost(Path, context =>
     {
@@ -85,7 +85,7 @@ internal sealed class FirehoseRoutes(
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException
             or KeyNotFoundException)
         {
-            throw new PushException($"{Attributes} is not what Firehose sends: {malformed.Message}");
+            throw new PushException($"{Attributes} is not in the Firehose format: {malformed.Message}");
         }
     }
 

@@ -8,7 +8,7 @@ namespace Weir.Node.Sources.Firehose;
 /// it.</summary>
 internal sealed class FirehoseSource(IComponentHost host, ISourcePositions positions)
     : PushSource<FirehoseSourceOptions>(
-        host, positions, ApiMetrics.OfFirehose(host.Events.Metrics, host.Id), "lines of any tenant")
+        host, positions, ApiMetrics.OfFirehose(host.Events.Metrics, host.Id), "lines for any tenant")
 {
     private readonly FirehoseMetrics _records = new(host.Events, host.Id);
 

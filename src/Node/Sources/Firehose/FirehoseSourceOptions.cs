@@ -15,19 +15,19 @@ public sealed record FirehoseSourceOptions : LineListenerOptions, IPushListenerO
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Key that the delivery stream has to send. When it is empty, everybody who reaches the listener can
+    /// <summary>Key that the delivery stream has to send. When it is empty, anyone who can reach the listener can
     /// push.</summary>
     [Argument("access_key")]
     public Secret AccessKey { get; init; } = new("");
 
-    /// <summary>Rules for the labels of each line. They see <c>__aws_firehose_request_id</c> and
+    /// <summary>Relabeling rules for each line. They can use <c>__aws_firehose_request_id</c> and
     /// <c>__aws_firehose_source_arn</c>; for lines of CloudWatch also <c>__aws_owner</c>, <c>__aws_cw_log_group</c>,
     /// <c>__aws_cw_log_stream</c>, <c>__aws_cw_matched_filters</c> and <c>__aws_cw_msg_type</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
-    /// <summary>Whether lines keep their timestamps: those of CloudWatch's events, or that of the request. Otherwise
-    /// they get the time of their arrival.</summary>
+    /// <summary>Whether to use the timestamp of the CloudWatch event or the request instead of the arrival
+    /// time.</summary>
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 

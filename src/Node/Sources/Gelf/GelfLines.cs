@@ -28,13 +28,13 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
 
         if (GelfMessage.Unpack(datagram) is not { } unpacked)
         {
-            Refuse("it is damaged, or longer than 1 MiB");
+            Refuse("it is corrupt or longer than 1 MiB");
             return;
         }
 
         // What sends over TCP as well ends messages with a zero byte.
         var json = unpacked.AsSpan().Trim("\0\r\n "u8);
-        if (GelfMessage.Read(json) is not { } message) Refuse("it is no JSON object");
+        if (GelfMessage.Read(json) is not { } message) Refuse("it is not a JSON object");
         else if (LabelsOf(message) is not { } labels) metrics.Unwanted(1);
         else batch.Add(TimeOf(message), labels, json, resume: 0);
     }
@@ -42,7 +42,7 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
     private void Refuse(string reason)
     {
         metrics.Malformed();
-        host.Events.Log.Write(LogSeverity.Warn, host.Id, $"a message is no GELF and is dropped: {reason}",
+        host.Events.Log.Write(LogSeverity.Warn, host.Id, $"dropped an invalid GELF message: {reason}",
             new LogField("listener", options.Address));
     }
 

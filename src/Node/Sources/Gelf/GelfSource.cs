@@ -33,7 +33,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         catch (Exception failed) when (failed is SocketException or ComponentException)
         {
             Host.Report(HealthState.Unhealthy,
-                $"cannot listen on {options.Address}: {failed.Message}; it is tried again");
+                $"cannot listen on {options.Address}: {failed.Message}; retrying");
             await Task.Delay(RetryDelay, Time, either);
         }
     }, cancel);

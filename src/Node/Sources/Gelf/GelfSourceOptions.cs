@@ -22,7 +22,7 @@ public sealed record GelfSourceOptions : IValidated
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
-    /// <summary>Rules for the labels of each message. They see <c>__gelf_message_host</c>, <c>_level</c>,
+    /// <summary>Relabeling rules for each message. They can use <c>__gelf_message_host</c>, <c>_level</c>,
     /// <c>_version</c> and <c>_facility</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
@@ -31,6 +31,6 @@ public sealed record GelfSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (!ListenAddress.TryParse(Address, out _))
-            problems.Add("listen_address", "an address is host:port, for example 0.0.0.0:12201");
+            problems.Add("listen_address", "must be host:port, for example 0.0.0.0:12201");
     }
 }

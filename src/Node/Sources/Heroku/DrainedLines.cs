@@ -29,7 +29,7 @@ internal sealed class DrainedLines(
             var hasLength = Utf8Parser.TryParse(body, out int length, out var digits) && length > 0
                 && digits < body.Length && body[digits] == ' ';
             if (!hasLength && Batches.Count + Batches.Unwanted == 0)
-                throw new PushException("the body is no drain of Heroku: it does not begin with a message's length");
+                throw new PushException("the body is not a Heroku drain payload: it must begin with a message length");
             var message = hasLength ? body[(digits + 1)..] : body;
             if (hasLength && length <= message.Length)
             {

@@ -7,7 +7,7 @@ namespace Weir.Node.Sources.Heroku;
 /// <summary><c>loki.source.heroku</c>: takes what Heroku's drains push, and answers when the spool has it.</summary>
 internal sealed class HerokuSource(IComponentHost host, ISourcePositions positions)
     : PushSource<HerokuSourceOptions>(
-        host, positions, ApiMetrics.OfHeroku(host.Events.Metrics, host.Id), "lines of any tenant")
+        host, positions, ApiMetrics.OfHeroku(host.Events.Metrics, host.Id), "lines for any tenant")
 {
     protected override IPushTarget OpenTarget() => new LinesTarget(() => Arguments.ForwardTo, Host);
 

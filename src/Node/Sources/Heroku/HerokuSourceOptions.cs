@@ -15,11 +15,11 @@ public sealed record HerokuSourceOptions : LineListenerOptions, IPushListenerOpt
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Labels for every line. Labels that the rules make win over them.</summary>
+    /// <summary>Labels for every line. Labels set by relabeling rules override them.</summary>
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Rules for the labels of each line. They see <c>__heroku_drain_host</c>, <c>_app</c>, <c>_proc</c> and
+    /// <summary>Relabeling rules for each line. They can use <c>__heroku_drain_host</c>, <c>_app</c>, <c>_proc</c> and
     /// <c>_log_id</c>, and the parameters of the drain's URL as <c>__heroku_drain_param_name</c>.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;

@@ -9,8 +9,8 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
 {
     private const string MachineIdFile = "/etc/machine-id";
 
-    private const string Group = "add it to the group systemd-journal (usermod -aG systemd-journal USER; "
-        + "in a container --group-add with that group's number) and start weir again";
+    private const string Group = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; "
+        + "in a container, use --group-add with the group's ID) and restart weir";
 
     private static readonly string[] HostDirectories = ["/var/log/journal", "/run/log/journal"];
 
@@ -22,20 +22,20 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
     {
         if (path.Length > 0)
             return Directory.Exists(path) ? OfDirectories([path], path) : new JournalAccess(false,
-                $"there is no directory {path}, or this user may not look into it", "in a container mount the host's");
+                $"directory {path} does not exist or is not accessible", "in a container, mount it from the host");
         var present = HostDirectories.Where(Directory.Exists).ToList();
         var both = string.Join(" or ", HostDirectories);
         if (present.Count == 0)
-            return new JournalAccess(false, $"there is no journal, no directory {both}",
-                "in a container mount the host's, and /etc/machine-id, read-only");
+            return new JournalAccess(false, $"no journal found in {both}",
+                "in a container, mount the host's journal directory and /etc/machine-id read-only");
         var machine = MachineId();
         var own = present.Select(folder => Path.Combine(folder, machine)).Where(Directory.Exists).ToList();
         if (machine.Length > 0 && own.Count > 0) return OfDirectories(own, both);
         return machine.Length == 0
-            ? new JournalAccess(false, $"{MachineIdFile} cannot be read; it says which journal is this host's",
-                "in a container mount the host's, read-only")
-            : new JournalAccess(false, $"{both} hold no journal of this machine ({machine})",
-                $"in a container mount the host's {MachineIdFile}, too; for another machine's journal set path");
+            ? new JournalAccess(false, $"{MachineIdFile} cannot be read; it identifies this host's journal",
+                "in a container, mount it read-only from the host")
+            : new JournalAccess(false, $"no journal for this machine ({machine}) in {both}",
+                $"in a container, also mount the host's {MachineIdFile}; for another machine's journal, set path");
     }
 
     private static JournalAccess OfDirectories(IEnumerable<string> directories, string name)
@@ -45,9 +45,9 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
         if (refused == 0 && readable == 0) return new JournalAccess(false, $"{name}: no journal file yet", "");
         if (refused == 0) return new JournalAccess(true, "", "");
         return readable > 0
-            ? new JournalAccess(true, $"{name}: {refused} of {readable + refused} files are not read, "
-                + $"because user {Environment.UserName} may not", Group)
-            : new JournalAccess(false, $"{name}: user {Environment.UserName} may not read the journal", Group);
+            ? new JournalAccess(true, $"{name}: {refused} of {readable + refused} files are skipped, "
+                + $"because user {Environment.UserName} lacks read permission", Group)
+            : new JournalAccess(false, $"{name}: user {Environment.UserName} lacks read permission", Group);
     }
 
     private static void Count(string directory, ref int readable, ref int refused)

@@ -12,7 +12,7 @@ internal static class JournalMatches
         foreach (var match in Split(matches))
         {
             var equals = match.IndexOf('=');
-            if (equals < 0) return $"\"{match}\" is no FIELD=value";
+            if (equals < 0) return $"\"{match}\" is not in the form FIELD=value";
             var name = match.AsSpan(0, equals);
             if (name.IsEmpty || name.Length > NameLengthMax || !name.ContainsOnlyFieldCharacters())
                 return $"\"{name}\" is not a journal field name: use capital letters, digits and underscores";

@@ -59,19 +59,19 @@ internal sealed class JournalMetrics
         _withoutLabels = errors.With(component, "empty_labels");
         _damaged = errors.With(component, "damaged");
         _unwanted = metrics.Counter("weir_source_journal_dropped_lines_total",
-            "Lines dropped on purpose, by reason.", Component, "reason").With(component, Relabel);
+            "Lines dropped intentionally, by reason.", Component, "reason").With(component, Relabel);
         _split = metrics.Counter("weir_source_journal_split_lines_total",
             "Messages longer than 256 KiB, delivered in parts.", Component).With(component);
         _cut = metrics.Counter("weir_source_journal_cut_fields_total",
-            "Fields that are too long, and were cut or left out.", Component).With(component);
+            "Fields truncated or dropped because they are too long.", Component).With(component);
         _invalidBytes = metrics.Counter("weir_source_journal_invalid_bytes_total",
-            "Bytes that are not UTF-8, replaced by U+FFFD.", Component).With(component);
+            "Invalid UTF-8 bytes replaced by U+FFFD.", Component).With(component);
         _lost = metrics.Counter("weir_source_journal_lost_entries_total",
-            "Entries that journald removed before they were read, by their numbers.", Component).With(component);
+            "Entries that journald removed before they were read (sequence number gaps).", Component).With(component);
         CursorsLost = metrics.Counter("weir_source_journal_lost_cursors_total",
-            "Times the last entry read was gone, so that reading went on at the nearest.", Component).With(component);
+            "Times the saved cursor was missing and reading resumed at the nearest entry.", Component).With(component);
         LegacyPositions = metrics.Counter("weir_source_journal_legacy_positions_total",
-            "Positions taken over from a Promtail positions file.", Component).With(component);
+            "Positions imported from a Promtail positions file.", Component).With(component);
     }
 
     public Metric CursorsLost { get; }

@@ -82,7 +82,7 @@ internal sealed class JournalPump(
         metrics.CursorsLost.Increment();
         metrics.Lose(gap.Count ?? 0);
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            "journald removed entries before they were read; reading goes on at the nearest: let it keep more "
+            "journald removed entries before they were read; resuming at the nearest entry. Increase its retention "
             + "(SystemMaxUse, RuntimeMaxUse, MaxRetentionSec in journald.conf)",
             new("entries", gap.Count is { } count ? count : "unknown"), new("cursor", gap.Cursor));
     }

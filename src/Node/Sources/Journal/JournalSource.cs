@@ -50,7 +50,7 @@ internal sealed class JournalSource(
             }
             catch (JournalException failed)
             {
-                Host.Report(HealthState.Unhealthy, $"{failed.Message}; it is tried again");
+                Host.Report(HealthState.Unhealthy, $"{failed.Message}; retrying");
                 await Task.Delay(Retries.Delay(++failures), Time, either);
             }
         }, cancel);
@@ -121,7 +121,7 @@ internal sealed class JournalSource(
         var cursor = known.FindCursor($"cursor-{name}") ?? known.FindCursor($"journal-{name}");
         if (cursor is null || !lines.TryResume(new JournalPlace(0, 0, cursor, options.Matches), 0)) return;
         _metrics.LegacyPositions.Increment();
-        Log.Write(LogSeverity.Info, Id, "goes on where the program before it left off",
+        Log.Write(LogSeverity.Info, Id, "resuming from the legacy positions file",
             new("file", file), new("job", name));
     }
 
@@ -134,7 +134,7 @@ internal sealed class JournalSource(
             Host.Report(HealthState.Degraded, "the last entry read has a timestamp in the future, so entries of other "
                 + "hosts or boots may be skipped; check the clocks of the hosts that write this journal");
         }
-        else Host.Report(HealthState.Healthy, "the journal is followed");
+        else Host.Report(HealthState.Healthy, "tailing the journal");
     }
 
     private sealed record Arguments(JournalSourceOptions Options, JournalForm Form);

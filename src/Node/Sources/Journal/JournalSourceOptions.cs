@@ -26,13 +26,13 @@ public sealed record JournalSourceOptions : IValidated
     [Argument("path")]
     public string Path { get; init; } = "";
 
-    /// <summary>Conditions <c>FIELD=value</c>, separated by spaces. Entries have to match one
-    /// condition for each field.</summary>
+    /// <summary>Space-separated <c>FIELD=value</c> conditions. An entry must match at least one condition for each
+    /// field.</summary>
     [Argument("matches")]
     public string Matches { get; init; } = "";
 
-    /// <summary>Rules for the labels of each entry. They see each field as <c>__journal_</c> with its
-    /// name in lower case.</summary>
+    /// <summary>Relabeling rules for each entry. Each field is available as <c>__journal_</c> followed by its lowercase
+    /// name.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
@@ -51,9 +51,9 @@ public sealed record JournalSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Path.Length > 0 && !Path.StartsWith('/'))
-            problems.Add("path", $"\"{Path}\" does not begin with /", "give the directory's path from the root");
+            problems.Add("path", $"\"{Path}\" is not an absolute path", "specify a path that begins with /");
         if (JournalMatches.ProblemOf(Matches) is { } problem)
-            problems.Add("matches", problem, "write FIELD=value, several separated by spaces, as for journalctl");
+            problems.Add("matches", problem, "use FIELD=value pairs separated by spaces, as with journalctl");
     }
 }
 

@@ -39,7 +39,7 @@ internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, str
             or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             throw new CredentialException(
-                $"{Block}: {request.RequestUri!.Host} gives no token: {FailureText.Of(fault)}");
+                $"{Block}: {request.RequestUri!.Host} did not return a token: {FailureText.Of(fault)}");
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class AzureTokens(IReadOnlyList<string> scopes, Func<string, str
 
     private Uri AddressOf(string variable, string otherwise, string path) =>
         HttpAddress.TryParse($"{(Find(variable) ?? otherwise).TrimEnd('/')}/{path}", out var address, out _)
-            ? address : throw new CredentialException($"{Block}: {variable} is no address of HTTP or HTTPS");
+            ? address : throw new CredentialException($"{Block}: {variable} is not an HTTP or HTTPS URL");
 
     private string? Find(string variable) => environment(variable) is { Length: > 0 } value ? value : null;
 }

@@ -4,7 +4,7 @@ using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary><c>authentication</c> says how Weir and the brokers prove who they are.</summary>
+/// <summary><c>authentication</c> configures TLS and SASL for connections to the brokers.</summary>
 public sealed record KafkaAuthenticationOptions : IValidated
 {
     /// <summary><c>none</c>; <c>ssl</c> for TLS with <c>tls_config</c>; <c>sasl</c> for <c>sasl_config</c>.</summary>
@@ -30,11 +30,11 @@ public sealed record KafkaAuthenticationOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (Type is not ("" or "none" or "ssl" or "sasl"))
-            problems.Add("type", $"\"{Type}\" is not known", "use none, ssl or sasl");
-        if (Sasl is not null && Type != "sasl") problems.Warn("sasl_config", "it is not used", "set type = \"sasl\"");
+            problems.Add("type", $"\"{Type}\" is not supported", "use none, ssl or sasl");
+        if (Sasl is not null && Type != "sasl") problems.Warn("sasl_config", "it is ignored", "set type = \"sasl\"");
         if (Tls is not null && Type != "ssl")
         {
-            problems.Warn("tls_config", "it is not used",
+            problems.Warn("tls_config", "it is ignored",
                 "set type = \"ssl\"; with SASL, put it into sasl_config and set use_tls = true there");
         }
 
@@ -42,16 +42,16 @@ public sealed record KafkaAuthenticationOptions : IValidated
         var block = Type == "ssl" ? "tls_config" : "sasl_config";
         if (tls is { ServerName.Length: > 0, InsecureSkipVerify: false })
         {
-            problems.Warn(block, "server_name is not used: a broker's certificate must have that broker's own name",
+            problems.Warn(block, "server_name is ignored: each broker's certificate must match its host name",
                 "add the names that the brokers advertise to their certificates");
         }
 
         if (tls.VersionMin is TlsVersion.Tls10 or TlsVersion.Tls11)
-            problems.Warn(block, "min_version is too old: Weir speaks TLS 1.2 and 1.3 with Kafka");
+            problems.Warn(block, "min_version is too old: Weir supports TLS 1.2 and 1.3 with Kafka");
     }
 }
 
-/// <summary><c>sasl_config</c> sets how Weir logs in.</summary>
+/// <summary><c>sasl_config</c> configures SASL authentication.</summary>
 public sealed record KafkaSaslOptions : IValidated
 {
     internal const string Bearer = "OAUTHBEARER";
@@ -85,31 +85,31 @@ public sealed record KafkaSaslOptions : IValidated
     {
         if (Mechanism is not ("" or "PLAIN" or "SCRAM-SHA-256" or "SCRAM-SHA-512" or Bearer))
         {
-            problems.Add("mechanism", $"\"{Mechanism}\" is not known",
+            problems.Add("mechanism", $"\"{Mechanism}\" is not supported",
                 "use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
         }
 
-        if (Mechanism == Bearer && OAuth is null) problems.AddToBlock("OAUTHBEARER needs the block oauth_config");
+        if (Mechanism == Bearer && OAuth is null) problems.AddToBlock("OAUTHBEARER requires an oauth_config block");
         if (Tls is not null && !UseTls)
-            problems.Warn("tls_config", "it is not used, and nothing is encrypted", "set use_tls = true");
+            problems.Warn("tls_config", "it is ignored, and connections are not encrypted", "set use_tls = true");
     }
 }
 
-/// <summary><c>oauth_config</c> gets tokens of Microsoft Entra ID, as Azure Event Hubs wants them.</summary>
+/// <summary><c>oauth_config</c> fetches Microsoft Entra ID tokens for Azure Event Hubs.</summary>
 public sealed record KafkaOAuthOptions : IValidated
 {
-    /// <summary>Who gives the tokens. There is only <c>azure</c>.</summary>
+    /// <summary>OAuth token provider. Only <c>azure</c> is supported.</summary>
     [Argument("token_provider", Required = true)]
     public string TokenProvider { get; init; } = "";
 
-    /// <summary>What tokens are for, as in <c>https://NAMESPACE.servicebus.windows.net/.default</c>.</summary>
+    /// <summary>OAuth scopes to request, such as <c>https://NAMESPACE.servicebus.windows.net/.default</c>.</summary>
     [Argument("scopes", Required = true)]
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (TokenProvider != "azure") problems.Add("token_provider", $"\"{TokenProvider}\" is not known", "use azure");
-        if (Scopes.Count == 0) problems.Add("scopes", "there is none", "name what the tokens are for");
+        if (TokenProvider != "azure") problems.Add("token_provider", $"\"{TokenProvider}\" is unknown", "use azure");
+        if (Scopes.Count == 0) problems.Add("scopes", "must not be empty", "specify at least one OAuth scope");
     }
 }

@@ -19,7 +19,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     private readonly SortedDictionary<string, string> _troubles = new(StringComparer.Ordinal);
     private (string Reason, string Text)? _refusal;
     private IReadOnlyList<string> _missing = [];
-    private string _doing = "asks the brokers for their topics";
+    private string _doing = "fetching topic metadata from the brokers";
 
     /// <summary>What was reported last.</summary>
     public string Message { get; private set; } = "";
@@ -88,7 +88,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         var isWarning = line.Level <= SyslogLevel.Warning;
         if (isWarning && line.Facility == "OFFSET")
         {
-            Count(("offset_reset", $"{line.Message}. Reading goes on with the oldest message. If Kafka has removed "
+            Count(("offset_reset", $"{line.Message}. Resuming from the oldest message. If Kafka has removed "
                 + "messages before they were read, raise retention.ms or retention.bytes of the topic"));
         }
         // Failed connections come as errors too.
@@ -100,25 +100,25 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     {
         ErrorCode.Local_Transport or ErrorCode.Local_Resolve or ErrorCode.Local_TimedOut =>
             (Unreachable, AdviseOnBrokers(error.Reason)),
-        ErrorCode.Local_Ssl => ("tls", $"TLS fails: {error.Reason}; check tls_config, and that this port speaks TLS"),
+        ErrorCode.Local_Ssl => ("tls", $"TLS failed: {error.Reason}; check tls_config, and that this port uses TLS"),
         ErrorCode.Local_Authentication => ("authentication",
-            $"the login fails: {error.Reason}; check mechanism and credentials in sasl_config"),
-        ErrorCode.TopicAuthorizationFailed => ("rights", $"Weir may not read {topic ?? "a topic"}: {error.Reason}; "
-            + "allow its user Read on the topic (kafka-acls.sh --add --consumer)"),
-        ErrorCode.GroupAuthorizationFailed => ("rights", $"Weir may not use the group {options.Group}: "
-            + "allow its user Read on the group (kafka-acls.sh --add --consumer), or set another group_id"),
-        ErrorCode.InconsistentGroupProtocol => ("group", $"other members of the group {options.Group} have another "
-            + "assignor: give all the same one. Alloy and Weir cannot share sticky"),
-        ErrorCode.InvalidSessionTimeout => ("group", "the brokers refuse session_timeout: set it between their "
+            $"authentication failed: {error.Reason}; check mechanism and credentials in sasl_config"),
+        ErrorCode.TopicAuthorizationFailed => ("rights", $"not allowed to read {topic ?? "a topic"}: {error.Reason}; "
+            + "grant Weir's user the Read permission on the topic (kafka-acls.sh --add --consumer)"),
+        ErrorCode.GroupAuthorizationFailed => ("rights", $"not allowed to use the group {options.Group}: "
+            + "grant Weir's user Read on the group (kafka-acls.sh --add --consumer), or set another group_id"),
+        ErrorCode.InconsistentGroupProtocol => ("group", $"other members of the group {options.Group} use another "
+            + "assignor: set the same one on all members. Alloy and Weir cannot share sticky"),
+        ErrorCode.InvalidSessionTimeout => ("group", "the brokers rejected session_timeout: set it between their "
             + "group.min.session.timeout.ms and group.max.session.timeout.ms"),
-        ErrorCode.Local_MaxPollExceeded => ("group", "what follows took no lines for too long, so Weir left the group "
-            + "and joins it again; see why the destination or the spool was full"),
-        _ => ("other", $"{topic ?? "Kafka"}: {error.Reason}; it is tried again, and the broker's log may say more"),
+        ErrorCode.Local_MaxPollExceeded => ("group", "backpressure lasted too long, so Weir left the group "
+            + "and is rejoining; check why the destination or the spool was full"),
+        _ => ("other", $"{topic ?? "Kafka"}: {error.Reason}; retrying. Check the broker's log for details"),
     };
 
     private string AdviseOnBrokers(string cause) =>
         $"{string.Join(", ", options.Brokers)} cannot be reached: {cause}; check brokers, the addresses that they "
-        + "advertise, and whether authentication fits their port";
+        + "advertise, and whether authentication matches their listener";
 
     private void Count((string Reason, string Text) error)
     {
@@ -138,8 +138,8 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     {
         var (state, message) = _troubles.Count > 0 ? (HealthState.Unhealthy, _troubles.First().Value)
             : _missing.Count == 0 ? (HealthState.Healthy, _doing)
-            : (HealthState.Degraded, $"the brokers show no topic for {string.Join(", ", _missing)}: create it, or "
-                + "allow Weir's user Read on it; it is read when it is there");
+            : (HealthState.Degraded, $"no topic found for {string.Join(", ", _missing)}: create it, or "
+                + "grant Weir's user Read on it; Weir reads the topic once it is available");
         if (message != Message) context.Host.Report(state, Message = message);
     }
 }

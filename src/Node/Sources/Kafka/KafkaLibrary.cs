@@ -23,7 +23,7 @@ internal static class KafkaLibrary
         {
             throw new ComponentException(
                 $"{Path.Combine(AppContext.BaseDirectory, "librdkafka.so")} cannot be loaded, and Weir needs it to "
-                + "read Kafka: install Weir again, with all files of its package or tarball");
+                + "read Kafka: reinstall Weir with all files from its package or tarball");
         }
     }
 }

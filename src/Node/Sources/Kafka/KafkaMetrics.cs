@@ -12,7 +12,7 @@ internal sealed class KafkaMetrics(NodeEvents events, string component)
 
     private readonly MetricFamily _changed = events.Metrics.Counter(
         "weir_source_kafka_changed_messages_total",
-        "Messages that were changed to become a line, by reason: too_long, invalid_utf8.", Id, "reason");
+        "Messages that were truncated or repaired, by reason: too_long, invalid_utf8.", Id, "reason");
 
     private readonly MetricFamily _errors = events.Metrics.Counter(
         "weir_source_kafka_errors_total",
@@ -20,10 +20,10 @@ internal sealed class KafkaMetrics(NodeEvents events, string component)
         Id, "reason");
 
     public Metric Messages { get; } = events.Metrics.Counter(
-        "weir_source_kafka_messages_total", "Messages that were read.", Id).With(component);
+        "weir_source_kafka_messages_total", "Messages read.", Id).With(component);
 
     public Metric Partitions { get; } = events.Metrics.Gauge(
-        "weir_source_kafka_partitions", "Partitions that the group has given to this member.", Id).With(component);
+        "weir_source_kafka_partitions", "Partitions assigned to this group member.", Id).With(component);
 
     public void CountError(string reason) => _errors.With(component, reason).Increment();
 

@@ -39,7 +39,7 @@ internal sealed class KafkaSource(IComponentHost host, ISourcePositions position
             catch (ComponentException failed)
             {
                 _metrics.CountError("setup");
-                Host.Report(HealthState.Unhealthy, $"{failed.Message}; it is tried again");
+                Host.Report(HealthState.Unhealthy, $"{failed.Message}; retrying");
                 await Task.Delay(Retries.Delay(++failures), Time, either);
             }
         }, cancel);

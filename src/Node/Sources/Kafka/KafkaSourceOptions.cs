@@ -5,7 +5,7 @@ using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary><c>loki.source.kafka</c> reads topics of Kafka as a member of a consumer group. Each message is a
+/// <summary><c>loki.source.kafka</c> reads Kafka topics as a member of a consumer group. Each message is a
 /// line.</summary>
 [Component("loki.source.kafka")]
 public sealed record KafkaSourceOptions : IValidated
@@ -14,7 +14,7 @@ public sealed record KafkaSourceOptions : IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Brokers to ask first, each as <c>host:port</c>. They name the others.</summary>
+    /// <summary>Bootstrap brokers, each as <c>host:port</c>. The other brokers are discovered from them.</summary>
     [Argument("brokers", Required = true)]
     public IReadOnlyList<string> Brokers { get; init; } = [];
 
@@ -28,18 +28,18 @@ public sealed record KafkaSourceOptions : IValidated
     [Argument("group_id")]
     public string GroupId { get; init; } = "loki.source.kafka";
 
-    /// <summary>How the group shares the partitions: <c>range</c>, <c>roundrobin</c> or <c>sticky</c>. All members
-    /// need the same.</summary>
+    /// <summary>Partition assignment strategy: <c>range</c>, <c>roundrobin</c> or <c>sticky</c>. All members must use
+    /// the same one.</summary>
     [Argument("assignor")]
     public string Assignor { get; init; } = "range";
 
-    /// <summary>How long the group waits for a silent member before others get its partitions. Brokers allow 6s to 30m
-    /// unless they are told otherwise. Alloy has no such argument, and uses the default.</summary>
+    /// <summary>How long the group waits for an unresponsive member before reassigning its partitions. Brokers allow 6s
+    /// to 30m by default. Alloy has no such argument, and uses the default.</summary>
     [Argument("session_timeout")]
     [Range(Min = "1s", Max = "30m")]
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Has no effect: Weir asks each broker which versions it speaks.</summary>
+    /// <summary>Has no effect: Weir negotiates the protocol version with each broker.</summary>
     [Argument("version")]
     public string Version { get; init; } = "2.2.1";
 
@@ -52,7 +52,7 @@ public sealed record KafkaSourceOptions : IValidated
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Rules for the labels of each message. They see <c>labels</c>, and <c>__meta_kafka_topic</c>,
+    /// <summary>Relabeling rules for each message. They can use <c>labels</c>, and <c>__meta_kafka_topic</c>,
     /// <c>_partition</c>, <c>_group_id</c>, <c>_member_id</c>, <c>_message_key</c> and
     /// <c>_message_offset</c>.</summary>
     [Argument("relabel_rules")]
@@ -70,16 +70,16 @@ public sealed record KafkaSourceOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Brokers.Count == 0) problems.Add("brokers", "there is none", "name at least one, as in [\"kafka:9092\"]");
-        if (Topics.Count == 0) problems.Add("topics", "there is none", "name at least one, as in [\"logs\"]");
+        if (Brokers.Count == 0) problems.Add("brokers", "must not be empty", "add a broker, as in [\"kafka:9092\"]");
+        if (Topics.Count == 0) problems.Add("topics", "must not be empty", "add a topic, as in [\"logs\"]");
         foreach (var pattern in Topics.Where(IsPattern))
         {
             if (!GoRegex.TryCompile(pattern, out _, out var error))
-                problems.Add("topics", $"\"{pattern}\" is not a regular expression: {error}");
+                problems.Add("topics", $"\"{pattern}\" is not a valid regular expression: {error}");
         }
 
         if (Assignor is not ("" or "range" or "roundrobin" or "sticky"))
-            problems.Add("assignor", $"\"{Assignor}\" is not known", "use range, roundrobin or sticky");
+            problems.Add("assignor", $"\"{Assignor}\" is not supported", "use range, roundrobin or sticky");
     }
 
     /// <summary>Whether a member of the group can stay one with the other options: only its lines differ.</summary>

@@ -50,7 +50,7 @@ internal sealed class MessageLines(KafkaContext context)
         var isCut = line.Length < message.Message.Value;
         if (!Utf8.IsValid(line))
         {
-            if (_repaired++ == 0) Warn(message, "is no UTF-8, and such bytes are replaced: have producers send text");
+            if (_repaired++ == 0) Warn(message, "has invalid UTF-8, which is replaced: have producers send text");
             var to = batch.Reserve(line.Length * 3).Span; // a replacement takes three bytes
             FieldText.Clean(line, to, out var length);
             var kept = Cut(to[..length]).Length;
@@ -59,7 +59,7 @@ internal sealed class MessageLines(KafkaContext context)
         }
         else batch.Add(TimeOf(message, labeller.Options), labels, line, message.Offset);
 
-        if (isCut && _cut++ == 0) Warn(message, "is cut at 4 MiB: have producers send a message for each line");
+        if (isCut && _cut++ == 0) Warn(message, "is truncated at 4 MiB: have producers send one message per line");
     }
 
     /// <summary>Counts what was added since the last call.</summary>

@@ -149,6 +149,6 @@ internal sealed class OwnedPartitions(
     {
         _shown = [.. _owned.Values.OrderBy(reader => reader.Partition)];
         context.Metrics.Partitions.Set(_owned.Count);
-        health.Tell($"reads {_owned.Count} partition{(_owned.Count == 1 ? "" : "s")} for the group {options.Group}");
+        health.Tell($"reading {_owned.Count} partition{(_owned.Count == 1 ? "" : "s")} for group {options.Group}");
     }
 }

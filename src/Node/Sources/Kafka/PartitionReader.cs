@@ -119,7 +119,7 @@ internal sealed class PartitionReader(
         if (_damagedAt == first)
         {
             context.Warn(
-                $"a message is damaged and is passed over: {cause}; check its producer and the disk of the broker",
+                $"skipped a corrupt message: {cause}; check its producer and the broker's disk",
                 new LogField("topic", partition.Topic), new LogField("partition", partition.Partition.Value),
                 new LogField("offset", _next++));
             context.Metrics.CountMalformed();

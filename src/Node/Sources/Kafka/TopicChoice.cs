@@ -45,7 +45,7 @@ internal sealed class TopicChoice(
         health.SeeBrokers(missing);
         if (topics.SequenceEqual(_topics)) return null;
         _topics = topics;
-        health.Tell($"joins the group {options.Group}");
+        health.Tell($"joining group {options.Group}");
         return found;
     }
 

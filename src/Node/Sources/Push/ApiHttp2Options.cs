@@ -4,8 +4,8 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary><c>http2</c> serves HTTP/2 beside HTTP/1.1. Without TLS, a client has to begin with HTTP/2: there is no
-/// <c>Upgrade</c>.</summary>
+/// <summary><c>http2</c> serves HTTP/2 in addition to HTTP/1.1. Without TLS, clients must use prior knowledge:
+/// <c>Upgrade</c> is not supported.</summary>
 public sealed record ApiHttp2Options : IValidated
 {
     // What the protocol allows.
@@ -13,57 +13,57 @@ public sealed record ApiHttp2Options : IValidated
     private const int FrameBytesMax = 16_777_215;
     private const int WindowBytesMin = 65_535;
 
-    /// <summary>Whether the listener takes HTTP/2.</summary>
+    /// <summary>Whether the listener accepts HTTP/2.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 
-    /// <summary>Most requests at the same time on one connection. 0: 100.</summary>
+    /// <summary>Maximum number of concurrent requests per connection. 0 means 100.</summary>
     [Argument("max_concurrent_streams")]
     public uint StreamsMax { get; init; } = 100;
 
-    /// <summary>Bytes of the table that clients may compress headers with. 0: 4,096.</summary>
+    /// <summary>Size of the header compression table for requests, in bytes. 0 means 4,096.</summary>
     [Range(Max = "16777216")]
     [Argument("max_decoder_header_table_size")]
     public uint DecoderTableBytes { get; init; } = 4096;
 
-    /// <summary>Largest frame that clients may send. Outside 16,384 to 16,777,215: 16,384.</summary>
+    /// <summary>Maximum frame size that clients may send. Values outside 16,384 to 16,777,215 mean 16,384.</summary>
     [Argument("max_read_frame_size")]
     public uint FrameBytes { get; init; }
 
-    /// <summary>Bytes that a client may send ahead on one connection. Below 65,535: 1 MiB.</summary>
+    /// <summary>Flow control window per connection, in bytes. Values below 65,535 mean 1 MiB.</summary>
     [Argument("max_upload_buffer_per_connection")]
     public int ConnectionWindowBytes { get; init; }
 
-    /// <summary>Bytes that a client may send ahead in one request; at least 65,535. 0: 768 KiB.</summary>
+    /// <summary>Flow control window per request, in bytes; at least 65,535. 0 means 768 KiB.</summary>
     [Argument("max_upload_buffer_per_stream")]
     public int StreamWindowBytes { get; init; }
 
-    /// <summary>A client that sends nothing for this long is pinged; at least 1 s. 0: never.</summary>
+    /// <summary>A client that sends nothing for this long is pinged; at least 1 s. 0 means never.</summary>
     [Wait]
     [Argument("read_idle_timeout")]
     public TimeSpan PingDelay { get; init; }
 
-    /// <summary>A connection whose ping has no answer for this long is closed; at least 1 s. 0: 15 s.</summary>
+    /// <summary>A connection whose ping gets no response for this long is closed; at least 1 s. 0 means 15 s.</summary>
     [Wait]
     [Argument("ping_timeout")]
     public TimeSpan PingTimeout { get; init => field = value > TimeSpan.Zero ? value : field; } =
         TimeSpan.FromSeconds(15);
 
-    /// <summary>Has no effect, and a warning says so: <c>server_idle_timeout</c> holds for HTTP/2 too.</summary>
+    /// <summary>Has no effect, and causes a warning: <c>server_idle_timeout</c> applies to HTTP/2 too.</summary>
     [Argument("idle_timeout")]
     public TimeSpan IdleTimeout { get; init; }
 
-    /// <summary>Has no effect, and a warning says so: a client that reads less than 240 bytes a second is
-    /// closed.</summary>
+    /// <summary>Has no effect, and causes a warning: clients that read less than 240 bytes per second are
+    /// disconnected.</summary>
     [Argument("write_byte_timeout")]
     public TimeSpan WriteTimeout { get; init; }
 
-    /// <summary>Has no effect, and a warning says so: <c>conn_limit</c> and <c>max_concurrent_streams</c> bound the
+    /// <summary>Has no effect, and causes a warning: <c>conn_limit</c> and <c>max_concurrent_streams</c> limit the
     /// requests.</summary>
     [Argument("max_handlers")]
     public int HandlersMax { get; init; }
 
-    /// <summary>Has no effect: answers have few headers.</summary>
+    /// <summary>Has no effect: responses have few headers.</summary>
     [Argument("max_encoder_header_table_size")]
     public uint EncoderTableBytes { get; init; } = 4096;
 
@@ -76,10 +76,10 @@ public sealed record ApiHttp2Options : IValidated
     {
         const string Idle = "it has no effect";
         if (!IsEnabled) return;
-        if (IdleTimeout > TimeSpan.Zero) problems.Warn("idle_timeout", Idle, "set server_idle_timeout of http");
+        if (IdleTimeout > TimeSpan.Zero) problems.Warn("idle_timeout", Idle, "set server_idle_timeout in http");
         if (WriteTimeout > TimeSpan.Zero)
-            problems.Warn("write_byte_timeout", Idle, "a client that reads less than 240 bytes a second is closed");
-        if (HandlersMax > 0) problems.Warn("max_handlers", Idle, "set conn_limit of http and max_concurrent_streams");
+            problems.Warn("write_byte_timeout", Idle, "clients that read less than 240 bytes/s are disconnected");
+        if (HandlersMax > 0) problems.Warn("max_handlers", Idle, "set max_concurrent_streams and conn_limit in http");
     }
 
     internal void SetLimits(Http2Limits limits)

@@ -27,10 +27,10 @@ internal sealed class ApiMetrics
             "Size (in bytes) of messages received in the request.", Sizes, "component_id").With(component);
         Entries = metrics.Counter(written, writtenHelp, "component_id").With(component);
         _refused = metrics.Counter($"{own}_refused_pushes_total",
-            "Pushes that were not taken, by reason: bytes, count or time that pushes wait, slow, credentials, tenants.",
+            "Rejected pushes, by reason: bytes, count or time (limits on pending pushes), slow, credentials, tenants.",
             "component_id", "reason");
         _dropped = metrics.Counter($"{own}_dropped_{content}_total",
-            $"{char.ToUpperInvariant(content[0])}{content[1..]} dropped on purpose, by reason.", "component_id",
+            $"{char.ToUpperInvariant(content[0])}{content[1..]} dropped intentionally, by reason.", "component_id",
             "reason");
         Unwanted = _dropped.With(component, "relabel");
     }
@@ -49,7 +49,7 @@ internal sealed class ApiMetrics
 
     public static ApiMetrics OfFirehose(MetricRegistry metrics, string component) => new(
         metrics, component, "loki_source_awsfirehose", "weir_source_awsfirehose_entries_total",
-        "Entries that were taken.", "weir_source_awsfirehose", "lines");
+        "Entries accepted.", "weir_source_awsfirehose", "lines");
 
     public Metric Requests { get; }
 

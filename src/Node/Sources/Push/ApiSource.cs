@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Push;
 internal sealed class ApiSource(
     IComponentHost host, ISourcePositions positions, Func<IReadOnlySet<string>>? owed = null)
     : PushSource<ApiSourceOptions>(
-        host, positions, ApiMetrics.OfLines(host.Events.Metrics, host.Id), "lines of any tenant")
+        host, positions, ApiMetrics.OfLines(host.Events.Metrics, host.Id), "lines for any tenant")
 {
     private readonly ActiveTenants _tenants = new(host.Time, owed ?? (static () => new HashSet<string>()));
 

@@ -25,7 +25,7 @@ internal interface IPushListenerOptions
 /// <summary>What the listeners for lines have in common.</summary>
 public abstract record LineListenerOptions
 {
-    /// <summary>How long requests may take to end when the component stops; 5 s at the most.</summary>
+    /// <summary>How long to wait for requests in flight when the component stops, capped at 5 s.</summary>
     [Range(Min = "0s")]
     [Argument("graceful_shutdown_timeout")]
     public TimeSpan GracefulShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -47,12 +47,12 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Labels for every line. They win over labels in the push.</summary>
+    /// <summary>Labels for every line. They override labels in the push.</summary>
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Rules for the labels of each stream, for example from <c>loki.relabel</c>. Raw lines do
-    /// not go through them.</summary>
+    /// <summary>Relabeling rules for each stream, for example from <c>loki.relabel</c>. Raw lines do not go through
+    /// them.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
@@ -60,13 +60,13 @@ public sealed record ApiSourceOptions : LineListenerOptions, IPushListenerOption
     [Argument("use_incoming_timestamp")]
     public bool UseIncomingTimestamp { get; init; }
 
-    /// <summary>Largest push, uncompressed.</summary>
+    /// <summary>Maximum uncompressed size of a push.</summary>
     [Range(Min = "1KiB", Max = "256MiB")]
     [Argument("max_send_message_size")]
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
 
-    /// <summary>Most tenants at the same time. Further ones get status 429. A tenant that sent nothing for ten
-    /// minutes does not count.</summary>
+    /// <summary>Maximum number of active tenants. Additional tenants get status 429. A tenant becomes inactive after
+    /// ten minutes without a push.</summary>
     [Range(Min = "1", Max = "100000")]
     [Argument("max_tenants")]
     public int TenantsMax { get; init; } = 1000;
@@ -78,30 +78,31 @@ public sealed record ApiHttpOptions
     /// <summary>Stands for "no timeout": nothing waits for ever.</summary>
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(1);
 
-    /// <summary>Address to listen on. When it is empty, all addresses of the host.</summary>
+    /// <summary>Address to listen on. Defaults to all addresses of the host.</summary>
     [Argument("listen_address")]
     public string Address { get; init; } = "";
 
-    /// <summary>Port to listen on. 0: any free port.</summary>
+    /// <summary>Port to listen on. 0 means any free port.</summary>
     [Range(Min = "0", Max = "65535")]
     [Argument("listen_port")]
     public int Port { get; init; } = 8080;
 
-    /// <summary>Most connections at the same time. Further ones are closed. 0: 1,024.</summary>
+    /// <summary>Maximum number of concurrent connections. Additional connections are closed. 0 means 1,024.</summary>
     [Range(Min = "0")]
     [Argument("conn_limit")]
     public int ConnectionsMax { get; init; }
 
-    /// <summary>Longest time for the headers of a request, and then for its body. 0: a day.</summary>
+    /// <summary>Timeout for reading the request headers, and separately the body. 0 means 24 hours.</summary>
     [Range(Min = "0s")]
     [Argument("server_read_timeout")]
     public TimeSpan ReadTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Longest wait for the spool before a push gets status 503; 8 s at the most. 0: 8 s.</summary>
+    /// <summary>Maximum time to wait for the spool before responding with status 503, capped at 8 s. 0 means 8
+    /// s.</summary>
     [Argument("server_write_timeout")]
     public TimeSpan WriteTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Connections without a request for this long are closed. 0: a day.</summary>
+    /// <summary>Connections without a request for this long are closed. 0 means 24 hours.</summary>
     [Range(Min = "0s")]
     [Argument("server_idle_timeout")]
     public TimeSpan IdleTimeout { get; init => field = Bound(value); } = TimeSpan.FromSeconds(120);
@@ -110,11 +111,11 @@ public sealed record ApiHttpOptions
     [Block("tls")]
     public HttpTlsOptions? Tls { get; init; }
 
-    /// <summary>Serves HTTP/2 beside HTTP/1.1.</summary>
+    /// <summary>Serves HTTP/2 in addition to HTTP/1.1.</summary>
     [Block("http2")]
     public ApiHttp2Options? Http2 { get; init; }
 
-    /// <summary>Asks for credentials. Without this block everybody who reaches the listener can push.</summary>
+    /// <summary>Requires authentication. Without this block, anyone who can reach the listener can push.</summary>
     [Block("auth")]
     public ApiAuthOptions? Auth { get; init; }
 
@@ -143,11 +144,11 @@ public sealed record ApiAuthOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (!BearerToken.IsEmpty && BearerTokenFile.Length > 0)
-            problems.Add("bearer_token_file", "at most one of bearer_token and bearer_token_file is possible");
+            problems.Add("bearer_token_file", "bearer_token and bearer_token_file are mutually exclusive");
         if (BearerToken.IsEmpty && BearerTokenFile.Length == 0 && Basic is null)
-            problems.Add("bearer_token", "give bearer_token, bearer_token_file or the block basic");
+            problems.Add("bearer_token", "set bearer_token, bearer_token_file or a basic block");
         if (Basic is { Username.Length: 0 } or { Password.IsEmpty: true })
-            problems.Add("basic", "a user name and a password are needed");
+            problems.Add("basic", "a user name and a password are required");
     }
 }
 

@@ -27,7 +27,7 @@ internal sealed class LinesRoutes(
     protected override bool Admits(string tenant, out string refusal)
     {
         var tenantsMax = _options().TenantsMax;
-        refusal = $"{tenantsMax} tenants push already: max_tenants of {_host.Id} bounds them";
+        refusal = $"too many active tenants: max_tenants of {_host.Id} is {tenantsMax}";
         return tenants.TryUse(tenant, tenantsMax);
     }
 

@@ -18,7 +18,7 @@ internal sealed class PushAccess
         if (auth?.BearerTokenFile is { Length: > 0 } file)
         {
             var token = File.ReadAllText(file).Trim();
-            if (token.Length == 0) throw new IOException($"{file} holds no token");
+            if (token.Length == 0) throw new IOException($"{file} contains no token");
             _token = RequestCredentials.HashOf(token);
         }
         else if (auth is { BearerToken.IsEmpty: false }) _token = RequestCredentials.HashOf(auth.BearerToken.Reveal());

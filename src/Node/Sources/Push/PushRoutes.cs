@@ -45,7 +45,7 @@ internal abstract class PushRoutes(
     }
 
     /// <summary>What a sender needs who may not push.</summary>
-    protected virtual string Credentials => "the credentials of its block http.auth";
+    protected virtual string Credentials => "the credentials set in its http.auth block";
 
     /// <summary>Whether this sender may push.</summary>
     protected virtual bool Lets(HttpRequest request) => access.Lets(request);
@@ -96,12 +96,12 @@ internal abstract class PushRoutes(
             metrics.Refused("credentials");
             context.Response.Headers.WWWAuthenticate = access.Challenge;
             await ReplyAsync(context, StatusCodes.Status401Unauthorized,
-                $"unauthorized: this listener needs {Credentials}");
+                $"unauthorized: this listener requires {Credentials}");
             return;
         }
 
         var tenant = context.Request.Headers["X-Scope-OrgID"].ToString();
-        if (!StoreRoutes.IsTenant(tenant)) throw new PushException("X-Scope-OrgID is no tenant");
+        if (!StoreRoutes.IsTenant(tenant)) throw new PushException("X-Scope-OrgID is not a valid tenant ID");
         if (!Admits(tenant, out var refusal))
         {
             await PutOffAsync(context, StatusCodes.Status429TooManyRequests, "tenants", refusal);
@@ -128,7 +128,7 @@ internal abstract class PushRoutes(
 
         foreach (var batch in push.Batches) batch.Dispose();
         await PutOffAsync(context, StatusCodes.Status503ServiceUnavailable, "count",
-            "too many pushes wait for the pipeline");
+            "too many pushes are waiting for the pipeline");
     }
 
     /// <summary>The push, or the one that it repeats.</summary>
@@ -173,7 +173,7 @@ internal abstract class PushRoutes(
             else await ReplyAsync(context, StatusCodes.Status204NoContent, "");
         }
         else await PutOffAsync(context, StatusCodes.Status503ServiceUnavailable, "time",
-            "the pipeline does not keep up: the lines are not durable yet");
+            "the pipeline cannot keep up: the lines are not durable yet");
     }
 
     private async ValueTask<bool> IsDurableAsync(ReceivedPush push, CancellationToken gone)

@@ -63,7 +63,7 @@ internal abstract class PushSource<TOptions>(
             catch (Exception failed)
                 when (failed is IOException or SocketException or UnauthorizedAccessException)
             {
-                Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; it is tried again");
+                Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
                 await Task.Delay(RetryDelay, Time, either);
             }
         }, cancel);

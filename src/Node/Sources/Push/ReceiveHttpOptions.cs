@@ -5,7 +5,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
 
-/// <summary><c>prometheus.receive_http</c> receives samples over HTTP, as remote write sends them.</summary>
+/// <summary><c>prometheus.receive_http</c> receives samples over HTTP with the Prometheus remote write
+/// protocol.</summary>
 [Component("prometheus.receive_http")]
 public sealed record ReceiveHttpOptions : IValidated, IPushListenerOptions
 {
@@ -31,7 +32,7 @@ public sealed record ReceiveHttpOptions : IValidated, IPushListenerOptions
     [Argument("enable_type_and_unit_labels")]
     public bool EnableTypeAndUnitLabels { get; init; }
 
-    /// <summary>Largest push, uncompressed.</summary>
+    /// <summary>Maximum uncompressed size of a push.</summary>
     [Range(Min = "1KiB", Max = "256MiB")]
     [Argument("max_send_message_size")]
     public ByteSize MessageSizeMax { get; init; } = new(100 * 1024 * 1024);
@@ -50,8 +51,8 @@ public sealed record ReceiveHttpOptions : IValidated, IPushListenerOptions
         {
             if (message is not (Version1 or Version2))
                 problems.Add("accepted_remote_write_protobuf_messages",
-                    $"\"{message}\" is not a message of remote write",
-                    $"write {Version1} or {Version2}");
+                    $"\"{message}\" is not a remote write message type",
+                    $"use {Version1} or {Version2}");
         }
     }
 }

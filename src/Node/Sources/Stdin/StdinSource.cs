@@ -32,7 +32,7 @@ internal sealed class StdinSource(
     {
         using var inlet = new FanOut(() => _options.ForwardTo) { Source = Host };
         await using var bytes = open();
-        Host.Report(HealthState.Healthy, "reads standard input");
+        Host.Report(HealthState.Healthy, "reading standard input");
         var sequence = (await positions.ResumeAsync(_key, cancel))?.Offset ?? 0;
         // Nothing ends a read of a terminal, so a stop leaves it behind, with the memory that it reads into.
         var input = await Utf8Input.OpenAsync(bytes, LineBytesMax, cancel).WaitAsync(cancel);

@@ -3,8 +3,8 @@ using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Stdin;
 
-/// <summary><c>loki.source.stdin</c> reads standard input. Once that has ended and all lines are delivered, Weir
-/// ends.</summary>
+/// <summary><c>loki.source.stdin</c> reads standard input. Weir exits when the input ends and all lines are
+/// delivered.</summary>
 [Component("loki.source.stdin")]
 public sealed record StdinSourceOptions
 {

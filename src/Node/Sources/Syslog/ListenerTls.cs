@@ -26,7 +26,7 @@ internal sealed class ListenerTls(IComponentHost host, TlsOptions options)
             catch (ComponentException unusable)
             {
                 host.Events.Log.Write(LogSeverity.Warn, host.Id,
-                    "the files of tls_config have changed and cannot be used: what was read before stays",
+                    "cannot load the changed tls_config files; keeping the previous certificates",
                     new LogField("reason", unusable.Message));
             }
 

@@ -130,7 +130,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     {
         _counts.Malformed++;
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            $"a message is malformed: {fault}; it is delivered as it came, with parse_error",
+            $"a message is malformed: {fault}; it is delivered unparsed, with parse_error",
             new("listener", _form!.Options.Address), new("sender", Encoding.UTF8.GetString(peer.Address)));
     }
 

@@ -43,7 +43,7 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
             }
             catch (Exception failed) when (failed is SocketException or ComponentException)
             {
-                (_bound, _fault) = (null, $"cannot listen on {Options.Address}: {failed.Message}; it is tried again");
+                (_bound, _fault) = (null, $"cannot listen on {Options.Address}: {failed.Message}; retrying");
                 changed();
                 await Task.Delay(RetryDelay, context.Host.Time, cancel);
             }

@@ -61,17 +61,17 @@ internal sealed class SyslogMetrics : ILossCounter
         _unwanted = dropped.With(component, Relabel);
         _givenUp = dropped.With(component, GivenUp);
         var raw = metrics.Counter("weir_source_syslog_raw_messages_total",
-            "Messages delivered as they came, with parse_error, by reason.", Component, "reason");
+            "Messages delivered unparsed, with parse_error, by reason.", Component, "reason");
         _rawMalformed = raw.With(component, "malformed");
         _rawTooLong = raw.With(component, "too_long");
         _refusedByQueue = dropped.With(component, QueueFull);
         _refusedBySystem = dropped.With(component, SocketFull);
         _invalidBytes = metrics.Counter("weir_source_syslog_invalid_bytes_total",
-            "Bytes that are not UTF-8, replaced by U+FFFD.", Component).With(component);
+            "Invalid UTF-8 bytes replaced by U+FFFD.", Component).With(component);
         Connections = metrics.Gauge("weir_source_syslog_connections",
-            "Open TCP connections of senders.", Component).With(component);
+            "Open TCP connections from senders.", Component).With(component);
         var closed = metrics.Counter("weir_source_syslog_closed_connections_total",
-            "TCP connections closed by this side, by reason.", Component, "reason");
+            "TCP connections closed by Weir, by reason.", Component, "reason");
         ClosedForTooMany = closed.With(component, "too_many");
         ClosedForIdleness = closed.With(component, "idle");
         ClosedForTls = closed.With(component, "tls");

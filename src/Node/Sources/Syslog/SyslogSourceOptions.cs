@@ -35,8 +35,8 @@ public sealed record SyslogSourceOptions : IValidated
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Rules for the labels of each message. They see the fields of the
-    /// message as <c>__syslog_…</c>.</summary>
+    /// <summary>Relabeling rules for each message. The message fields are available as <c>__syslog_…</c>
+    /// labels.</summary>
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
@@ -68,7 +68,7 @@ public sealed record ListenerOptions : IValidated
     [Argument("protocol")]
     public ListenerProtocol Protocol { get; init; }
 
-    /// <summary>TCP connections without a message for this long are closed. 0: 120 s.</summary>
+    /// <summary>TCP connections without a message for this long are closed. 0 means 120 s.</summary>
     [Range(Min = "0s")]
     [Argument("idle_timeout")]
     [Wait]
@@ -82,7 +82,8 @@ public sealed record ListenerOptions : IValidated
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Longest message in bytes. The rest of a longer one becomes a line of its own. 0: 8,192.</summary>
+    /// <summary>Maximum message length in bytes. The rest of a longer message becomes a separate line. 0 means
+    /// 8,192.</summary>
     [Range(Min = "0", Max = "16777216")]
     [Argument("max_message_length")]
     public int MessageBytesMax { get; init; } = 8192;
@@ -99,7 +100,7 @@ public sealed record ListenerOptions : IValidated
     [Argument("syslog_format")]
     public SyslogFormat Format { get; init; }
 
-    /// <summary>Most senders over UDP whose host names are remembered.</summary>
+    /// <summary>Maximum number of UDP senders whose host names are cached.</summary>
     [Range(Min = "1", Max = "65536")]
     [Argument("udp_host_cache_size")]
     public int HostCacheSize { get; init; } = 128;
@@ -143,16 +144,16 @@ public sealed record ListenerOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (!ListenAddress.TryParse(Address, out _))
-            problems.Add("address", $"\"{Address}\" is not an address to listen on", "write host:port or :port");
+            problems.Add("address", $"\"{Address}\" is not a valid listen address", "use host:port or :port");
         if (Cisco.Parts != CiscoParts.None && Format != SyslogFormat.Rfc3164)
             problems.Warn("rfc3164_cisco_components", "it has no effect", "set syslog_format = \"rfc3164\"");
         if (Raw.UseNullTerminator && Format != SyslogFormat.Raw)
             problems.Warn("raw_format_options", "it has no effect", "set syslog_format = \"raw\"");
         if (Tls is null) return;
         if (Protocol == ListenerProtocol.Udp)
-            problems.Add("tls_config", "TLS needs TCP", "set protocol = \"tcp\" or remove the block");
+            problems.Add("tls_config", "TLS requires TCP", "set protocol = \"tcp\" or remove the block");
         else if (!Tls.HasCertificate)
-            problems.Add("tls_config", "a listener needs a certificate", "set cert_file and key_file");
+            problems.Add("tls_config", "a TLS listener requires a certificate", "set cert_file and key_file");
     }
 }
 
@@ -164,7 +165,7 @@ public sealed record RawFormatOptions
     public bool UseNullTerminator { get; init; }
 }
 
-/// <summary><c>rfc3164_cisco_components</c> names the fields that Cisco devices add to messages.</summary>
+/// <summary><c>rfc3164_cisco_components</c> specifies the fields that Cisco devices add to messages.</summary>
 public sealed record CiscoOptions
 {
     /// <summary>Turns all fields on.</summary>

@@ -53,7 +53,7 @@ internal sealed class TcpListener(
                 accepted.Dispose();
                 context.Metrics.ClosedForTooMany.Increment();
                 context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id,
-                    "too many connections: a further one was closed", new LogField("connections", ConnectionsMax));
+                    "too many connections: closed a new connection", new LogField("connections", ConnectionsMax));
             }
         }
         finally
@@ -82,7 +82,7 @@ internal sealed class TcpListener(
         }
         catch (Exception broken) when (broken is IOException or SocketException)
         {
-            context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, "a sender's connection broke",
+            context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, "a sender's connection was interrupted",
                 new LogField("reason", FailureText.Of(broken)));
         }
         finally

@@ -30,7 +30,7 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
     {
         context.Metrics.RefuseByQueue();
         context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id,
-            "datagrams are dropped because the pipeline does not keep up; senders that use TCP wait",
+            "dropping UDP datagrams because the pipeline cannot keep up; use TCP to get backpressure instead",
             new LogField("listener", form().Options.Address));
     }
 

@@ -108,7 +108,7 @@ public sealed class MonitorArgumentTests
 
         await rig.ApplyAsync("informer_sync_timeout = `5ms`");
 
-        await rig.Host.ReportedAsync(HealthState.Unhealthy, "no list within informer_sync_timeout, 5ms");
+        await rig.Host.ReportedAsync(HealthState.Unhealthy, "not synced within informer_sync_timeout, 5ms");
         held.Set();
         await rig.Host.ReportedLastAsync("0 ServiceMonitors, 0 targets");
     }
@@ -120,12 +120,13 @@ public sealed class MonitorArgumentTests
         await using var rig = await MonitorRig.CreateAsync();
         rig.PutResource($"'endpoints':[{{'port':'web','bearerTokenFile':'{folder.Root}/token'}}]");
         await rig.ApplyAsync();
-        await rig.SeeAsync("spec.endpoints[0].bearerTokenFile: it names a file of Weir's node; use authorization");
+        await rig.SeeAsync(
+            "spec.endpoints[0].bearerTokenFile: access to files on Weir's node is not allowed; use authorization");
         Assert.Empty(Assert.Single(rig.Status.Resources).Jobs);
 
         await rig.ApplyAsync("allow_arbitrary_file_access = true");
         await rig.SeeAsync("Authorization: Bearer of-the-node");
-        await rig.SeeAsync("a ServiceMonitor names a file of this node");
+        await rig.SeeAsync("a ServiceMonitor references a file on this node");
 
         await rig.ApplyAsync();
         await rig.UntilAsync("no target", () => rig.Status.Targets.Count == 0);

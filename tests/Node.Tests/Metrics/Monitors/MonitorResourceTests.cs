@@ -48,7 +48,7 @@ public sealed class MonitorResourceTests
     [InlineData("", "'scrapeTimeout':'7ms'", "Timeout-Seconds: 0.007")]
     [InlineData("", "'honorLabels':true", ", job='own'", "a{job=\"own\"} 1")]
     [InlineData("", "'honorTimestamps':false", "__name__='old'", "old 1 1000")]
-    [InlineData("", "'path':'/moved','followRedirects':false", "it answered 302")]
+    [InlineData("", "'path':'/moved','followRedirects':false", "server returned HTTP status 302")]
     [InlineData("", "'proxyUrl':'http://127.0.0.1:PORT','relabelings':[{'targetLabel':'__address__',"
         + "'replacement':'localhost:1'}]", "Host: localhost:1")]
     [InlineData("", "'proxyUrl':'http://127.0.0.1:1','noProxy':'127.0.0.1'", OfService)]

@@ -27,9 +27,9 @@ public sealed class MonitorTroubleTests
     [InlineData("'endpoints':[{'metricRelabelings':[{'action':'hashmod'}]}]", "hashmod needs a modulus")]
     [InlineData("'selector':{'matchExpressions':[{'key':'a','operator':'Is'}]}", "operator: it must be In, NotIn")]
     [InlineData("'namespaceSelector':{'matchNames':['shop/pods?']}", "matchNames[0]: it is not a valid namespace name")]
-    [InlineData("'endpoints':[{'tlsConfig':{'caFile':'absent'}}]", "tlsConfig.caFile: it names a file")]
-    [InlineData("'endpoints':[{'tlsConfig':{'certFile':'absent'}}]", "tlsConfig.certFile: it names a file")]
-    [InlineData("'endpoints':[{'tlsConfig':{'keyFile':'absent'}}]", "tlsConfig.keyFile: it names a file")]
+    [InlineData("'endpoints':[{'tlsConfig':{'caFile':'absent'}}]", "tlsConfig.caFile: access to files")]
+    [InlineData("'endpoints':[{'tlsConfig':{'certFile':'absent'}}]", "tlsConfig.certFile: access to files")]
+    [InlineData("'endpoints':[{'tlsConfig':{'keyFile':'absent'}}]", "tlsConfig.keyFile: access to files")]
     [InlineData("'endpoints':[{'tlsConfig':{'ca':{'secret':{'name':'s','key':'k'}}}}]", "holds no certificate")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'s','key':'x'}}]", "the Secret shop/s has no key 'x'")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'far','key':'k','namespace':'office'}}]",
@@ -74,7 +74,7 @@ public sealed class MonitorTroubleTests
 
     [Theory]
     [InlineData("servicemonitors", 404, "missing_kind", "install its CustomResourceDefinition")]
-    [InlineData("servicemonitors", 403, "forbidden", "give Weir's account that right")]
+    [InlineData("servicemonitors", 403, "forbidden", "grant Weir's service account that permission")]
     [InlineData("servicemonitors", 500, "unreachable", "check that the API server is running")]
     [InlineData("pods", 403, "forbidden", "ServiceMonitor shop/m: GET /api/v1/namespaces/shop/pods: 403")]
     [InlineData("secrets/s", 403, "forbidden", "the Secret shop/s cannot be read")]
@@ -195,7 +195,7 @@ public sealed class MonitorTroubleTests
             }
             """);
 
-        await graph.HealthAsync("prometheus.operator.scrapeconfigs.t", "no exporter runs as");
+        await graph.HealthAsync("prometheus.operator.scrapeconfigs.t", "is not running");
     }
 
     [Fact]

@@ -94,8 +94,8 @@ public sealed class ScrapeComponentTests
 
     public static TheoryData<string, Func<HttpContext, Task>, string> Failures => new()
     {
-        { "status", context => Answer(context, "", 503), "it answered 503 Service Unavailable" },
-        { "page", context => Answer(context, "<!DOCTYPE html><p>Hi"), "it answered with a web page, not with metrics" },
+        { "status", context => Answer(context, "", 503), "server returned HTTP status 503 Service Unavailable" },
+        { "page", context => Answer(context, "<!DOCTYPE html><p>Hi"), "the response is a web page, not metrics" },
         { "page", context => Answer(context, "a 1\nb{\n"), "line 2 is not a sample (its labels do not end): b{" },
         {
             "body_size_limit", context => Answer(context, new string('#', 5000)),
@@ -133,7 +133,7 @@ public sealed class ScrapeComponentTests
         var samples = await rig.ScrapeAsync();
 
         Assert.Equal(["a 1", "up 1"], samples.Take(2).Select(NameAndValue));
-        const string Doubt = "samples are left out: the response has a duplicate series, samples are more than 10 min "
+        const string Doubt = "samples were dropped: the response has a duplicate series, samples are more than 10 min "
             + "ahead or 30 days old";
         Assert.Equal(Doubt, Assert.Single(rig.Status.Targets).LastWarning);
         await rig.Host.ReportedAsync(HealthState.Degraded, Doubt);
@@ -152,7 +152,7 @@ public sealed class ScrapeComponentTests
         rig.Time.Advance(TimeSpan.FromSeconds(10));
         await rig.IdleAsync();
 
-        Assert.Equal("no whole page within scrape_timeout, 10 s", Assert.Single(rig.Status.Targets).LastError);
+        Assert.Equal("no complete response within scrape_timeout, 10 s", Assert.Single(rig.Status.Targets).LastError);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class ScrapeComponentTests
         await full.Reached.Task;
 
         await rig.TurnAsync();
-        await rig.Host.ReportedAsync(HealthState.Blocked, "what it forwards to takes no more samples");
+        await rig.Host.ReportedAsync(HealthState.Blocked, "downstream components are not accepting samples");
         full.Room.SetResult();
 
         await rig.IdleAsync();
@@ -260,7 +260,7 @@ public sealed class ScrapeComponentTests
 
         Assert.Equal(2, samples.Count(sample => NameAndValue(sample) == "up 0"));
         Assert.All(rig.Status.Targets, target =>
-            Assert.Equal("target_limit exceeded: 2 targets, not 1 at the most", target.LastError));
+            Assert.Equal("target_limit exceeded: 2 targets, the limit is 1", target.LastError));
     }
 
     [Fact]

@@ -95,10 +95,10 @@ public sealed class FaroServerTests : FaroTrial
     }
 
     [Theory]
-    [InlineData("", "the request must be JSON")]
+    [InlineData("", "the request must be a Faro JSON payload")]
     [InlineData("[]", "the request must be an object")]
     [InlineData("""{"logs":[{},{"context":{"a":1}}]}""", "logs[].context.* must be a string")]
-    [InlineData("""{"logs":[{"timestamp":"today"}]}""", "logs[].timestamp must be a time")]
+    [InlineData("""{"logs":[{"timestamp":"today"}]}""", "logs[].timestamp must be an RFC 3339 timestamp")]
     [InlineData("""{"exceptions":[{"stacktrace":{"frames":[{"lineno":1.5}]}}]}""", "lineno must be a whole number")]
     [InlineData("""{"logs":[{}],"traces":{"resourceSpans":5}}""", "traces must be OTLP")]
     public async Task A_malformed_request_is_refused_whole_with_its_place(string body, string why)

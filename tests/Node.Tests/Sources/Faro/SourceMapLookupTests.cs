@@ -106,7 +106,7 @@ public sealed class SourceMapLookupTests : FaroTrial
         var read = Graph.Read(TextOf($"sourcemaps {{\n{maps}\n}}"));
 
         Assert.Empty(read.Errors);
-        Assert.Equal(warnings, read.Warnings.Count(warning => warning.Contains("names no host")));
+        Assert.Equal(warnings, read.Warnings.Count(warning => warning.Contains("has no host")));
     }
 
     [Theory]
@@ -257,7 +257,7 @@ public sealed class SourceMapLookupTests : FaroTrial
 
         Assert.Empty(other.Asked);
         var warnings = Graph.Read(TextOf($"sourcemaps {{\n{Location}\n}}")).Warnings;
-        Assert.Contains(warnings, warning => warning.Contains("no fixed server"));
+        Assert.Contains(warnings, warning => warning.Contains("host is not fixed"));
     }
 
     [Fact]

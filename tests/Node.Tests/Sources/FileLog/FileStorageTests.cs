@@ -32,7 +32,7 @@ public sealed class FileStorageTests
 
     [Theory]
     [InlineData("directory = \"FOLDER/own\"", "own/receiver_filelog_pods", "does not read Alloy's offsets")]
-    [InlineData("", "otelcol.storage.file.s/exporter_otlp_out_logs", "does not send what waits in Alloy's queue")]
+    [InlineData("", "otelcol.storage.file.s/exporter_otlp_out_logs", "does not send the data in Alloy's queue")]
     public async Task What_Alloy_has_left_is_named_in_the_log(string body, string file, string warning)
     {
         await using var graph = new ConfiguredGraph();

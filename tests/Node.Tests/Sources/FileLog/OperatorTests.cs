@@ -81,7 +81,7 @@ public sealed class OperatorTests
         Assert.Equal(expected.Split('|'), rig.Described);
         Assert.Contains("operator=\"mine\"} 2", rig.Graph.Metrics.Render(), StringComparison.Ordinal);
         Assert.Equal(logged, rig.Graph.Log.Lines.Count(line =>
-            line.Contains("operator=mine error=the text is no JSON")));
+            line.Contains("operator=mine error=the text is not a JSON")));
         Assert.DoesNotContain(rig.Graph.Log.Lines, line => line.Contains("secret"));
     }
 
@@ -99,10 +99,11 @@ public sealed class OperatorTests
     }
 
     [Theory]
-    [InlineData("operators = [{ type = 'recombine' }]", "operator 1 (recombine): Weir does not have", "multiline")]
-    [InlineData("operators = [{ type = 'filter', expr = 'true' }]", "does not have", "otelcol.processor.filter")]
-    [InlineData("operators = [{ type = 'json_parse' }]", "does not have", "did you mean \"json_parser\"")]
-    [InlineData("operators = [{ type = 'noop', if = 'true' }]", "the expression of \"if\"", "\"where\"")]
+    [InlineData("operators = [{ type = 'recombine' }]",
+        "operator 1 (recombine): this operator is not supported", "multiline")]
+    [InlineData("operators = [{ type = 'filter', expr = 'true' }]", "not supported", "otelcol.processor.filter")]
+    [InlineData("operators = [{ type = 'json_parse' }]", "not supported", "did you mean \"json_parser\"")]
+    [InlineData("operators = [{ type = 'noop', if = 'true' }]", "\"if\" expressions", "\"where\"")]
     [InlineData("operators = [{ type = 'add', field = 'body', value = 'EXPR(1)' }]", "EXPR", "OTTL")]
     [InlineData("resource = { a = 'EXPR(1)' }", "EXPR", "sys.env")]
     [InlineData("operators = [{ type = 'noop' }, { type = 'container' }]", "must be the first", "front")]
@@ -117,20 +118,20 @@ public sealed class OperatorTests
     [InlineData("multiline { }", "exactly one of", "")]
     [InlineData("exclude = ['[']", "exclude: ", "")]
     [InlineData("encoding = 'nop'", "\"nop\"", "utf-8")]
-    [InlineData("compression = 'auto'", "\"auto\"", "of their own")]
+    [InlineData("compression = 'auto'", "\"auto\"", "separate receiver")]
     [InlineData("compression = 'gzip'", "from its end", "beginning")]
-    [InlineData("delete_after_read = true", "deletes no file", "logrotate")]
-    [InlineData("include_file_record_number = true", "does not number", "remove")]
-    [InlineData("header { pattern = 'a' }", "head of a file", "remove")]
-    [InlineData("ordering_criteria { sort_by { sort_type = 'mtime' } }", "all files", "exclude")]
-    [InlineData("storage = otelcol.storage.file.s.handler; operators = [{ type = 'router' }]", "does not have", "OTTL")]
+    [InlineData("delete_after_read = true", "deleting files is not supported", "logrotate")]
+    [InlineData("include_file_record_number = true", "record numbers are not supported", "remove")]
+    [InlineData("header { pattern = 'a' }", "file header", "remove")]
+    [InlineData("ordering_criteria { sort_by { sort_type = 'mtime' } }", "all matching files", "exclude")]
+    [InlineData("storage = otelcol.storage.file.s.handler; operators = [{ type = 'router' }]", "not supported", "OTTL")]
     public void What_Weir_lacks_is_refused_at_load_with_the_remedy(string arguments, string cause, string remedy) =>
         AssertFound(arguments, DiagnosticSeverity.Error, cause, remedy);
 
     [Theory]
-    [InlineData("acquire_fs_lock = true", "locks no file")]
+    [InlineData("acquire_fs_lock = true", "does not lock files")]
     [InlineData("max_concurrent_files = 10", "stays open")]
-    [InlineData(@"multiline { line_end_pattern = `\n\n` }", "one line at a time")]
+    [InlineData(@"multiline { line_end_pattern = `\n\n` }", "against single lines")]
     public void What_has_no_effect_is_warned_of_at_load(string arguments, string cause) =>
         AssertFound(arguments, DiagnosticSeverity.Warning, cause, "");
 

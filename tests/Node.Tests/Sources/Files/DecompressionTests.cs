@@ -102,7 +102,7 @@ public sealed class DecompressionTests
         var whole = Compress(Parcels(400), CompressionFormat.Gzip);
         File.WriteAllBytes(files.PathOf("a.gz"), whole[..(whole.Length / 2)]);
         await files.StartAsync("a.gz");
-        await files.UntilShownAsync("the error", state => state.Problem?.Contains("ends too early") == true);
+        await files.UntilShownAsync("the error", state => state.Problem?.Contains("is truncated") == true);
 
         File.AppendAllBytes(files.PathOf("a.gz"), whole[(whole.Length / 2)..]);
         await files.UntilDurableAsync("a.gz", Parcels(400).Length);

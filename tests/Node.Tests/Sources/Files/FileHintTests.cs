@@ -6,7 +6,7 @@ namespace Weir.Node.Tests.Sources.Files;
 public sealed class FileHintTests
 {
     [Theory]
-    [InlineData("latin1", "not UTF-8")]
+    [InlineData("latin1", "invalid UTF-8")]
     [InlineData("utf-16le", "UTF-16 without a byte order mark")]
     public async Task A_log_in_another_encoding_gets_a_hint(string encoding, string hint)
     {
@@ -48,6 +48,6 @@ public sealed class FileHintTests
         files.Write("a.log", "\n");
         await files.Host.UntilAsync(() => files.Host.Health.State == HealthState.Healthy, "that the hint is gone");
 
-        Assert.Contains("wait for a line end", hint, StringComparison.Ordinal);
+        Assert.Contains("last line is incomplete", hint, StringComparison.Ordinal);
     }
 }

@@ -88,11 +88,11 @@ public sealed class GlobTests
         Assert.Equal(expected, GlobPattern.Parse(pattern).Matches(path));
 
     [Theory]
-    [InlineData("/a/[b", "a [ has no ]")]
-    [InlineData("/a/{b,c", "a { has no }")]
-    [InlineData("/a/b\\", "nothing follows")]
-    [InlineData("/a/[]b].log", "followed by ] at once")]
-    [InlineData("/a/[!]", "followed by ] at once")]
+    [InlineData("/a/[b", "missing closing ]")]
+    [InlineData("/a/{b,c", "missing closing }")]
+    [InlineData("/a/b\\", "trailing backslash")]
+    [InlineData("/a/[]b].log", "empty character class")]
+    [InlineData("/a/[!]", "empty character class")]
     public void A_wrong_glob_says_what_is_wrong(string pattern, string reason)
     {
         var wrong = Assert.Throws<GlobException>(() => GlobPattern.Parse(pattern));

@@ -39,8 +39,8 @@ public sealed class JournalPlaceTests
     [InlineData(" PRIORITY=3  _UID=0 ", null)]
     [InlineData("_CMDLINE=a=b", null)]
     [InlineData("", null)]
-    [InlineData("PRIORITY", "\"PRIORITY\" is no FIELD=value")]
-    [InlineData("A=1 + B=2", "\"+\" is no FIELD=value")]
+    [InlineData("PRIORITY", "\"PRIORITY\" is not in the form FIELD=value")]
+    [InlineData("A=1 + B=2", "\"+\" is not in the form FIELD=value")]
     [InlineData("priority=3", "\"priority\" is not a journal field name")]
     [InlineData("=3", "\"\" is not a journal field name")]
     public void Matches_are_fields_and_values(string matches, string? problem)

@@ -62,7 +62,7 @@ public sealed class JournalSourceTests : IAsyncLifetime
         _files.Add(1, "MESSAGE=a");
         _receiver.Close();
         await StartAsync();
-        await _host.ReportedAsync(HealthState.Healthy, "followed");
+        await _host.ReportedAsync(HealthState.Healthy, "tailing");
         await StopAsync();
         _receiver.Open();
 
@@ -91,12 +91,12 @@ public sealed class JournalSourceTests : IAsyncLifetime
         _files.Add(1, "MESSAGE=a");
         _files.Fault = "this user may not read the journal: add it to the group systemd-journal";
         await StartAsync();
-        await _host.ReportedAsync(HealthState.Unhealthy, "add it to the group systemd-journal; it is tried again");
+        await _host.ReportedAsync(HealthState.Unhealthy, "add it to the group systemd-journal; retrying");
 
         _files.Fault = null;
 
         Assert.Equal(["a"], await _receiver.LinesAsync(1));
-        await _host.ReportedAsync(HealthState.Healthy, "followed");
+        await _host.ReportedAsync(HealthState.Healthy, "tailing");
     }
 
     [Fact]

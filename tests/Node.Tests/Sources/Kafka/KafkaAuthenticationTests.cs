@@ -99,7 +99,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
         await HealthAsync(HealthState.Unhealthy, "ca.pem");
         Assert.True(Count(Errors, "setup") > 0);
         Graph.Write("ca.pem", _other.Certificate.ExportCertificatePem());
-        await HealthAsync(HealthState.Unhealthy, "TLS fails");
+        await HealthAsync(HealthState.Unhealthy, "TLS failed");
         Graph.Write("ca.pem", _own.Certificate.ExportCertificatePem());
         Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
     }
@@ -172,7 +172,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     }
 
     [Theory]
-    [InlineData("type = \"ssl\"\ntls_config { server_name = \"other\" }", "server_name is not used")]
+    [InlineData("type = \"ssl\"\ntls_config { server_name = \"other\" }", "server_name is ignored")]
     [InlineData("type = \"ssl\"\ntls_config { min_version = \"TLS10\" }", "min_version is too old")]
     [InlineData("tls_config { insecure_skip_verify = true }", "set type = \"ssl\"")]
     [InlineData("sasl_config { user = \"u\" }", "set type = \"sasl\"")]

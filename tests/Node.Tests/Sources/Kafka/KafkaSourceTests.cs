@@ -96,7 +96,7 @@ public sealed class KafkaSourceTests : KafkaTrial
         await LoadAsync("""topics = [`^(?i)app-\d+$`, "late"]""");
 
         Assert.Equal(["App-1"], await Graph.Receiver.LinesAsync(1));
-        await HealthAsync(HealthState.Degraded, "no topic for late: create it");
+        await HealthAsync(HealthState.Degraded, "no topic found for late: create it");
         Assert.Equal(1, Count("weir_source_kafka_errors_total", "topic"));
 
         foreach (var topic in new[] { "app-2", "late" }) Kafka.CreateTopic(topic);
@@ -104,7 +104,7 @@ public sealed class KafkaSourceTests : KafkaTrial
         Skip(TimeSpan.FromSeconds(30));
 
         Assert.Equal(["App-1", "app-2", "late"], (await Graph.Receiver.LinesAsync(3)).Order(StringComparer.Ordinal));
-        await HealthAsync(HealthState.Healthy, "reads 3 partitions");
+        await HealthAsync(HealthState.Healthy, "reading 3 partitions");
     }
 
     [Theory]
@@ -187,13 +187,13 @@ public sealed class KafkaSourceTests : KafkaTrial
     }
 
     [Theory]
-    [InlineData("brokers = []", "brokers: there is none")]
-    [InlineData("topics = []", "topics: there is none")]
-    [InlineData("topics = [\"^(\"]", "\"^(\" is not a regular expression")]
+    [InlineData("brokers = []", "brokers: must not be empty")]
+    [InlineData("topics = []", "topics: must not be empty")]
+    [InlineData("topics = [\"^(\"]", "\"^(\" is not a valid regular expression")]
     [InlineData("assignor = \"fair\"", "use range, roundrobin or sticky")]
     [InlineData("authentication { type = \"tls\" }", "use none, ssl or sasl")]
     [InlineData("authentication {\nsasl_config { mechanism = \"GSSAPI\" }\n}", "use PLAIN, SCRAM-SHA-256")]
-    [InlineData("authentication {\nsasl_config { mechanism = \"OAUTHBEARER\" }\n}", "needs the block oauth_config")]
+    [InlineData("authentication {\nsasl_config { mechanism = \"OAUTHBEARER\" }\n}", "requires an oauth_config")]
     [InlineData("authentication {\nsasl_config {\noauth_config {\ntoken_provider = \"aws\"\nscopes = [\"a\"]\n}\n}\n}",
         "use azure")]
     public async Task Mistakes_are_refused_at_load(string arguments, string message) =>

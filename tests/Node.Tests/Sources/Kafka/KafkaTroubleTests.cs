@@ -28,16 +28,16 @@ public sealed class KafkaTroubleTests : KafkaTrial
         Kafka.Leave();
         await HealthAsync(HealthState.Unhealthy, "check brokers");
         Kafka.Return();
-        await HealthAsync(HealthState.Healthy, "reads 1 partition");
+        await HealthAsync(HealthState.Healthy, "reading 1 partition");
         Produce("logs", "two");
         Assert.Equal(["one", "two"], await Graph.Receiver.LinesAsync(2));
     }
 
     [Theory]
-    [InlineData(MockKafka.Fetch, ErrorCode.TopicAuthorizationFailed, "rights", "allow its user Read on the topic")]
+    [InlineData(MockKafka.Fetch, ErrorCode.TopicAuthorizationFailed, "rights", "the Read permission on the topic")]
     [InlineData(MockKafka.JoinGroup, ErrorCode.GroupAuthorizationFailed, "rights", "Read on the group")]
     [InlineData(MockKafka.OffsetCommit, ErrorCode.GroupAuthorizationFailed, "rights", "Read on the group")]
-    [InlineData(MockKafka.JoinGroup, ErrorCode.InconsistentGroupProtocol, "group", "have another assignor")]
+    [InlineData(MockKafka.JoinGroup, ErrorCode.InconsistentGroupProtocol, "group", "use another assignor")]
     public async Task A_refusal_is_named_until_it_is_over(short request, ErrorCode error, string reason, string remedy)
     {
         Produce("logs", "one");
@@ -48,7 +48,7 @@ public sealed class KafkaTroubleTests : KafkaTrial
         await HealthAsync(HealthState.Unhealthy, remedy);
         Assert.True(Count(Errors, reason) > 0);
         Kafka.Allow(request);
-        await HealthAsync(HealthState.Healthy, "reads 1 partition");
+        await HealthAsync(HealthState.Healthy, "reading 1 partition");
         Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
     }
 
@@ -83,8 +83,9 @@ public sealed class KafkaTroubleTests : KafkaTrial
         Assert.Equal([longest, "a\ufffd", "", "last"], await Graph.Receiver.LinesAsync(4));
         Assert.Equal((1, 1), (Count(Changed, "too_long"), Count(Changed, "invalid_utf8")));
         Assert.EndsWith(
-            "topic=logs partition=0 offset=0", await Graph.Log.SeenAsync("is cut at 4 MiB"), StringComparison.Ordinal);
-        Assert.EndsWith("offset=1", await Graph.Log.SeenAsync("is no UTF-8"), StringComparison.Ordinal);
+            "topic=logs partition=0 offset=0",
+            await Graph.Log.SeenAsync("is truncated at 4 MiB"), StringComparison.Ordinal);
+        Assert.EndsWith("offset=1", await Graph.Log.SeenAsync("has invalid UTF-8"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -121,6 +122,7 @@ public sealed class KafkaTroubleTests : KafkaTrial
         await Graph.UntilAsync("the last line", () => Graph.Receiver.Lines.Contains("after"));
         Assert.Equal(lines, string.Join(' ', Graph.Receiver.Lines));
         Assert.Equal(dropped, Count("weir_source_kafka_dropped_messages_total", "malformed"));
-        Assert.Equal(dropped, Graph.Log.Lines.Count(line => line.Contains("is passed over", StringComparison.Ordinal)));
+        Assert.Equal(dropped,
+            Graph.Log.Lines.Count(line => line.Contains("skipped a corrupt message", StringComparison.Ordinal)));
     }
 }

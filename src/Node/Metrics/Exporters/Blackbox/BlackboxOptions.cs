@@ -9,15 +9,15 @@ namespace Weir.Node.Metrics.Exporters.Blackbox;
 [Component("prometheus.exporter.blackbox", Exports = typeof(DiscoveredTargets))]
 public sealed record BlackboxOptions : IValidated
 {
-    /// <summary>A file with modules, as blackbox_exporter has it; read when the configuration loads.</summary>
+    /// <summary>Path of a blackbox_exporter configuration file. It is read when the configuration loads.</summary>
     [Argument("config_file")]
     public string ConfigurationFile { get; init; } = "";
 
-    /// <summary>The modules themselves, as YAML.</summary>
+    /// <summary>Inline module configuration, as YAML.</summary>
     [Argument("config")]
     public Secret? Configuration { get; init; }
 
-    /// <summary>A probe ends this long before the scrape that wants it. Default 0.5 s.</summary>
+    /// <summary>Offset subtracted from the scrape timeout to get the probe timeout. Default 0.5 s.</summary>
     [Argument("probe_timeout_offset")]
     [Range(Min = "0s")]
     public TimeSpan TimeoutMargin { get; init; } = TimeSpan.FromSeconds(0.5);
@@ -34,11 +34,11 @@ public sealed record BlackboxOptions : IValidated
     {
         var isInline = Configuration is { IsEmpty: false };
         if (isInline && ConfigurationFile.Length > 0)
-            problems.Add("config_file", "config and config_file exclude each other");
+            problems.Add("config_file", "config and config_file are mutually exclusive");
         if (!isInline && ConfigurationFile.Length == 0)
-            problems.AddToBlock("it has no modules", "give them with config, or a file with config_file");
+            problems.AddToBlock("no modules are defined", "set config or config_file");
         if (Targets.Count > 0 && Discovered.Count > 0)
-            problems.Add("targets", "it excludes target blocks", "concat(…) joins lists of targets");
+            problems.Add("targets", "cannot be combined with target blocks", "concat(…) joins lists of targets");
         if (!isInline) return;
         _ = ProbeModule.ReadAll(Configuration!.Reveal(), out var problem);
         if (problem.Length > 0) problems.Add("config", problem);
@@ -48,18 +48,18 @@ public sealed record BlackboxOptions : IValidated
     public IEnumerable<ProbeTarget> AllTargets() => Targets.Concat(Discovered.Select(ProbeTarget.From));
 }
 
-/// <summary>Block <c>target</c>.</summary>
+/// <summary>A target to probe.</summary>
 public sealed record ProbeTarget
 {
-    /// <summary>Ends the label <c>job</c> of its metrics.</summary>
+    /// <summary>Name of the target, used as the suffix of its <c>job</c> label.</summary>
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
-    /// <summary>A URL, a host, or a host and port, as the module wants it.</summary>
+    /// <summary>A URL, a host, or a host and port, depending on the module.</summary>
     [Argument("address", Required = true)]
     public string Address { get; init; } = "";
 
-    /// <summary>"" for <c>http_2xx</c>.</summary>
+    /// <summary>Module to probe with. Defaults to <c>http_2xx</c>.</summary>
     [Argument("module")]
     public string Module { get; init; } = "";
 

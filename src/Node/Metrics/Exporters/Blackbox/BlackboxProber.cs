@@ -35,10 +35,10 @@ internal sealed class BlackboxProber(
     public async ValueTask<string> ProbeAsync(PageQuery query, FamilyPage page, CancellationToken cancel)
     {
         var name = query.Module.Length > 0 ? query.Module : DefaultModule;
-        if (!modules.TryGetValue(name, out var module)) return $"there is no module {name}";
-        if (module.Prober == ProbeKind.Grpc) return $"Weir does not have the prober grpc of module {name}";
-        if (query.Target.Length == 0) return "the parameter target is missing";
-        if (query.IsForeign && !known.Contains(query.Target)) return "the target is none of this component";
+        if (!modules.TryGetValue(name, out var module)) return $"unknown module {name}";
+        if (module.Prober == ProbeKind.Grpc) return $"module {name}: the grpc prober is not supported";
+        if (query.Target.Length == 0) return "the target parameter is missing";
+        if (query.IsForeign && !known.Contains(query.Target)) return "this component has no such target";
 
         var probe = new Probe(query.Target, page, time);
         var started = probe.Now;
@@ -55,7 +55,7 @@ internal sealed class BlackboxProber(
         catch (OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            probe.Fail($"it took more than {limit.TotalSeconds} s");
+            probe.Fail($"timed out after {limit.TotalSeconds} s");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException or SocketException
             or AuthenticationException or ComponentException or UnauthorizedAccessException)

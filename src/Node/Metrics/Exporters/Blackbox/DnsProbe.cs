@@ -45,7 +45,7 @@ internal sealed class DnsProbe(DnsProbeOptions options, Probe probe)
             started = probe.Now;
             reply = await AskAsync(socket, cancel);
             request = probe.SecondsSince(started);
-            return reply is null ? probe.Fail("its answer is malformed") : Judge(reply);
+            return reply is null ? probe.Fail("malformed DNS response") : Judge(reply);
         }
         finally
         {
@@ -97,7 +97,7 @@ internal sealed class DnsProbe(DnsProbeOptions options, Probe probe)
     {
         IReadOnlyList<string> valid = options.ValidCodes.Count > 0 ? options.ValidCodes : ["NOERROR"];
         if (!valid.Contains(reply.Code, StringComparer.OrdinalIgnoreCase))
-            return probe.Fail($"it answered {reply.Code}");
+            return probe.Fail($"unexpected response code {reply.Code}");
         foreach (var (rules, records) in new[]
         {
             (options.Answers, reply.Answers), (options.Authorities, reply.Authorities),

@@ -52,7 +52,7 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var text = probe.Target.Contains("://", StringComparison.Ordinal) ? probe.Target : "http://" + probe.Target;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is not an address");
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)) return probe.Fail($"{text} is not a valid URL");
         if (!options.LeavesNameToProxy || _proxy is null)
         {
             _firstHost = url.IdnHost.Trim('[', ']');
@@ -178,15 +178,15 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         var status = (int)answer.StatusCode;
         var isValid = options.ValidStatusCodes.Count == 0
             ? answer.IsSuccessStatusCode : options.ValidStatusCodes.Contains(status);
-        if (!isValid) return probe.Fail($"it answered {status}");
-        if (body is null) return probe.Fail("its body is too long");
+        if (!isValid) return probe.Fail($"unexpected HTTP status {status}");
+        if (body is null) return probe.Fail("the response body is too large");
         if (!probe.PassesPatterns(ProblemOf(answer, body))) return false;
         var version = $"HTTP/{answer.Version.Major}.{answer.Version.Minor}";
         if (options.ValidVersions.Count > 0 && !options.ValidVersions.Contains(version))
-            return probe.Fail($"it answered with {version}");
+            return probe.Fail($"unexpected HTTP version {version}");
         var isSecure = url.Scheme == Uri.UriSchemeHttps;
-        if (isSecure && options.FailsIfTls) return probe.Fail("the answer came over TLS");
-        return isSecure || !options.FailsIfNotTls || probe.Fail("the answer did not come over TLS");
+        if (isSecure && options.FailsIfTls) return probe.Fail("the connection used TLS");
+        return isSecure || !options.FailsIfNotTls || probe.Fail("the connection did not use TLS");
     }
 
     /// <returns>Empty where nobody looks at it; null where it is too long.</returns>
@@ -214,9 +214,9 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         foreach (var match in options.WantedHeaders)
             if (ProblemOf(answer, match, isWanted: true) is { Length: > 0 } problem) return problem;
         foreach (var pattern in options.UnwantedBodies)
-            if (GoRegex.Compile(pattern).IsMatch(body)) return $"its body matches {pattern}";
+            if (GoRegex.Compile(pattern).IsMatch(body)) return $"the body matches {pattern}";
         foreach (var pattern in options.WantedBodies)
-            if (!GoRegex.Compile(pattern).IsMatch(body)) return $"its body does not match {pattern}";
+            if (!GoRegex.Compile(pattern).IsMatch(body)) return $"the body does not match {pattern}";
         return "";
     }
 
@@ -225,10 +225,10 @@ internal sealed class HttpProbe(HttpProbeOptions options, Probe probe)
         var values = answer.Headers.Concat(answer.Content.Headers)
             .Where(header => header.Key.Equals(match.Header, StringComparison.OrdinalIgnoreCase))
             .SelectMany(header => header.Value).ToList();
-        if (values.Count == 0) return match.AllowsMissing ? "" : $"it has no header {match.Header}";
+        if (values.Count == 0) return match.AllowsMissing ? "" : $"header {match.Header} is missing";
         var isMatch = values.Any(GoRegex.Compile(match.Pattern).IsMatch);
         return isMatch == isWanted ? ""
-            : $"its header {match.Header} {(isWanted ? "does not match" : "matches")} {match.Pattern}";
+            : $"header {match.Header} {(isWanted ? "does not match" : "matches")} {match.Pattern}";
     }
 
     private void AddTo(FamilyPage page, HttpResponseMessage? answer, Uri url)

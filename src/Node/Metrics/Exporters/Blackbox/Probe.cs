@@ -61,7 +61,7 @@ internal sealed class Probe(string target, FamilyPage page, TimeProvider time)
                 ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6;
             chosen = all.FirstOrDefault(address => address.AddressFamily == preferred);
             if (chosen is null && route.FallsBack) chosen = all.FirstOrDefault();
-            if (chosen is null) Fail($"{host} has no address of the protocol that is wanted");
+            if (chosen is null) Fail($"{host} has no address for the preferred IP protocol");
         }
         catch (SocketException fault)
         {

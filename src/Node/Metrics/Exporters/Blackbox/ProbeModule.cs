@@ -56,7 +56,7 @@ public sealed record ProbeModule : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Prober == ProbeKind.Dns && Dns.QueryName.Length == 0) problems.Add("dns", "it needs a query_name");
+        if (Prober == ProbeKind.Dns && Dns.QueryName.Length == 0) problems.Add("dns", "query_name is required");
     }
 
     /// <summary>Reads the modules of a file.</summary>
@@ -68,7 +68,7 @@ public sealed record ProbeModule : IValidated
         var all = (file as ObjectValue)?.Fields.FirstOrDefault(field => field.Key == "modules").Value as ObjectValue;
         if (all is null)
         {
-            problem = "it has no modules";
+            problem = "no modules are defined";
             return modules;
         }
 
@@ -121,7 +121,7 @@ public sealed record HeaderMatch : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Header.Length == 0) problems.Add("header", "it must name a header");
+        if (Header.Length == 0) problems.Add("header", "a header name is required");
         if (Pattern.Length == 0) problems.Add("regexp", "it must not be empty");
         ProbeModule.CheckPatterns([Pattern], "regexp", problems);
     }
@@ -204,7 +204,7 @@ public sealed record HttpProbeOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Body.Length > 0 && BodyFile.Length > 0) problems.Add("body_file", "there is a body beside it");
+        if (Body.Length > 0 && BodyFile.Length > 0) problems.Add("body_file", "cannot be combined with body");
         ProbeModule.CheckPatterns(UnwantedBodies, "fail_if_body_matches_regexp", problems);
         ProbeModule.CheckPatterns(WantedBodies, "fail_if_body_not_matches_regexp", problems);
     }
@@ -337,7 +337,7 @@ public sealed record RecordRules : IValidated
             GoRegex.TryCompile(pattern, out var regex, out _) && regex.IsMatch(text);
 
         if (records.Count == 0 && AllMust.Count + OneMust.Count > 0) return "there is no record to match";
-        if (NoneMay.Any(pattern => records.Any(record => Matches(pattern, record)))) return "a record is unwanted";
+        if (NoneMay.Any(pattern => records.Any(record => Matches(pattern, record)))) return "forbidden record found";
         if (AllMust.Concat(AllMatch).Any(pattern => records.Any(record => !Matches(pattern, record))))
             return "a record does not match";
         return OneMust.Count > 0 && !OneMust.Any(pattern => records.Any(record => Matches(pattern, record)))

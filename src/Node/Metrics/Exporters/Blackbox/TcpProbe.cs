@@ -20,7 +20,7 @@ internal sealed class TcpProbe(TcpProbeOptions options, Probe probe)
     {
         var colon = probe.Target.LastIndexOf(':');
         if (colon < 1 || !ushort.TryParse(probe.Target.AsSpan(colon + 1), out var port))
-            return probe.Fail("it is no host with a port");
+            return probe.Fail("the target must be host:port");
         var host = probe.Target[..colon];
         var (address, _) = await probe.ResolveAsync(host, options.Route, cancel);
         if (address is null) return false;

@@ -154,7 +154,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            Report($"no answer within {EngineTimeout.TotalSeconds} s");
+            Report($"no response within {EngineTimeout.TotalSeconds} s");
         }
 
         return new Dictionary<string, EngineContainer>();

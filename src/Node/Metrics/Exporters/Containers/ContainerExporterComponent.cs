@@ -22,7 +22,7 @@ internal sealed class ContainerExporterComponent : ExporterComponent<ContainerEx
         _options = options;
         Open().Dispose(); // a certificate that cannot be read is said now
         if (options.Unused.ToList() is { Count: > 0 } unused)
-            Log.Write(LogSeverity.Warn, Id, $"accepted without effect: {string.Join(", ", unused)}");
+            Log.Write(LogSeverity.Warn, Id, $"these settings have no effect: {string.Join(", ", unused)}");
         return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, Report);
     }
 
@@ -31,6 +31,6 @@ internal sealed class ContainerExporterComponent : ExporterComponent<ContainerEx
     private void Report(string trouble)
     {
         if (trouble.Length == 0) Host.Report(HealthState.Healthy, "");
-        else Host.Report(HealthState.Degraded, $"cgroups are counted without names of containers: {trouble}");
+        else Host.Report(HealthState.Degraded, $"cgroup metrics have no container names: {trouble}");
     }
 }

@@ -27,24 +27,23 @@ public sealed record ContainerExporterOptions : IValidated
     [Argument("env_metadata_allowlist")]
     public IReadOnlyList<string> AllowedVariables { get; init; } = [];
 
-    /// <summary>Kinds of metrics to expose. When it is empty, all that are not disabled.</summary>
+    /// <summary>Kinds of metrics to expose. Defaults to all that are not disabled.</summary>
     [Argument("enabled_metrics")]
     public IReadOnlyList<string> EnabledMetrics { get; init; } = [];
 
-    /// <summary>Kinds of metrics to leave out. When it is not set, cAdvisor's defaults are left out.</summary>
+    /// <summary>Kinds of metrics to disable. If not set, cAdvisor's defaults apply.</summary>
     [Argument("disabled_metrics")]
     public IReadOnlyList<string>? DisabledMetrics { get; init; }
 
-    /// <summary>Leaves out cgroups that are not containers, except the root.</summary>
+    /// <summary>Excludes cgroups that are not containers, except the root.</summary>
     [Argument("docker_only")]
     public bool DockerOnly { get; init; }
 
-    /// <summary>Prefixes of the paths of cgroups to expose that are not containers. When it is
-    /// empty, all are exposed.</summary>
+    /// <summary>Path prefixes of the non-container cgroups to expose. If empty, all are exposed.</summary>
     [Argument("raw_cgroup_prefix_allowlist")]
     public IReadOnlyList<string> AllowedCgroups { get; init; } = [];
 
-    /// <summary>Leaves out the root cgroup, which is the whole host.</summary>
+    /// <summary>Excludes the root cgroup, which is the whole host.</summary>
     [Argument("disable_root_cgroup_stats")]
     public bool DisableRoot { get; init; }
 
@@ -128,7 +127,7 @@ public sealed record ContainerExporterOptions : IValidated
     {
         foreach (var kind in kinds.Where(kind => !ContainerMetricKindNames.IsKnown(kind)))
         {
-            problems.Add(argument, $"\"{kind}\" is not a kind of metrics",
+            problems.Add(argument, $"\"{kind}\" is not a known metric kind",
                 "one of " + string.Join(", ", ContainerMetricKindNames.All.Order(StringComparer.Ordinal)));
         }
     }

@@ -13,12 +13,12 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
         if (!File.Exists(Path.Combine(options.ProcPath, "stat")))
         {
             Host.Report(HealthState.Unhealthy,
-                $"procfs_path: there is no {options.ProcPath} here; mount the host's /proc there");
+                $"procfs_path: {options.ProcPath} does not exist; mount the host's /proc there");
         }
         else if (options.Matchers.Count == 0)
         {
-            Host.Report(HealthState.Degraded, "no process is counted, for there is no matcher block: "
-                + "matcher { cmdline = [\".+\"] } counts all programs");
+            Host.Report(HealthState.Degraded, "no processes are tracked, because there is no matcher block: "
+                + "matcher { cmdline = [\".+\"] } tracks all processes");
         }
     }
 

@@ -37,7 +37,7 @@ public sealed record ProcessExporterOptions
     [Argument("recheck_on_scrape")]
     public bool RecheckOnScrape { get; init; }
 
-    /// <summary>Removes groups without a process. Otherwise they stay with zeros.</summary>
+    /// <summary>Removes groups without a process. Otherwise they are reported with zero values.</summary>
     [Argument("remove_empty_groups")]
     public bool RemoveEmptyGroups { get; init; }
 }
@@ -70,7 +70,7 @@ public sealed record ProcessMatcherOptions : IValidated
         if (Comm is null && Exe is null && CommandLine is null)
         {
             problems.AddToBlock(
-                "matches nothing", "give it comm, exe or cmdline; cmdline = [\".+\"] takes all programs");
+                "matches nothing", "set comm, exe or cmdline; cmdline = [\".+\"] matches all processes");
         }
 
         if (!GoTemplate.TryCompile(Name, out _, out var error)) problems.Add("name", error);

@@ -19,7 +19,7 @@ internal sealed class ArpCollector(HostPaths host, ArpOptions options) : ICollec
         {
             line.Skip(5);
             var device = line.Take();
-            if (device.IsEmpty) throw new InvalidDataException("an entry of the ARP table names no device");
+            if (device.IsEmpty) throw new InvalidDataException("an ARP table entry has no device");
             if (!_filter.Takes(device)) continue;
             var name = files.ToText(device);
             _counts[name] = _counts.GetValueOrDefault(name) + 1;

@@ -6,11 +6,11 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary><c>arp</c> sets up the collector of ARP entries.</summary>
 public sealed record ArpOptions : IValidated
 {
-    /// <summary>Network devices to leave out.</summary>
+    /// <summary>Network devices to exclude.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = "";
 
-    /// <summary>Network devices to expose. When it is empty, all are.</summary>
+    /// <summary>Network devices to expose. Defaults to all.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
@@ -61,7 +61,7 @@ public sealed record CpuOptions : IValidated
 /// <summary><c>disk</c> sets up the collector <c>diskstats</c>.</summary>
 public sealed record DiskOptions : IValidated
 {
-    /// <summary>Disks to leave out.</summary>
+    /// <summary>Disks to exclude.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = @"^(ram|loop|fd|(h|s|v|xv)d[a-z]|nvme\d+n\d+p)\d+$";
 
@@ -77,7 +77,7 @@ public sealed record DiskOptions : IValidated
     }
 }
 
-/// <summary>Has no effect: Weir does not have this collector.</summary>
+/// <summary>Has no effect: this collector is not supported.</summary>
 public sealed record EthtoolOptions : IValidated
 {
     /// <summary>Has no effect.</summary>
@@ -103,18 +103,18 @@ public sealed record EthtoolOptions : IValidated
 /// <summary><c>filesystem</c> sets up the collector of file systems.</summary>
 public sealed record FilesystemOptions : IValidated
 {
-    /// <summary>Types of file systems to leave out.</summary>
+    /// <summary>Types of file systems to exclude.</summary>
     [Argument("fs_types_exclude")]
     public string FsTypesExclude { get; init; } =
         "^(autofs|binfmt_misc|bpf|cgroup2?|configfs|debugfs|devpts|devtmpfs|fusectl|hugetlbfs|iso9660|mqueue|nsfs|"
         + "overlay|proc|procfs|pstore|rpc_pipefs|securityfs|selinuxfs|squashfs|sysfs|tracefs)$";
 
-    /// <summary>Mount points to leave out.</summary>
+    /// <summary>Mount points to exclude.</summary>
     [Argument("mount_points_exclude")]
     public string MountPointsExclude { get; init; } =
         "^/(dev|proc|run/credentials/.+|sys|var/lib/docker/.+)($|/)";
 
-    /// <summary>How long a mount may take to answer. After that it is left out of the page.</summary>
+    /// <summary>Timeout for querying a mount. The statistics of a mount that times out are omitted.</summary>
     [Argument("mount_timeout")]
     [Range(Min = "1ms")]
     [Wait]
@@ -131,11 +131,11 @@ public sealed record FilesystemOptions : IValidated
 /// <summary><c>hwmon</c> sets up the collector of sensors.</summary>
 public sealed record HwmonOptions : IValidated
 {
-    /// <summary>Chips to expose. When it is empty, all are.</summary>
+    /// <summary>Chips to expose. Defaults to all.</summary>
     [Argument("chip_include")]
     public string ChipInclude { get; init; } = "";
 
-    /// <summary>Chips to leave out.</summary>
+    /// <summary>Chips to exclude.</summary>
     [Argument("chip_exclude")]
     public string ChipExclude { get; init; } = "";
 
@@ -150,7 +150,7 @@ public sealed record IpvsOptions : IValidated
     internal static readonly string[] Labels =
         ["local_address", "local_port", "remote_address", "remote_port", "proto", "local_mark"];
 
-    /// <summary>Labels of a backend. Backends with equal labels are added up. When it is empty, all.</summary>
+    /// <summary>Labels of a backend. Backends with equal labels are added up. Defaults to all labels.</summary>
     [Argument("backend_labels")]
     public IReadOnlyList<string> BackendLabels { get; init; } = Labels;
 
@@ -160,7 +160,7 @@ public sealed record IpvsOptions : IValidated
         foreach (var label in BackendLabels)
         {
             if (!Labels.Contains(label))
-                problems.Add("backend_labels", $"\"{label}\" is none of {string.Join(", ", Labels)}");
+                problems.Add("backend_labels", $"\"{label}\" is not one of {string.Join(", ", Labels)}");
         }
     }
 }
@@ -168,11 +168,11 @@ public sealed record IpvsOptions : IValidated
 /// <summary><c>netclass</c> sets up the collector of properties of network devices.</summary>
 public sealed record NetclassOptions : IValidated
 {
-    /// <summary>Leaves out the speed of devices that do not know it. Otherwise it is negative.</summary>
+    /// <summary>Omits the speed of devices whose speed is unknown. Otherwise it is reported as negative.</summary>
     [Argument("ignore_invalid_speed_device")]
     public bool IgnoreInvalidSpeedDevice { get; init; }
 
-    /// <summary>Network devices to leave out.</summary>
+    /// <summary>Network devices to exclude.</summary>
     [Argument("ignored_devices")]
     public string IgnoredDevices { get; init; } = "^$";
 
@@ -187,11 +187,11 @@ public sealed record NetdevOptions : IValidated
     [Argument("address_info")]
     public bool AddressInfo { get; init; }
 
-    /// <summary>Network devices to leave out.</summary>
+    /// <summary>Network devices to exclude.</summary>
     [Argument("device_exclude")]
     public string DeviceExclude { get; init; } = "";
 
-    /// <summary>Network devices to expose. When it is empty, all are.</summary>
+    /// <summary>Network devices to expose. Defaults to all.</summary>
     [Argument("device_include")]
     public string DeviceInclude { get; init; } = "";
 
@@ -218,7 +218,7 @@ public sealed record NetstatOptions : IValidated
 /// <summary><c>powersupply</c> sets up the collector of batteries and power supplies.</summary>
 public sealed record PowersupplyOptions : IValidated
 {
-    /// <summary>Power supplies to leave out.</summary>
+    /// <summary>Power supplies to exclude.</summary>
     [Argument("ignored_supplies")]
     public string IgnoredSupplies { get; init; } = "^$";
 
@@ -254,7 +254,7 @@ public sealed record SystemdOptions : IValidated
     [Argument("task_metrics")]
     public bool TaskMetrics { get; init; }
 
-    /// <summary>Units to leave out.</summary>
+    /// <summary>Units to exclude.</summary>
     [Argument("unit_exclude")]
     public string UnitExclude { get; init; } = @".+\.(automount|device|mount|scope|slice)";
 
@@ -273,7 +273,7 @@ public sealed record SystemdOptions : IValidated
 /// <summary><c>tapestats</c> sets up the collector of tape drives.</summary>
 public sealed record TapestatsOptions : IValidated
 {
-    /// <summary>Drives to leave out.</summary>
+    /// <summary>Drives to exclude.</summary>
     [Argument("ignored_devices")]
     public string IgnoredDevices { get; init; } = "^$";
 
@@ -284,8 +284,7 @@ public sealed record TapestatsOptions : IValidated
 /// <summary><c>textfile</c> sets up the collector that adds metrics from files.</summary>
 public sealed record TextfileOptions : IValidated
 {
-    /// <summary>Directory whose files <c>*.prom</c> are added to the page. A pattern can name
-    /// several directories.</summary>
+    /// <summary>Directory from which <c>*.prom</c> files are read. A glob can match several directories.</summary>
     [Argument("directory")]
     public string Directory { get; init; } = "";
 

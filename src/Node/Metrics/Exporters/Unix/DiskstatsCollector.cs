@@ -54,7 +54,7 @@ internal sealed class DiskstatsCollector(HostPaths host, DiskOptions options) : 
             for (; count < Columns.Length && line.TryTakeNumber(out var value); count++)
                 page.Add(Columns[count].Family, value * Columns[count].Scale, ("device", device));
             if (count < ValuesMin)
-                throw new InvalidDataException($"diskstats has fewer than {ValuesMin} values of {device}");
+                throw new InvalidDataException($"diskstats has fewer than {ValuesMin} values for {device}");
         }
 
         foreach (var (device, major, minor) in _disks) _properties.Collect(device, major, minor, files, page);

@@ -49,7 +49,7 @@ internal sealed class MdadmCollector(HostPaths host) : ICollector
     {
         var disks = head.Rest;
         var state = head.Take().SequenceEqual("inactive"u8) ? "inactive" : "active";
-        if (!lines.TryTakeLine(out var size)) throw new InvalidDataException($"mdstat says nothing of {device}");
+        if (!lines.TryTakeLine(out var size)) throw new InvalidDataException($"mdstat has no size for {device}");
         var blocks = size.TakeNumber();
         var (required, active) = CountDisks(disks, size.Rest, state);
         var synced = blocks;

@@ -17,7 +17,7 @@ internal sealed record Mount(
         var point = Unescape(files.ToText(line.Take()));
         var isReadOnly = IsReadOnlyIn(line.Take());
         for (var field = line.Take(); !field.SequenceEqual("-"u8); field = line.Take())
-            if (field.IsEmpty) throw new InvalidDataException($"mountinfo does not say what is mounted on {point}");
+            if (field.IsEmpty) throw new InvalidDataException($"mountinfo has an incomplete entry for {point}");
         var (type, device) = (files.ToText(line.Take()), Unescape(files.ToText(line.Take())));
         return new Mount(device, point, type, major, minor, isReadOnly || IsReadOnlyIn(line.Take()));
     }

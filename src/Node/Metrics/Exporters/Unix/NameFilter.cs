@@ -32,7 +32,7 @@ internal sealed class NameFilter
         Check(problems, include.Argument, include.Pattern);
         Check(problems, exclude.Argument, exclude.Pattern);
         if (include.Pattern.Length > 0 && exclude.Pattern.Length > 0)
-            problems.Add(exclude.Argument, $"only one of {include.Argument} and {exclude.Argument} can be given");
+            problems.Add(exclude.Argument, $"{include.Argument} and {exclude.Argument} are mutually exclusive");
     }
 
     public bool Takes(ReadOnlySpan<byte> name) =>

@@ -17,7 +17,7 @@ internal sealed class SysctlCollector(HostPaths host, SysctlOptions options) : I
             var values = Read(name, files).Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
             // Several values are told apart by the names that the option gives, else by a number.
             if (values.Length != families.Length && families.Length > 1)
-                throw new InvalidDataException($"{name} has {values.Length} values, and {families.Length} names");
+                throw new InvalidDataException($"{name} has {values.Length} values but {families.Length} names");
             for (var i = 0; i < values.Length; i++)
             {
                 var value = Parse(name, values[i]);
@@ -57,7 +57,7 @@ internal sealed class SysctlCollector(HostPaths host, SysctlOptions options) : I
 
     private static double Parse(string name, string value) =>
         double.TryParse(value, CultureInfo.InvariantCulture, out var number) ? number
-            : throw new InvalidDataException($"\"{value}\" of {name} is no number: name it in include_info");
+            : throw new InvalidDataException($"\"{value}\" of {name} is not a number: list it in include_info");
 
     private string Read(string name, HostFiles files) =>
         files.TryReadText($"{host.Proc}/sys/{name.Replace('.', '/')}", out var text) ? text

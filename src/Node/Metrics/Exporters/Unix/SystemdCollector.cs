@@ -80,7 +80,7 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new IOException($"systemd did not answer within {Patience.TotalSeconds} s");
+            throw new IOException($"systemd did not respond within {Patience.TotalSeconds} s");
         }
     }
 
@@ -119,13 +119,13 @@ internal sealed class SystemdCollector(HostPaths host, SystemdOptions options, T
     {
         var inHost = host.Root + Socket;
         var address = Path.Exists(inHost) ? inHost : Socket;
-        if (!Path.Exists(address)) throw new IOException($"there is no {Socket}: a container needs it mounted");
+        if (!Path.Exists(address)) throw new IOException($"{Socket} does not exist: in a container, mount it");
         using var bus = new SystemBus(address, Service);
         await bus.ConnectAsync(cancel);
         _manager = await Task.WhenAll(
             OfManager.Select(name => bus.GetAsync(ManagerPath, ManagerInterface, name, cancel)));
         Take(await bus.CallAsync(ManagerPath, ManagerInterface, "ListUnits", [], ReadUnits, cancel)
-            ?? throw new IOException("systemd does not tell its units"));
+            ?? throw new IOException("systemd did not list its units"));
         _answers = await Task.WhenAll(_asked.Select(one =>
             bus.GetAsync(one.Unit.Path, $"{Service}.{one.Property.Interface}", one.Property.Name, cancel)));
     }

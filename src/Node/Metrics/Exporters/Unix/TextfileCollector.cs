@@ -35,7 +35,7 @@ internal sealed class TextfileCollector : ICollector
         {
             var found = GlobWalker.Find(_pattern).Files;
             if (found.Count == 0 && !_folder.Contains('*', StringComparison.Ordinal) && !Directory.Exists(_folder))
-                Problem = $"there is no folder {_folder}";
+                Problem = $"folder {_folder} does not exist";
             foreach (var file in found)
             {
                 if (!TryAdd(file, files, page))

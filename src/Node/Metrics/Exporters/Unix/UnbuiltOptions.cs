@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
 
-/// <summary><c>ntp</c> has no effect: Weir does not have this collector.</summary>
+/// <summary><c>ntp</c> has no effect: this collector is not supported.</summary>
 public sealed record NtpOptions
 {
     /// <summary>Has no effect.</summary>
@@ -30,7 +30,7 @@ public sealed record NtpOptions
     public int ProtocolVersion { get; init; } = 4;
 }
 
-/// <summary><c>perf</c> has no effect: Weir does not have this collector.</summary>
+/// <summary><c>perf</c> has no effect: this collector is not supported.</summary>
 public sealed record PerfOptions
 {
     /// <summary>Has no effect.</summary>
@@ -66,7 +66,7 @@ public sealed record PerfOptions
     public IReadOnlyList<string> CacheProfilers { get; init; } = [];
 }
 
-/// <summary><c>runit</c> has no effect: Weir does not have this collector.</summary>
+/// <summary><c>runit</c> has no effect: this collector is not supported.</summary>
 public sealed record RunitOptions
 {
     /// <summary>Has no effect.</summary>
@@ -74,7 +74,7 @@ public sealed record RunitOptions
     public string ServiceDir { get; init; } = "/etc/service";
 }
 
-/// <summary><c>supervisord</c> has no effect: Weir does not have this collector.</summary>
+/// <summary><c>supervisord</c> has no effect: this collector is not supported.</summary>
 public sealed record SupervisordOptions
 {
     /// <summary>Has no effect.</summary>

@@ -22,14 +22,14 @@ internal sealed class UnixExporterComponent(IComponentHost host, ExporterPages p
         if (!File.Exists(Path.Combine(options.ProcfsPath, "stat")))
         {
             Host.Report(HealthState.Unhealthy,
-                $"procfs_path: there is no {options.ProcfsPath} here; mount the host's /proc there");
+                $"procfs_path: {options.ProcfsPath} does not exist; mount the host's /proc there");
             return;
         }
 
         var missing = CollectorCatalog.NamesOf(options).Where(name => !CollectorCatalog.IsBuilt(name)).ToList();
         if (missing.Count == 0) return;
-        Host.Report(HealthState.Degraded, $"Weir does not have these collectors: {string.Join(", ", missing)}; "
-            + "all others run");
+        Host.Report(HealthState.Degraded, $"these collectors are not supported: {string.Join(", ", missing)}; "
+            + "the other collectors are running");
     }
 }
 

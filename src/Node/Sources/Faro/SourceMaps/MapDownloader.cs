@@ -45,7 +45,7 @@ internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, Ti
                     || !Uri.TryCreate(url, answer.Headers.Location, out var next))
                 {
                     throw new SourceMapException("download",
-                        $"{url.Host} answers {(int)answer.StatusCode}; publish the map there, or add a location");
+                        $"{url.Host} returned {(int)answer.StatusCode}; publish the map there, or add a location");
                 }
 
                 url = next;
@@ -53,12 +53,12 @@ internal sealed class MapDownloader(TimeSpan timeout, SourceMapEvents events, Ti
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new SourceMapException("download", $"{url.Host} does not answer in time; raise download_timeout");
+            throw new SourceMapException("download", $"{url.Host} timed out; raise download_timeout");
         }
         catch (Exception failed)
             when (failed is HttpRequestException or IOException or InvalidDataException or UriFormatException)
         {
-            throw new SourceMapException("download", $"the download fails: {FailureText.Of(failed)}");
+            throw new SourceMapException("download", $"the download failed: {FailureText.Of(failed)}");
         }
     }
 

@@ -58,10 +58,10 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
             if (Convert.TryFromBase64String(content, bytes, out var length)) return bytes[..length];
         }
 
-        throw new SourceMapException("malformed", "the map inside the script is no data URL; build it again");
+        throw new SourceMapException("malformed", "the inline source map is not a valid data URL; rebuild it");
     }
 
-    private static SourceMapException Outside() => new("path", "the script's name leads out of the location");
+    private static SourceMapException Outside() => new("path", "the script's path is outside the location");
 
     private Uri? DownloadOf(string script) =>
         options.Downloads && Uri.TryCreate(script, UriKind.Absolute, out var url) && ListedOrigin.IsHttp(url)
@@ -124,7 +124,7 @@ internal sealed class MapLoader(SourceMapOptions options, SourceMapEvents events
         if (named.StartsWith("data:", StringComparison.Ordinal))
             return SourceMap.Parse(ContentOf(named), $"{script.OriginalString}.map");
         if (!Uri.TryCreate(script, named, out var url))
-            throw new SourceMapException("malformed", "sourceMappingURL of the script is no URL; build it again");
+            throw new SourceMapException("malformed", "the script's sourceMappingURL is invalid; rebuild it");
         return SourceMap.Parse(await _downloader.GetAsync(url, IsListed, cancel), url.AbsoluteUri);
     }
 }

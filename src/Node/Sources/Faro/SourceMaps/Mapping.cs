@@ -84,6 +84,6 @@ internal readonly record struct Mapping(int Line, int Column, int Source, int So
             if (digit < GoesOn) return (int)((bits & 1) == 0 ? bits >> 1 : -(bits >> 1));
         }
 
-        throw new FormatException("a mapping has what is no number");
+        throw new FormatException("a mapping contains an invalid number");
     }
 }

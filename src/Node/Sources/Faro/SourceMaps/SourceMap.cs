@@ -50,7 +50,7 @@ internal sealed class SourceMap
         catch (Exception wrong)
             when (wrong is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
-            throw new SourceMapException("malformed", $"the file is no source map; build it again: {wrong.Message}");
+            throw new SourceMapException("malformed", $"invalid source map; rebuild it: {wrong.Message}");
         }
     }
 

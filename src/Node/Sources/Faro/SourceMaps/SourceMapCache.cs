@@ -78,7 +78,7 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
             }
         }
 
-        events.Failed(script, "busy", "too many source maps are asked for at once; later frames get theirs");
+        events.Failed(script, "busy", "too many concurrent source map lookups; later frames will be resolved");
         return Task.FromResult<SourceMap?>(null);
     }
 

@@ -33,10 +33,10 @@ internal sealed class SourceMapEvents(IComponentHost host)
         "Downloads of scripts and source maps, by origin and status.", Id, "origin", "http_status");
 
     private readonly MetricFamily _reads = host.Events.Metrics.Counter("faro_receiver_sourcemap_file_reads_total",
-        "Files of source maps that were looked for, by origin and status.", Id, "origin", "status");
+        "Source map file lookups, by origin and status.", Id, "origin", "status");
 
     private readonly MetricFamily _failures = host.Events.Metrics.Counter("weir_faro_sourcemap_failures_total",
-        "Source maps that were not had, by reason: origin, path, file, download, size, malformed, busy.", Id, "reason");
+        "Failed source map lookups, by reason: origin, path, file, download, size, malformed, busy.", Id, "reason");
 
     public void Cached(string script, long change) => _cached.With(host.Id, OriginOf(script)).Add(change);
 

@@ -3,20 +3,19 @@ using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Node.Sources.Faro.SourceMaps;
 
-/// <summary><c>sourcemaps</c> says where the maps are that turn frames of minified scripts into those of their
-/// sources.</summary>
+/// <summary><c>sourcemaps</c> configures the source maps used to resolve minified stack frames to their original
+/// source.</summary>
 public sealed record SourceMapOptions : IValidated
 {
     /// <summary>Whether scripts and their maps are downloaded from the listed origins.</summary>
     [Argument("download")]
     public bool Downloads { get; init; } = true;
 
-    /// <summary>Origins to download from, each perhaps with the beginning of a path. <c>*</c> alone lists
-    /// none.</summary>
+    /// <summary>Origins to download from, each with an optional path prefix. A bare <c>*</c> is ignored.</summary>
     [Argument("download_from_origins")]
     public IReadOnlyList<string> Origins { get; init; } = [];
 
-    /// <summary>Longest time for one download; a minute at the most. 0: a minute.</summary>
+    /// <summary>Timeout for each download, capped at 1 minute. 0 means 1 minute.</summary>
     [Argument("download_timeout")]
     public TimeSpan DownloadTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -24,7 +23,7 @@ public sealed record SourceMapOptions : IValidated
     [Block("cache")]
     public SourceMapCacheOptions Cache { get; init; } = new();
 
-    /// <summary>Folders and servers with maps. Folders are asked first, then servers, then the script's
+    /// <summary>Folders and servers with maps. Folders are searched first, then servers, then the script's
     /// origin.</summary>
     [Block("location")]
     public IReadOnlyList<SourceMapLocationOptions> Locations { get; init; } = [];
@@ -37,25 +36,25 @@ public sealed record SourceMapOptions : IValidated
         {
             if (ListedOrigin.Parse(Origins[i]) is not null) continue;
             problems.Warn("download_from_origins",
-                $"entry {i + 1} names no host or domain, and is left out: senders would choose the address",
-                "list the origins of your pages, as \"https://shop.example.com\" or \"https://*.example.com\"");
+                $"entry {i + 1} has no host or domain and is ignored, because senders could choose the address",
+                "list the origins of your pages, such as \"https://shop.example.com\" or \"https://*.example.com\"");
         }
     }
 }
 
-/// <summary><c>cache</c> says how long maps and failures are kept.</summary>
+/// <summary><c>cache</c> sets how long maps and failures are kept.</summary>
 public sealed record SourceMapCacheOptions
 {
-    /// <summary>A map that is not used for this long is forgotten. Without it, only when others need the
-    /// room.</summary>
+    /// <summary>Time after which an unused source map is evicted. If not set, maps are evicted only when the cache is
+    /// full.</summary>
     [Argument("ttl")]
     public TimeSpan? IdleMax { get; init; }
 
-    /// <summary>A map that could not be had is looked for again after this time. 0: never.</summary>
+    /// <summary>Time after which a failed source map lookup is retried. 0 disables retries.</summary>
     [Argument("error_cleanup_interval")]
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>How often <c>ttl</c> is checked. 0: never.</summary>
+    /// <summary>How often <c>ttl</c> is checked. 0 means never.</summary>
     [Wait]
     [Argument("cleanup_check_interval")]
     public TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(30);
@@ -69,7 +68,7 @@ public sealed record SourceMapLocationOptions : IValidated
     [Argument("path", Required = true)]
     public string Path { get; init; } = "";
 
-    /// <summary>What the URLs of the scripts begin with.</summary>
+    /// <summary>URL prefix of the minified scripts.</summary>
     [Argument("minified_path_prefix", Required = true)]
     public string Prefix { get; init; } = "";
 
@@ -82,7 +81,7 @@ public sealed record SourceMapLocationOptions : IValidated
         }
         else if (new MapLocation(this) is { IsRemote: true, Server: null })
         {
-            problems.Warn("path", "it names no fixed server, so download_from_origins has to list each one",
+            problems.Warn("path", "the host is not fixed, so download_from_origins must list each one",
                 "put {{ .Release }} after the host");
         }
     }

@@ -10,7 +10,7 @@ internal static class FieldOperators
         var field = settings.GetSingleField("field");
         var value = ConfiguredValue.Of(settings.Find("value") ?? throw settings.Refuse("value is missing"));
         if (value is string text && OperatorSettings.HasExpression(text))
-            throw settings.Refuse("Weir does not evaluate EXPR(…)", OperatorSettings.UseOttl);
+            throw settings.Refuse("EXPR(…) is not supported", OperatorSettings.UseOttl);
         return record => field.Set(record, Clone(value));
     }
 

@@ -41,7 +41,7 @@ internal sealed class OperatorList
             else if (i == 0) Container = ReadContainer(settings, onError);
             else throw settings.Refuse("it must be the first operator", "move it to the front");
             if (settings.Find("if") is not null)
-                throw settings.Refuse("Weir does not evaluate the expression of \"if\"", OperatorSettings.UseOttl);
+                throw settings.Refuse("\"if\" expressions are not supported", OperatorSettings.UseOttl);
             output = settings.Find("output") is ArrayValue { Elements: [StringValue only] }
                 ? only.Text : settings.GetText("output", "");
             settings.RefuseUnknown();
@@ -49,7 +49,7 @@ internal sealed class OperatorList
 
         if (output.Length > 0)
             throw new OperatorException($"output \"{output}\" is not the id of the next operator",
-                "Weir runs operators in their order: sort them, and remove output");
+                "Weir runs operators in the order listed: reorder them and remove output");
     }
 
     /// <summary>Null: there is none.</summary>
@@ -88,12 +88,12 @@ internal sealed class OperatorList
         "move" => FieldOperators.CreateMove(settings),
         "remove" => FieldOperators.CreateRemove(settings),
         "noop" => static _ => null,
-        _ => throw settings.Refuse("Weir does not have this operator", RemedyOf(type)),
+        _ => throw settings.Refuse("this operator is not supported", RemedyOf(type)),
     };
 
     private static string RemedyOf(string type) => type switch
     {
-        "recombine" => "the operator container joins the parts of a container's line, the block multiline other lines",
+        "recombine" => "use the container operator for partial container lines, or the multiline block for other lines",
         "filter" or "router" => OperatorSettings.UseOttl,
         "csv_parser" => "use ParseCSV in otelcol.processor.transform",
         "key_value_parser" => "use ParseKeyValue in otelcol.processor.transform",
@@ -101,6 +101,6 @@ internal sealed class OperatorList
         "retain" => "use keep_keys in otelcol.processor.transform",
         "regex_replace" => "use replace_pattern in otelcol.processor.transform",
         _ => Suggestion.DidYouMean(type, Types.Split(", "))
-            ?? $"it has {Types}; otelcol.processor.transform does more",
+            ?? $"supported operators: {Types}; for anything else, use otelcol.processor.transform",
     };
 }

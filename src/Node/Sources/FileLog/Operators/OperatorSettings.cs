@@ -17,7 +17,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
 {
     /// <summary>The remedy wherever the collector would evaluate an expression.</summary>
     public const string UseOttl =
-        "write it in OTTL: otelcol.processor.transform sets values and takes \"where\", otelcol.processor.filter drops";
+        "use OTTL: otelcol.processor.transform to set values (with \"where\"), otelcol.processor.filter to drop";
 
     private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
 
@@ -47,7 +47,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
     {
         var word = GetText(key, "") is { Length: > 0 } given ? given : words[0];
         return words.Contains(word) ? word
-            : throw Refuse($"{key} cannot be \"{word}\"", $"write one of {string.Join(", ", words)}");
+            : throw Refuse($"{key} cannot be \"{word}\"", $"use one of {string.Join(", ", words)}");
     }
 
     public bool GetSwitch(string key, bool unsaid = false) => Find(key) switch
@@ -63,7 +63,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
 
     /// <summary>A field that holds one value.</summary>
     public RecordField GetSingleField(string key) => GetField(key) is { IsAllAttributes: false } field ? field
-        : throw Refuse($"{key} must name one attribute", "write attributes.name or resource[\"a.name\"]");
+        : throw Refuse($"{key} must refer to a single attribute", "write attributes.name or resource[\"a.name\"]");
 
     /// <summary>Reads an object in it.</summary>
     /// <returns>Null: it is not given.</returns>
@@ -82,7 +82,7 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
     public void RefuseUnknown()
     {
         if (fields.Names.FirstOrDefault(name => !_asked.Contains(name)) is not { } unknown) return;
-        throw Refuse($"Weir does not know the key \"{unknown}\" here", Suggestion.DidYouMean(unknown, _asked)
-            ?? $"it knows {string.Join(", ", _asked.Order(StringComparer.Ordinal))}");
+        throw Refuse($"unknown key \"{unknown}\"", Suggestion.DidYouMean(unknown, _asked)
+            ?? $"valid keys: {string.Join(", ", _asked.Order(StringComparer.Ordinal))}");
     }
 }

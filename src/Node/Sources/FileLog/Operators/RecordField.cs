@@ -70,7 +70,7 @@ internal sealed class RecordField
         }
         else if (_keys.Length > 0) MakeMap(record, _keys.AsSpan(..^1))[_keys[^1]] = value;
         else if (_root == Body) record.Body = value;
-        else return $"{_text} takes only a map";
+        else return $"{_text} can only be set to a map";
         return null;
     }
 

@@ -30,7 +30,7 @@ internal sealed class SeverityParser
                     "write trace, debug, info, warn, error or fatal, optionally followed by 2, 3 or 4");
             foreach (var value in (values as ArrayValue)?.Elements ?? [values])
                 if (!TryAdd(value, severity))
-                    throw settings.Refuse($"mapping: {name} takes texts, numbers and {{ min = …, max = … }}");
+                    throw settings.Refuse($"mapping: {name} accepts strings, numbers and {{ min = …, max = … }}");
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class SeverityParser
     {
         if (!_from.TryGet(record, out var value)) return _from.Missing;
         if (value is not (string or long) && !(value is double number && double.IsInteger(number)))
-            return "the severity is no text and no whole number";
+            return "the severity is not a string or an integer";
         var text = OttlText.Of(value);
         record.Severity = Find(text);
         record.SeverityText = _overwritesText ? SeverityLevel.Of(record.Severity) ?? text : text;

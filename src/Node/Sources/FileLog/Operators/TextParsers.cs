@@ -12,7 +12,7 @@ internal static class TextParsers
         if (!GoRegex.TryCompile(settings.GetText("regex"), out var regex, out var error))
             throw settings.Refuse($"regex: {error}");
         if (regex.GroupNames.All(string.IsNullOrEmpty))
-            throw settings.Refuse("regex has no named group", "name what is to be kept: (?P<name>…)");
+            throw settings.Refuse("regex has no named group", "use a named group for each field: (?P<name>…)");
         settings.Find("cache"); // it only saves the collector time
         return Create(settings, time, "the text does not match regex", text => Match(regex, text));
     }
@@ -20,7 +20,7 @@ internal static class TextParsers
     public static RecordStep CreateJson(OperatorSettings settings, TimeProvider time)
     {
         var keepsIntegers = settings.GetSwitch("parse_ints");
-        return Create(settings, time, "the text is no JSON object",
+        return Create(settings, time, "the text is not a JSON object",
             text => OttlJson.Parse(text, keepsIntegers) as Dictionary<string, object?>);
     }
 
@@ -36,7 +36,7 @@ internal static class TextParsers
             settings.ReadObject("severity", SeverityParser.Create),
             settings.ReadObject("trace", TraceParser.Create),
         ];
-        var noText = $"{from} is no text";
+        var noText = $"{from} is not a string";
         return record =>
         {
             if (!from.TryGet(record, out var value)) return from.Missing;

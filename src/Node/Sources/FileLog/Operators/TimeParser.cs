@@ -21,7 +21,7 @@ internal static class TimeParser
                 var format => CreateText((OttlTimeFormat)format, location, time),
             },
         };
-        var mismatch = $"{from} is not a time of the layout {layout}";
+        var mismatch = $"{from} does not match the time layout {layout}";
         return record =>
         {
             if (!from.TryGet(record, out var value)) return from.Missing;

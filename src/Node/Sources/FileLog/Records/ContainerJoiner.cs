@@ -13,7 +13,7 @@ internal sealed class ContainerJoiner(ContainerOperator container) : LineJoiner
     public static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
     private const string OtherForm =
-        "the line is not of the format of the container's runtime; check include and format";
+        "the line is not in the container runtime's log format; check include and format";
 
     private bool _isOutputOpen;
     private bool _isErrorOpen;

@@ -17,10 +17,10 @@ internal sealed class RecordEvents(IComponentHost host)
         "Records that an operator could not be applied to.", "component_id", "operator");
 
     public Metric Accepted { get; } = host.Events.Metrics.Counter("otelcol_receiver_accepted_log_records_total",
-        "What was taken: the spool has it.", "component_id").With(host.Id);
+        "Log records accepted and stored in the spool.", "component_id").With(host.Id);
 
     public Metric Cut { get; } = host.Events.Metrics.Counter("weir_receiver_filelog_cut_records_total",
-        "Records that end before their text does: it was too long, or its last part did not come in time.",
+        "Records cut short because the text was too long or its last part did not arrive in time.",
         "component_id").With(host.Id);
 
     public void Failed(ErrorRule rule, string cause, string path)
@@ -29,7 +29,7 @@ internal sealed class RecordEvents(IComponentHost host)
             && _causes.TryAdd((rule.Operator, cause), count = _errors.With(host.Id, rule.Operator)) && !rule.IsQuiet)
         {
             host.Events.Log.Write(LogSeverity.Warn, host.Id,
-                $"an operator cannot be applied to some records, which {(rule.Drops ? "are dropped" : "go on")}",
+                $"an operator failed on some records, which {(rule.Drops ? "are dropped" : "are forwarded")}",
                 new LogField("operator", rule.Operator), new LogField("error", cause), new LogField("path", path));
         }
 

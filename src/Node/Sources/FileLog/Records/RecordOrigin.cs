@@ -25,7 +25,7 @@ internal sealed record FileAttributeOptions
     [Argument("include_file_path")]
     public bool HasPath { get; init; }
 
-    /// <summary>Adds <c>log.file.name_resolved</c>, the name that symbolic links lead to.</summary>
+    /// <summary>Adds <c>log.file.name_resolved</c>, the file name after resolving symbolic links.</summary>
     [Argument("include_file_name_resolved")]
     public bool HasRealName { get; init; }
 
@@ -33,11 +33,11 @@ internal sealed record FileAttributeOptions
     [Argument("include_file_path_resolved")]
     public bool HasRealPath { get; init; }
 
-    /// <summary>Adds <c>log.file.owner.name</c>: the name in <c>/etc/passwd</c>, or the number.</summary>
+    /// <summary>Adds <c>log.file.owner.name</c>: the name in <c>/etc/passwd</c>, or the UID.</summary>
     [Argument("include_file_owner_name")]
     public bool HasOwner { get; init; }
 
-    /// <summary>Adds <c>log.file.owner.group.name</c>: the name in <c>/etc/group</c>, or the number.</summary>
+    /// <summary>Adds <c>log.file.owner.group.name</c>: the name in <c>/etc/group</c>, or the GID.</summary>
     [Argument("include_file_owner_group_name")]
     public bool HasGroup { get; init; }
 

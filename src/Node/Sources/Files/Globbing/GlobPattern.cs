@@ -109,9 +109,9 @@ public sealed class GlobPattern
             return;
         }
 
-        if (depth > 0) throw new GlobException(pattern, "a { has no }");
+        if (depth > 0) throw new GlobException(pattern, "missing closing }");
         if (expanded.Count == AlternativesMax)
-            throw new GlobException(pattern, $"its braces stand for more than {AlternativesMax} patterns");
+            throw new GlobException(pattern, $"its braces expand to more than {AlternativesMax} patterns");
         expanded.Add(text);
     }
 

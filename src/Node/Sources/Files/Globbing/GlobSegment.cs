@@ -123,9 +123,9 @@ internal sealed class GlobClass
             parsed._ranges.Add((low, NextRune(text, ref at, pattern)));
         }
 
-        if (at >= text.Length) throw new GlobException(pattern, "a [ has no ]");
+        if (at >= text.Length) throw new GlobException(pattern, "missing closing ]");
         if (parsed._ranges.Count == 0)
-            throw new GlobException(pattern, "a [ is followed by ] at once; write \\] for the bracket itself");
+            throw new GlobException(pattern, "empty character class; use \\] for a literal bracket");
         at++;
         return parsed;
     }
@@ -140,7 +140,7 @@ internal sealed class GlobClass
     /// <summary>One character, perhaps behind a backslash.</summary>
     public static Rune NextRune(string text, ref int at, string pattern)
     {
-        if (text[at] == '\\' && ++at == text.Length) throw new GlobException(pattern, "nothing follows the last \\");
+        if (text[at] == '\\' && ++at == text.Length) throw new GlobException(pattern, "trailing backslash");
         if (!Rune.TryGetRuneAt(text, at, out var rune)) rune = Rune.ReplacementChar;
         at += rune.Utf16SequenceLength;
         return rune;

@@ -17,10 +17,10 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     private const long LengthUnknown = long.MaxValue / 2;
 
     private const string EndsEarly =
-        "the compressed file ends too early; let its writer finish, or replace it with a whole one";
+        "the compressed file is truncated; wait until it is fully written, or replace it with a complete copy";
 
     private const string Damaged =
-        "the compressed file is damaged, unfinished or of another format; check decompression.format, or replace it";
+        "the compressed file is corrupt, incomplete or in another format; check decompression.format, or replace it";
 
     private readonly byte[] _head = new byte[FilePlace.HeadBytesMax];
     private byte[] _window = [];

@@ -7,16 +7,16 @@ internal sealed class FileHints(TailedPath path, Generations files)
 {
     public const string TruncatedWhileDown =
         "it was truncated while weir was down and no copy was found, so its last lines may be missing; "
-        + "let rotation keep a copy in the same folder";
+        + "configure rotation to keep a copy in the same folder";
 
     private const string NoUtf8 =
-        "it has bytes that are not UTF-8, and they are replaced; set encoding, for example to \"windows-1252\"";
+        "invalid UTF-8 bytes are being replaced; set encoding, for example to \"windows-1252\"";
 
     private const string Utf16 =
         "it seems to be UTF-16 without a byte order mark; set encoding to \"utf-16le\" or \"utf-16be\"";
 
     private const string NoLineEnd =
-        "its last bytes wait for a line end; let the program end each line with a line feed and flush it";
+        "the last line is incomplete; make the application end each line with a line feed and flush it";
 
     private readonly FileTimings _timings = path.Setting.Timings;
     private double _invalidBytes = path.Counters.InvalidBytes.Value;

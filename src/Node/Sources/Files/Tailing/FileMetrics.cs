@@ -17,26 +17,26 @@ internal sealed class FileMetrics
             registry.Gauge("loki_source_file_read_bytes_total", "Number of bytes read.", Labels),
             registry.Gauge("loki_source_file_file_bytes_total", "Number of bytes total.", Labels),
             registry.Counter("loki_source_file_read_lines_total", "Number of lines read.", Labels),
-            registry.Counter("weir_source_file_rotations_total", "Times a path came to name another file.", Labels),
+            registry.Counter("weir_source_file_rotations_total", "Number of file rotations detected.", Labels),
             registry.Counter("weir_source_file_truncations_total",
-                "Times a file was emptied or rewritten in place.", Labels),
+                "Times a file was truncated or rewritten in place.", Labels),
             registry.Counter("weir_source_file_copies_found_total",
-                "Copies of an emptied file that were read to their end.", Labels),
+                "Copies of truncated files that were read to the end.", Labels),
             registry.Counter("weir_source_file_files_lost_total",
-                "Files known by their position that were gone before they were read to their end.", Labels),
+                "Files with a stored position that disappeared before they were read to the end.", Labels),
             registry.Counter("weir_source_file_lines_split_total", "Lines over the limit, sent in pieces.", Labels),
-            registry.Counter("weir_source_file_zero_bytes_total", "NUL bytes left out of lines.", Labels),
+            registry.Counter("weir_source_file_zero_bytes_total", "NUL bytes removed from lines.", Labels),
             registry.Counter("weir_source_file_invalid_bytes_total",
-                "Bytes that are not UTF-8, replaced by U+FFFD.", Labels),
+                "Invalid UTF-8 bytes replaced by U+FFFD.", Labels),
             registry.Counter("weir_source_file_decompression_errors_total",
                 "Times a compressed file was found damaged or incomplete.", Labels),
             registry.Counter("weir_source_file_cut_short_total",
-                "Times a file had lost its end: reading went on at the end of what was left.", Labels),
+                "Times a file was partially truncated and reading resumed at its new end.", Labels),
         ];
         FilesActive = registry.Gauge("loki_source_file_files_active_total", "Number of active files.", "component_id")
             .With(component);
         LegacyPositions = registry.Counter("weir_source_file_legacy_positions_total",
-            "Positions taken over from a Promtail or Alloy positions file.", "component_id").With(component);
+            "Positions imported from a Promtail or Alloy positions file.", "component_id").With(component);
     }
 
     public Metric FilesActive { get; }

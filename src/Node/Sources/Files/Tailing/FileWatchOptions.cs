@@ -2,8 +2,8 @@ using Weir.Routing.Configuration.Binding;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
-/// <summary><c>file_watch</c> sets how often files are checked that inotify cannot watch, for example
-/// on network drives.</summary>
+/// <summary><c>file_watch</c> sets the polling interval for files that inotify cannot watch, for example on network
+/// drives.</summary>
 public sealed record FileWatchOptions : IValidated
 {
     /// <summary>Interval while a file changes.</summary>
@@ -19,6 +19,6 @@ public sealed record FileWatchOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (MaxPollFrequency < MinPollFrequency)
-            problems.Add("max_poll_frequency", "it is shorter than min_poll_frequency", "raise it, or lower the other");
+            problems.Add("max_poll_frequency", "must be at least min_poll_frequency", "raise it, or lower the other");
     }
 }

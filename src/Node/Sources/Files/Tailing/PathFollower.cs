@@ -20,7 +20,7 @@ internal enum SurveyOutcome : byte
 internal sealed class PathFollower(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start)
 {
-    private const string NoRegularFile = "it is a pipe, a socket or a device; name a file that the program writes";
+    private const string NoRegularFile = "the path is a pipe, a socket or a device; specify a regular file";
 
     private readonly PathSurvey _survey = new(path, files, folder, start);
     private bool _isSurveyed;
@@ -160,7 +160,7 @@ internal sealed class PathFollower(
         if (where == FileRestart.AtEnd) start.SetAtEnd(next);
         next.BeginReading();
         files.AddNext(next, before);
-        path.Warn("an operator has moved the position in a file", new LogField("from", read),
+        path.Warn("an operator changed the read position", new LogField("from", read),
             new LogField("to", next.Cursor.Offset));
     }
 

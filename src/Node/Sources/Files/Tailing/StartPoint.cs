@@ -57,7 +57,7 @@ internal sealed class StartPoint(TailedPath path, Generations files, StartAt fir
         file.Cursor.Seek(from);
         file.BeginReading();
         path.Counters.CutShort.Increment();
-        path.Warn("a file is shorter than what was read and begins as before: it lost its end; reading goes on there",
+        path.Warn("a file was partially truncated and is shorter than the read position; resuming at its new end",
             new LogField("read_to", read.Offset), new LogField("size", file.File.Facts.Size),
             new LogField("from", from));
         return true;

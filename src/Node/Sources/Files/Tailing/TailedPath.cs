@@ -145,7 +145,7 @@ internal sealed class TailedPath
     {
         Counters.FilesLost.Increment();
         Setting.Events.Ledger.Missed(Setting.Component, "file_removed", lines: 1);
-        Warn("a file that was read before is gone; what was written to it after that is not read",
+        Warn("a tracked file is gone; any lines written after the last read were not collected",
             new LogField("read_to", readTo));
     }
 
@@ -158,7 +158,7 @@ internal sealed class TailedPath
         if (problem == Problem) return;
         Problem = problem;
         Setting.ProblemChanged.Pulse();
-        if (problem is not null) Warn("a file cannot be read now", new LogField("reason", problem));
+        if (problem is not null) Warn("cannot read file", new LogField("reason", problem));
     }
 
     public void Warn(string text, params ReadOnlySpan<LogField> fields) => Setting.Events.Log.Write(

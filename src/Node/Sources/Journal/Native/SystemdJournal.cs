@@ -64,24 +64,24 @@ internal sealed class SystemdJournal : IJournal
     public unsafe bool TryNext()
     {
         (_enumerates, IsDamaged) = (false, false);
-        return Check(_library.Next(_journal), "it cannot be read on") > 0;
+        return Check(_library.Next(_journal), "cannot read the next entry") > 0;
     }
 
     public unsafe int Back(int entries)
     {
         _enumerates = false;
-        return Check(_library.PreviousSkip(_journal, (ulong)entries), "it cannot be read backwards");
+        return Check(_library.PreviousSkip(_journal, (ulong)entries), "cannot read backwards");
     }
 
     public unsafe void SeekTime(long microseconds) =>
-        Check(_library.SeekRealtime(_journal, (ulong)Math.Max(0, microseconds)), "a time cannot be found in it");
+        Check(_library.SeekRealtime(_journal, (ulong)Math.Max(0, microseconds)), "cannot seek to a timestamp");
 
     public unsafe bool TrySeek(string cursor)
     {
         fixed (byte* text = Terminated(cursor))
         {
             var result = _library.SeekCursor(_journal, text);
-            return result != ErrorInvalid && Check(result, "a cursor cannot be found in it") >= 0;
+            return result != ErrorInvalid && Check(result, "cannot seek to a cursor") >= 0;
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class SystemdJournal : IJournal
     public unsafe bool IsAt(string cursor)
     {
         fixed (byte* text = Terminated(cursor))
-            return Check(_library.TestCursor(_journal, text), "the place in it cannot be told") > 0;
+            return Check(_library.TestCursor(_journal, text), "cannot check the cursor") > 0;
     }
 
     public unsafe bool TryCursor(out string cursor)
@@ -154,7 +154,7 @@ internal sealed class SystemdJournal : IJournal
         Refresh();
     }
 
-    public unsafe void Refresh() => Check(_library.Process(_journal), "its changes cannot be followed");
+    public unsafe void Refresh() => Check(_library.Process(_journal), "cannot process journal changes");
 
     public unsafe void Dispose()
     {

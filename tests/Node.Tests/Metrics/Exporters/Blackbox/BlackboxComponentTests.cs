@@ -33,13 +33,13 @@ public sealed class BlackboxComponentTests
         var other = await rig.ProbeAsync("127.0.0.1:2", "tcp", isForeign: true);
 
         Assert.Contains("probe_success 0", known);
-        Assert.Equal(["the target is none of this component"], other);
+        Assert.Equal(["this component has no such target"], other);
     }
 
     [Theory]
     [InlineData("modules: [", "the text is no valid YAML: it ends too early")]
     [InlineData("modules: [}\n", "the text is no valid YAML (line 1, column 11)")]
-    [InlineData("module: {}", "it has no modules")]
+    [InlineData("module: {}", "no modules are defined")]
     [InlineData("modules: { a: { timeout: 5s } }", "modules.a: prober is missing")]
     [InlineData("modules: { a: { prober: http, http: { methd: GET } } }",
         "modules.a.http.methd: it is not known; did you mean \"method\"?")]
@@ -47,7 +47,7 @@ public sealed class BlackboxComponentTests
         "modules.a.http.valid_status_codes: expected list(number), got number")]
     [InlineData("modules: { a: { prober: http, http: { fail_if_body_matches_regexp: ['('] } } }",
         "modules.a.http.fail_if_body_matches_regexp: ")]
-    [InlineData("modules: { a: { prober: dns } }", "modules.a.dns: it needs a query_name")]
+    [InlineData("modules: { a: { prober: dns } }", "modules.a.dns: query_name is required")]
     [InlineData("modules: { a: { prober: dns, dns: { query_name: x, query_type: LOC } } }",
         "modules.a.dns.query_type: \"LOC\" is not a supported type")]
     public void A_mistake_in_a_module_is_named_with_its_place(string yaml, string expected)

@@ -76,9 +76,9 @@ public sealed class ProbeTests
         var status = await other.ProbeAsync($"http://127.0.0.1:{server.Port}/broken", "page");
 
         Assert.Subset(body.ToHashSet(), new HashSet<string> { "probe_failed_due_to_regex 1", "probe_success 0" });
-        Assert.Equal("its body does not match ready$", rig.Problem);
+        Assert.Equal("the body does not match ready$", rig.Problem);
         Assert.Subset(status.ToHashSet(), new HashSet<string> { "probe_http_status_code 500", "probe_success 0" });
-        Assert.Equal("it answered 500", other.Problem);
+        Assert.Equal("unexpected HTTP status 500", other.Problem);
     }
 
     [Fact]

@@ -157,7 +157,7 @@ public sealed class ContainerExporterTests : IDisposable
 
         Assert.Contains($"container_last_seen{{{Labels}}}", page, StringComparison.Ordinal);
         Assert.Contains("container_scrape_error 0\n", page, StringComparison.Ordinal);
-        Assert.Contains("there is no /nowhere/docker.sock", Assert.Single(_reports), StringComparison.Ordinal);
+        Assert.Contains("/nowhere/docker.sock does not exist", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -265,7 +265,7 @@ public sealed class ProcessExporterTests : IDisposable
         await component.ApplyAsync((object)new ProcessExporterOptions { ProcPath = "/nowhere" }, default);
 
         await host.ReportedAsync(
-            HealthState.Unhealthy, "procfs_path: there is no /nowhere here; mount the host's /proc there");
+            HealthState.Unhealthy, "procfs_path: /nowhere does not exist; mount the host's /proc there");
     }
 
     private long AllocatedByScan(int processes)

@@ -49,7 +49,7 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         await component.ApplyAsync((object)_host.Options("loadavg", "perf"), CancellationToken.None);
 
-        await host.ReportedAsync(HealthState.Degraded, "Weir does not have these collectors: perf");
+        await host.ReportedAsync(HealthState.Degraded, "these collectors are not supported: perf");
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class UnixExporterComponentTests : IDisposable
         await component.ApplyAsync((object)new UnixOptions { ProcfsPath = "/nowhere" }, CancellationToken.None);
 
         await host.ReportedAsync(
-            HealthState.Unhealthy, "procfs_path: there is no /nowhere here; mount the host's /proc there");
+            HealthState.Unhealthy, "procfs_path: /nowhere does not exist; mount the host's /proc there");
     }
 
     [Fact]
