@@ -30,7 +30,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'The spool of web-1 takes nothing: its sources wait'
+              summary: 'The spool on web-1 is not accepting writes, so its sources are paused'
               runbook: docs/runbook.md#weirspooltakesnothing
   - interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'The spool of web-1 is 90% full'
+              summary: 'The spool on web-1 is 90% full'
               runbook: docs/runbook.md#weirspoolfills
   - interval: 1m
     input_series:
@@ -92,7 +92,7 @@ tests:
         exp_alerts:
           - exp_labels: {component_id: 'loki.write.default', endpoint: 'loki:3100/loki/api/v1/push', tenant: 'acme', partition: '0', instance: 'web-1', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'loki:3100/loki/api/v1/push refuses what web-1 sends for tenant "acme"'
+              summary: 'loki:3100/loki/api/v1/push is rejecting pushes from web-1 for tenant "acme"'
               runbook: docs/runbook.md#weirendpointrefusesnode
   - interval: 1m
     input_series:
@@ -120,7 +120,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'web-1 keeps 3 fragments for endpoints that no configuration has'
+              summary: 'web-1 has 3 fragments for endpoints that are no longer configured'
               runbook: docs/runbook.md#weirlaneorphaned
   - interval: 1m
     input_series:
@@ -133,7 +133,7 @@ tests:
         exp_alerts:
           - exp_labels: {component_id: 'loki.write.default', endpoint: 'loki:3100/loki/api/v1/push', tenant: 'acme', instance: 'web-1', severity: 'warning'}
             exp_annotations:
-              summary: 'loki:3100/loki/api/v1/push has refused 12 entries for good within 5 minutes'
+              summary: 'loki:3100/loki/api/v1/push permanently rejected 12 entries in the last 5 minutes'
               runbook: docs/runbook.md#weirentriesrefused
   - interval: 1m
     input_series:
@@ -148,7 +148,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', component_id: 'loki.source.file.logs', state: 'unhealthy', severity: 'warning'}
             exp_annotations:
-              summary: 'loki.source.file.logs of web-1 is unhealthy'
+              summary: 'loki.source.file.logs on web-1 is unhealthy'
               runbook: docs/runbook.md#weircomponentunhealthy
   - interval: 1m
     input_series:
@@ -161,7 +161,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'web-1 has refused its newest configuration: the one before stays in force'
+              summary: 'web-1 rejected its latest configuration and is still running the previous one'
               runbook: docs/runbook.md#weirconfigurationrefused
   - interval: 1m
     input_series:
@@ -174,7 +174,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', actor: 'loki.source.journal.j', severity: 'warning'}
             exp_annotations:
-              summary: 'loki.source.journal.j of web-1 faults again and again'
+              summary: 'loki.source.journal.j on web-1 is failing repeatedly'
               runbook: docs/runbook.md#weirrestartsoften
   - interval: 1m
     input_series:
@@ -195,7 +195,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'web-1 uses 90% of the files that it may open'
+              summary: 'web-1 is using 90% of its open file limit'
               runbook: docs/runbook.md#weiropenfilesshort
   - interval: 1m
     input_series:
@@ -210,11 +210,11 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'web-1 gets nothing to the broker: its spool keeps what comes'
+              summary: 'web-1 cannot publish to the broker and is buffering data in its spool'
               runbook: docs/runbook.md#weirbrokertakesnothing
           - exp_labels: {instance: 'web-2', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'web-2 gets nothing to the broker: its spool keeps what comes'
+              summary: 'web-2 cannot publish to the broker and is buffering data in its spool'
               runbook: docs/runbook.md#weirbrokertakesnothing
   - interval: 1m
     input_series:
@@ -235,7 +235,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'Nodes of the cluster do not see the same nodes'
+              summary: 'Nodes disagree about cluster membership'
               runbook: docs/runbook.md#weirclustersplit
   - interval: 1m
     input_series:
@@ -250,7 +250,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'web-1', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'web-1 has no link to a writer: its spool keeps what comes'
+              summary: 'web-1 is not connected to a writer and is buffering data in its spool'
               runbook: docs/runbook.md#weirhostcutoff
   - interval: 1m
     input_series:
@@ -265,7 +265,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'A host is missing, or stopped with undelivered data: weir status names it'
+              summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
               runbook: docs/runbook.md#weirhostmissing
   - interval: 1m
     input_series:
@@ -282,11 +282,11 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'logs-1', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'logs-1 is in a cluster of 1, and more writers run'
+              summary: 'logs-1 is in a cluster of 1, but more writers are running'
               runbook: docs/runbook.md#weirwriterssplit
           - exp_labels: {instance: 'logs-2', job: 'weir', severity: 'warning'}
             exp_annotations:
-              summary: 'logs-2 is in a cluster of 1, and more writers run'
+              summary: 'logs-2 is in a cluster of 1, but more writers are running'
               runbook: docs/runbook.md#weirwriterssplit
   - interval: 1m
     input_series:
@@ -303,7 +303,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: 'logs-1', reason: 'revoked', severity: 'warning'}
             exp_annotations:
-              summary: 'logs-1 goes on refusing a node: revoked'
+              summary: 'logs-1 keeps rejecting a node: revoked'
               runbook: docs/runbook.md#weirwriterrefuseshosts
   - interval: 1m
     input_series:

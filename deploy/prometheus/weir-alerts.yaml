@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'The spool of {{ $labels.instance }} takes nothing: its sources wait'
+          summary: 'The spool on {{ $labels.instance }} is not accepting writes, so its sources are paused'
           runbook: docs/runbook.md#weirspooltakesnothing
 
       - alert: WeirSpoolFills
@@ -24,7 +24,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The spool of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+          summary: 'The spool on {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
           runbook: docs/runbook.md#weirspoolfills
 
       - alert: WeirEntriesLost
@@ -51,7 +51,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.endpoint }} refuses what {{ $labels.instance }} sends for tenant "{{ $labels.tenant }}"'
+          summary: '{{ $labels.endpoint }} is rejecting pushes from {{ $labels.instance }} for tenant "{{ $labels.tenant }}"'
           runbook: docs/runbook.md#weirendpointrefusesnode
 
       - alert: WeirDeliveryLate
@@ -67,14 +67,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} keeps {{ $value }} fragments for endpoints that no configuration has'
+          summary: '{{ $labels.instance }} has {{ $value }} fragments for endpoints that are no longer configured'
           runbook: docs/runbook.md#weirlaneorphaned
 
       - alert: WeirEntriesRefused
         expr: sum by (instance, component_id, endpoint, tenant) (weir_lane_refused_entries) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.endpoint }} has refused {{ $value }} entries for good within 5 minutes'
+          summary: '{{ $labels.endpoint }} permanently rejected {{ $value }} entries in the last 5 minutes'
           runbook: docs/runbook.md#weirentriesrefused
 
       - alert: WeirComponentUnhealthy
@@ -82,21 +82,21 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.component_id }} of {{ $labels.instance }} is {{ $labels.state }}'
+          summary: '{{ $labels.component_id }} on {{ $labels.instance }} is {{ $labels.state }}'
           runbook: docs/runbook.md#weircomponentunhealthy
 
       - alert: WeirConfigurationRefused
         expr: weir_config_last_load_successful == 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has refused its newest configuration: the one before stays in force'
+          summary: '{{ $labels.instance }} rejected its latest configuration and is still running the previous one'
           runbook: docs/runbook.md#weirconfigurationrefused
 
       - alert: WeirRestartsOften
         expr: sum by (instance, actor) (increase(weir_actor_faults_total[15m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.actor }} of {{ $labels.instance }} faults again and again'
+          summary: '{{ $labels.actor }} on {{ $labels.instance }} is failing repeatedly'
           runbook: docs/runbook.md#weirrestartsoften
 
       - alert: WeirOpenFilesShort
@@ -104,7 +104,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files that it may open'
+          summary: '{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its open file limit'
           runbook: docs/runbook.md#weiropenfilesshort
 
       - alert: WeirHostCutOff
@@ -112,7 +112,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} has no link to a writer: its spool keeps what comes'
+          summary: '{{ $labels.instance }} is not connected to a writer and is buffering data in its spool'
           runbook: docs/runbook.md#weirhostcutoff
 
       - alert: WeirHostMissing
@@ -120,7 +120,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: 'A host is missing, or stopped with undelivered data: weir status names it'
+          summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
           runbook: docs/runbook.md#weirhostmissing
 
       - alert: WeirWritersSplit
@@ -129,7 +129,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} is in a cluster of {{ $value }}, and more writers run'
+          summary: '{{ $labels.instance }} is in a cluster of {{ $value }}, but more writers are running'
           runbook: docs/runbook.md#weirwriterssplit
 
       - alert: WeirWriterRefusesHosts
@@ -137,7 +137,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} goes on refusing a node: {{ $labels.reason }}'
+          summary: '{{ $labels.instance }} keeps rejecting a node: {{ $labels.reason }}'
           runbook: docs/runbook.md#weirwriterrefuseshosts
 
       - alert: WeirWriterDatabaseFails
@@ -153,7 +153,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} gets nothing to the broker: its spool keeps what comes'
+          summary: '{{ $labels.instance }} cannot publish to the broker and is buffering data in its spool'
           runbook: docs/runbook.md#weirbrokertakesnothing
 
       - alert: WeirClusterSplit
@@ -163,5 +163,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Nodes of the cluster do not see the same nodes'
+          summary: 'Nodes disagree about cluster membership'
           runbook: docs/runbook.md#weirclustersplit
