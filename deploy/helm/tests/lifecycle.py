@@ -112,7 +112,7 @@ def roll_writers_with_cached_dns():
     upgrade('writers.podAnnotations.rolled=once')
     expect_healthy(WRITER)
     assert run(READ_KEY) == key
-    assert 'open to other users' not in run('kubectl logs --tail -1 -l app.kubernetes.io/component=writer')
+    assert 'accessible to other users' not in run('kubectl logs --tail -1 -l app.kubernetes.io/component=writer')
     times = [began] + [at for at, lines in read_pushes('shop') if lines and at > began]
     print(f'  longest pause in delivery: {max(b - a for a, b in itertools.pairwise(times)):.1f} s')
 

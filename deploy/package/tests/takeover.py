@@ -145,7 +145,7 @@ def give_back_a_backlog():
     service.add(100)
     service.do("systemctl stop")
     check("a stopped service with a backlog is not given back",
-          "100 lines wait" in service.refuses("giveback") and os.path.exists(service.drop_in))
+          "100 undelivered lines remain" in service.refuses("giveback") and os.path.exists(service.drop_in))
     service.crash()
     run("find", "/tmp", "-mindepth", "1", "-user", "promtail", "-delete")  # as a reboot does
     start_loki()
@@ -156,7 +156,7 @@ def give_back_a_backlog():
 def survive_a_failed_start():
     with Service("failing", START + "\nRestart=on-failure") as service:
         write("/var/lib/promtail/weir-failing.yaml", "a file in place of the storage folder")
-        check("a Weir that does not start is rolled back", "its own program again" in service.refuses("takeover"))
+        check("a Weir that does not start is rolled back", "original binary again" in service.refuses("takeover"))
         service.flows()
     service.finish("a failed takeover")
 

@@ -187,8 +187,8 @@ internal sealed class DiscoveryRun
         if (_listFault is { } list)
         {
             _host.Report(HealthState.Unhealthy,
-                $"cannot list the containers of the Docker engine at {_options.Host}; "
-                + $"keeping the last {_containers.Count} containers: {list.Message}");
+                $"cannot list the containers of the Docker engine at {_options.Host} "
+                + $"(keeping the last {_containers.Count}): {list.Message}");
         }
         else if (_eventsFault is { } events)
         {

@@ -41,7 +41,8 @@ public sealed class AuditTests : IAsyncLifetime
         await ArrivedAsync(node, files: 1);
 
         var whole = await AuditAsync(node);
-        Assert.Equal((0, "of 4500 lines in 1 streams every one is there once"), (whole.ExitCode, whole.Output.Trim()));
+        Assert.Equal((0, "of 4500 lines in 1 streams every one is there once"),
+            (whole.ExitCode, whole.Output.Trim()));
 
         await AssertFaultsAreFoundAsync(node, node);
 

@@ -84,6 +84,6 @@ public sealed class BrokenConfigurationTests : IDisposable
             "--server.http.listen-addr", $"127.0.0.1:{sink.PushUrl.Port}");
 
         Assert.Equal(1, exitCode);
-        Assert.Contains("address already in use: stop what listens there, or give another address", errors);
+        Assert.Contains("address already in use: stop the process that uses it, or set another address", errors);
     }
 }

@@ -53,7 +53,7 @@ public sealed class ConfigPlanTests : IAsyncLifetime
         await ExpectAsync(1, "is empty", Save("empty.alloy", ""));
         await ExpectAsync(1, "does not exist", Path.Combine(_folder, "missing"));
         await ExpectAsync(1, "512 KiB", Save("large", new string('/', 600_000)));
-        await ExpectAsync(1, "give a file", _folder);
+        await ExpectAsync(1, "specify a file", _folder);
         await ExpectAsync(2, "--sample must be", _folder, "--sample=1h");
 
         using var client = new HttpClient { BaseAddress = await _node.AddressAsync() };

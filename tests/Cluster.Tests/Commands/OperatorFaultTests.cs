@@ -87,7 +87,8 @@ public sealed class OperatorFaultTests : SinkTrial
             Convert.ToBase64String(RandomNumberGenerator.GetBytes(768))));
 
         await NamedAsync(weir,
-            ("cannot be reached: Connection refused", "check that the broker runs there and that the address is right"),
+            ("cannot be reached: Connection refused",
+                "check that the broker is running and that the address is correct"),
             ("its disk is full", "free space on the disk"));
     }
 

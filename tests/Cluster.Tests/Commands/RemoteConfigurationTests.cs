@@ -36,7 +36,7 @@ public sealed class RemoteConfigurationTests : SinkTrial
             _text = "loki.write {";
             await weir.SaidAsync("the new configuration was not loaded");
             await _server.StopAsync();
-            await weir.SaidAsync("no server gives the configuration: the last good one stays in force");
+            await weir.SaidAsync("cannot fetch the configuration: keeping the last good one");
             await weir.KillAsync();
         }
 
@@ -61,7 +61,7 @@ public sealed class RemoteConfigurationTests : SinkTrial
         await using var alone = WeirProcess.Start(away, Path.Combine(Folder, "other"));
         await alone.ExitedAsync();
 
-        Assert.Contains("no server gives the configuration, and there is no copy of an earlier one", alone.Log);
+        Assert.Contains("cannot fetch the configuration, and there is no cached copy", alone.Log);
     }
 
     [Fact]

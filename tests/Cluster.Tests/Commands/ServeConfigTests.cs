@@ -16,7 +16,7 @@ public sealed class ServeConfigTests : SinkTrial
         Serve("one");
         var server = StartServer();
         await server.SaidAsync("msg=listening");
-        await server.SaidAsync("a configuration is served"); // nodes that come before it ask again in 10 s
+        await server.SaidAsync("serving a configuration"); // nodes that come before it ask again in 10 s
         await using var a = StartNode("a");
         await ArrivedAsync("a", "one", "first");
         await using var b = StartNode("b");
@@ -43,7 +43,7 @@ public sealed class ServeConfigTests : SinkTrial
         await ArrivedAsync("b", "two", "third");
 
         Assert.Equal(1, code);
-        Assert.Contains("refused it: ", rollout, StringComparison.Ordinal);
+        Assert.Contains("rejected it: ", rollout, StringComparison.Ordinal);
         Assert.Contains("/not/there", rollout, StringComparison.Ordinal);
     }
 

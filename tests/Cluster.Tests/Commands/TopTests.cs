@@ -32,7 +32,7 @@ public sealed class TopTests : SinkTrial
 
         terminal.Type($"{WeirProcess.Binary} top --addr {address}");
         await terminal.SeenAsync("1 file cannot be read");
-        var flow = await terminal.SeenAsync("name the files in it with a glob");
+        var flow = await terminal.SeenAsync("select the files in it with a glob");
         terminal.Press("2");
         await terminal.SeenAsync("[2 Lanes]");
         terminal.Press("?");

@@ -37,7 +37,7 @@ public sealed class DashboardQueryTests : IDisposable
             $"--cluster.listen-addr=127.0.0.1:{port}", $"--cluster.actor-port={actorPort}");
         await PrepareAsync(port, "1h");
         await using var host = await StartMemberAsync("hosts", "");
-        await host.SaidAsync("a writer answers");
+        await host.SaidAsync("connected to a writer");
 
         List<string> silent = [.. OfDashboards().Concat(AlloyMixin.Queries)];
         using var late = new CancellationTokenSource(Patience);

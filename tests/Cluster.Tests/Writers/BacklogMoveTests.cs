@@ -38,7 +38,7 @@ public sealed class BacklogMoveTests(ITestOutputHelper output)
         var status = await DeadEndpointTests.SaysAsync(writer, "send the backlog to");
         var lane = Regex.Match(status, "weir lanes move ([0-9a-f]+)").Groups[1].Value;
         await DeadEndpointTests.SaysAsync(host, "send the backlog to");
-        (await writer.AskAsync("lanes", "move", lane, "nowhere")).Expect(1, "name an endpoint");
+        (await writer.AskAsync("lanes", "move", lane, "nowhere")).Expect(1, "specify an endpoint");
         Assert.Equal(0, fleet.Sinks[0].Count);
         (await writer.AskAsync("lanes", "move", lane, "--all-tenants")).Expect(0, "moved");
 

@@ -36,7 +36,7 @@ public sealed class FleetSearchTests(ITestOutputHelper output)
         (await Machine.RunAsync(other.Asking(token, "logs", "timeout"))).Expect(2, "on h0", "on h1");
         var alone = (await other.AskAsync("logs", "timeout")).Expect(0, "on h1", "only this host was searched");
         Assert.DoesNotContain("on h0", alone, StringComparison.Ordinal);
-        (await other.AskAsync("logs", "--node", "h0")).Expect(2, "no node h0 is known");
+        (await other.AskAsync("logs", "--node", "h0")).Expect(2, "node h0 not found");
         await Eventually.SeeAsync(
             "what was delivered, in the copy", () =>
                 writer.AskAsync("logs", "served", "--node", "h0", "--tenant", "t2"),

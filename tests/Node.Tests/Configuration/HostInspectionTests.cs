@@ -41,7 +41,7 @@ public sealed class HostInspectionTests : IDisposable
 
         var there = _host.JournalProblem(_folder.FullName);
 
-        Assert.StartsWith("there is no", absent, StringComparison.Ordinal);
+        Assert.StartsWith($"directory {_folder.FullName}/none does not exist", absent, StringComparison.Ordinal);
         Assert.Equal($"{_folder.FullName}: no journal file yet", empty);
         Assert.Null(there);
     }

@@ -207,7 +207,7 @@ public sealed class TenantCredentialTests
     [InlineData("tenant { id = \"büro\" }", "printable ASCII")]
     [InlineData("tenant { id = \"\" }", "must not be empty")]
     [InlineData("tenant {\nid = \"a\"\nheaders = {\"x-scope-orgid\" = \"b\"}\n}", "sets the header")]
-    [InlineData("tenant {\nid = \"a\"\nbearer_token = \"t\"\nbasic_auth { }\n}", "only one way")]
+    [InlineData("tenant {\nid = \"a\"\nbearer_token = \"t\"\nbasic_auth { }\n}", "only one authentication method")]
     [InlineData("tenant { id = \"a\" }\nhttp_headers = {\"X-Scope-OrgID\" = [\"b\"]}", "all tenants as one")]
     public async Task Contradictory_tenants_are_rejected_at_load(string body, string expected)
     {

@@ -60,7 +60,7 @@ public sealed class FileTargetsTests
         rig.Write("one.yml", "- targets: [y:2]\n");
         await rig.UntilAsync("the other file", () => Addresses(rig).Last() == "y:2 one.yml");
 
-        Assert.Contains("a.json: the text is no valid JSON", line, StringComparison.Ordinal);
+        Assert.Contains("a.json: the text is not valid JSON", line, StringComparison.Ordinal);
         Assert.Equal(["a:1 a.json", "y:2 one.yml"], Addresses(rig));
         Assert.Equal(HealthState.Unhealthy, rig["discovery.file.d"].Health.State);
     }

@@ -92,9 +92,9 @@ public sealed class HttpTargetsTests
     }
 
     [Theory]
-    [InlineData(500, "application/json", "[]", "answered 500")]
-    [InlineData(200, "text/html", "[]", "answered with text/html, not with application/json")]
-    [InlineData(200, "application/json", "[{", "invalid response: the text is no valid JSON")]
+    [InlineData(500, "application/json", "[]", "returned 500")]
+    [InlineData(200, "text/html", "[]", "returned text/html, expected application/json")]
+    [InlineData(200, "application/json", "[{", "invalid response: the text is not valid JSON")]
     public async Task Another_answer_is_a_failure_that_is_counted_and_told(
         int status, string type, string text, string problem)
     {

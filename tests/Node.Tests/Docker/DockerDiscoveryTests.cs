@@ -70,7 +70,7 @@ public sealed class DockerDiscoveryTests
         await run.Engine.EventAsync("start", "web");
         var health = await run.Host.ReportedAsync(HealthState.Unhealthy, "scripted failure");
 
-        Assert.Contains("keeping the last 1 containers", health);
+        Assert.Contains("(keeping the last 1)", health);
         await run.TargetsAsync("web");
     }
 

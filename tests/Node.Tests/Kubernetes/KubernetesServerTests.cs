@@ -62,7 +62,7 @@ public sealed class KubernetesServerTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a: [", "the text is no valid YAML")]
+    [InlineData("a: [", "the text is not valid YAML")]
     [InlineData("a: b", "current-context is not set")]
     [InlineData("current-context: x", "contexts has no \"x\"")]
     [InlineData("{current-context: x, contexts: [{name: x, context: {cluster: c}}]}", "clusters has no \"c\"")]

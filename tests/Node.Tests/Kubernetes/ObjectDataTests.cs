@@ -133,7 +133,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         var errors = await _rig.LoadAsync(SecretText() + Users);
 
-        Assert.StartsWith($"loki.write.w: it needs {Secret}: the Secret shop/loki", Assert.Single(errors));
+        Assert.StartsWith($"loki.write.w: depends on {Secret}: the Secret shop/loki", Assert.Single(errors));
         Assert.Equal(["loki.write.w"], _rig.Ids);
     }
 
@@ -151,7 +151,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
             }
             """);
 
-        Assert.StartsWith($"http: it needs {Secret}", Assert.Single(errors));
+        Assert.StartsWith($"http: depends on {Secret}", Assert.Single(errors));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class LoadingTests
     [InlineData(Tls + "min_version = '1.3'; max_version = '1.2' } } }", "max_version: \"1.2\" is not a TLS version")]
     [InlineData(Tls + "curve_preferences = ['P256'] } } }", "curve_preferences: it has no effect")]
     [InlineData(Grpc + "tls { cipher_suites = ['TLS_AES_128_GCM_SHA256'] } } }", "cipher_suites: it has no effect")]
-    [InlineData(Grpc + "tls { insecure = true; ca_file = 'a' } } }", "nothing is encrypted")]
+    [InlineData(Grpc + "tls { insecure = true; ca_file = 'a' } } }", "disables encryption")]
     [InlineData(
         Http + "client { endpoint = 'unused' }; logs_endpoint = 'http://a/l' }", "only signals with an endpoint")]
     [InlineData(
@@ -33,7 +33,7 @@ public sealed class LoadingTests
 
     [Theory]
     [InlineData(Http + "client { endpoint = 'unused' } }", "client: endpoint: ")]
-    [InlineData(Http + "client { endpoint = '' } }", "endpoint: it is empty")]
+    [InlineData(Http + "client { endpoint = '' } }", "endpoint: must not be empty")]
     [InlineData(Http + "client { endpoint = 'http://a'; proxy_url = 'a b' } }", "proxy_url: it must be")]
     [InlineData(Grpc + "authority = 'a b' } }", "is not a host")]
     [InlineData("otelcol.auth.bearer 't' { token = 't'; header = 'a b' }", "is not a valid header name")]

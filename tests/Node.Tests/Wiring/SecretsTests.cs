@@ -98,7 +98,7 @@ public sealed class SecretsTests : IDisposable
         Assert.StartsWith("TOPSECRET-12", System.Text.Encoding.UTF8.GetString(seen.Body), StringComparison.Ordinal);
         Assert.Equal(status == 200 ? 0 : 2, errors.Count);
         Assert.Equal(status == 200, answers[0].Contains("import.http.module", StringComparison.Ordinal));
-        Assert.All(errors, error => Assert.Contains("answered 401", error, StringComparison.Ordinal));
+        Assert.All(errors, error => Assert.Contains("returned 401", error, StringComparison.Ordinal));
         Assert.All(answers.Concat(errors).Append(_output.ToString()),
             said => Assert.DoesNotContain("TOPSECRET", said, StringComparison.Ordinal));
     }

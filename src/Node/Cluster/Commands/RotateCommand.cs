@@ -20,8 +20,8 @@ internal sealed class RotateCommand
 
     private readonly Option<string[]> _writers = new("--writer")
     {
-        Description = "The id of a writer that receives the new key; may be given several times. This writer always "
-            + "receives it. All others are removed from the cluster.",
+        Description = "The id of a writer that receives the new key; can be repeated. This writer always receives it. "
+            + "All others are removed from the cluster.",
     };
 
     private readonly Option<bool> _yes = new("--yes")
@@ -55,8 +55,8 @@ internal sealed class RotateCommand
     private void Validate(CommandResult parsed)
     {
         int Count(params Option[] options) => options.Count(one => parsed.GetResult(one) is { Implicit: false });
-        if (Count(_writers, _yes, _finish) > 1) parsed.AddError("--writer, --yes and --finish exclude each other");
-        else if (Count(_force) > Count(_finish)) parsed.AddError("--force needs --finish");
+        if (Count(_writers, _yes, _finish) > 1) parsed.AddError("--writer, --yes and --finish are mutually exclusive");
+        else if (Count(_force) > Count(_finish)) parsed.AddError("--force requires --finish");
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancel)

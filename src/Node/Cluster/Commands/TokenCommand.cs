@@ -77,11 +77,11 @@ internal sealed class TokenCommand
     {
         int Count(params Option[] options) => options.Count(one => parsed.GetResult(one) is { Implicit: false });
         if (Count(_writer, _operator, _tenants) > 1)
-            parsed.AddError("--writer, --operator and --tenant exclude each other");
+            parsed.AddError("--writer, --operator and --tenant are mutually exclusive");
         else if (Count(_writer, _operator, _reader) > 1)
-            parsed.AddError("--writer, --operator and --reader exclude each other");
+            parsed.AddError("--writer, --operator and --reader are mutually exclusive");
         else if (Count(_writer, _operator, _reader, _ephemeral) > 1) parsed.AddError("--ephemeral is for hosts only");
-        else if (Count(_reader) > Count(_name)) parsed.AddError("--reader needs --name");
+        else if (Count(_reader) > Count(_name)) parsed.AddError("--reader requires --name");
         else if (Count(_founding) > 0 && Count(_name, _operator, _ephemeral, _tenants, _life) > 0)
             parsed.AddError("--founding can only be combined with --address");
     }
@@ -89,7 +89,7 @@ internal sealed class TokenCommand
     private async Task<int> PrintAsync(ParseResult parsed, CancellationToken cancel)
     {
         var member = ClusterCommand.ReadMembership(InstalledService.StorageOr(parsed.GetValue(_storage)));
-        if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer makes tokens");
+        if (!member.IsWriter) throw new EnrolmentException("this node is a host: only a writer can create tokens");
         var authority = new Authority(member.Stored.Key);
         if (parsed.GetValue(_founding))
         {

@@ -75,7 +75,7 @@ internal sealed class Membership
             var stored = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true))
                 .Parse<StoredMembership>(File.ReadAllText(path));
             return stored.Version <= RotatedVersion ? new Membership(storage, stored)
-                : throw new EnrolmentException($"{path} is of a newer version of Weir: upgrade this node");
+                : throw new EnrolmentException($"{path} is from a newer version of Weir: upgrade this node");
         }
         catch (Exception none) when (none is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -85,7 +85,7 @@ internal sealed class Membership
             when (damaged is InvalidJsonException or InvalidProtocolBufferException or CryptographicException)
         {
             throw new EnrolmentException(
-                $"{path} is damaged: remove it and run `weir cluster join` again; what waits in the spool stays");
+                $"{path} is damaged: remove it and run `weir cluster join` again; the backlog is kept");
         }
     }
 

@@ -77,8 +77,9 @@ internal sealed class DecisionRoutes(
             await AdminServer.TextAsync(
                 context, named.Count == 0 ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
                 named.Count == 0
-                    ? $"no host {wanted} has joined: `weir cluster hosts` lists all; a writer cannot be revoked"
-                    : $"{named.Count} hosts are named {wanted}: give one of "
+                    ? $"no host {wanted} has joined: see `weir cluster hosts`; a writer cannot be revoked, but "
+                        + "`weir cluster rotate` can exclude it"
+                    : $"{named.Count} hosts are named {wanted}: specify one of "
                         + string.Join(", ", named.Select(one => one.Id)));
             return;
         }
@@ -134,7 +135,7 @@ internal sealed class DecisionRoutes(
             || tenant.Length > OfferLimits.NameLengthMax)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                "give a tenant, and whole numbers of bytes as rate and burst");
+                "specify a tenant, and whole numbers of bytes as rate and burst");
             return;
         }
 

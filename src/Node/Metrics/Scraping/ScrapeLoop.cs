@@ -221,7 +221,7 @@ internal sealed class ScrapeLoop(
 
             _metrics.Targets.Set(all);
             if (isBlocked)
-                report(HealthState.Blocked, "skipping scrapes: downstream components are not accepting samples");
+                report(HealthState.Blocked, "skipping scrapes: downstream components accept no more samples");
             else if (_unusable is [var unusable, ..])
                 report(HealthState.Degraded, $"{Count(_unusable.Count)} cannot be used: {unusable}");
             else if (first is not null)

@@ -66,7 +66,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
         }
         catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
         {
-            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; it is tried again");
+            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
             await Task.Delay(RetryDelay, Time, cancel);
         }
         finally

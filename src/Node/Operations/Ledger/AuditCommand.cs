@@ -75,8 +75,8 @@ internal static class AuditCommand
         if (answer.Lines == 0) return;
         var (lacking, doubled) = (answer.Findings.Sum(one => one.Lacking), answer.Findings.Sum(one => one.Doubled));
         var compared = $"of {Readable.Count(answer.Lines)} lines in {answer.Streams} streams";
-        screen.WriteLine(lacking + doubled == 0 ? $"{compared}, all are present exactly once"
-            : $"{compared}, {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
+        screen.WriteLine(lacking + doubled == 0 ? $"{compared} every one is there once"
+            : $"{compared} {Readable.Count(lacking)} are lacking and {Readable.Count(doubled)} are doubled");
         if (lacking > 0)
         {
             screen.WriteLine("Lacking lines include the backlog and dead letters: see `weir ledger` and "

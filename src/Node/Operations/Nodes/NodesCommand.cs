@@ -141,7 +141,7 @@ internal static class NodesCommand
         if (member.Spool is { IsHealthy: false } spool)
         {
             // A node of an older version does not say what it is.
-            yield return new Cell($"spool: {(spool.Trouble.Length > 0 ? spool.Trouble : "rejects data")}", Tone.Bad);
+            yield return new Cell($"spool: {(spool.Trouble.Length > 0 ? spool.Trouble : "blocked")}", Tone.Bad);
         }
 
         foreach (var component in member.Unhealthy) yield return new Cell(component, Tone.Bad);

@@ -113,7 +113,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
             + "group.min.session.timeout.ms and group.max.session.timeout.ms"),
         ErrorCode.Local_MaxPollExceeded => ("group", "backpressure lasted too long, so Weir left the group "
             + "and is rejoining; check why the destination or the spool was full"),
-        _ => ("other", $"{topic ?? "Kafka"}: {error.Reason}; retrying. Check the broker's log for details"),
+        _ => ("other", $"{topic ?? "Kafka"}: {error.Reason}; retrying; check the broker's log for details"),
     };
 
     private string AdviseOnBrokers(string cause) =>

@@ -6,8 +6,9 @@ internal readonly record struct Advice(string Cause, string Remedy)
 {
     private const string Separator = "; ";
 
-    // What Weir does by itself is no remedy.
-    private static readonly string[] Comforts = ["it is tried again", "nothing is lost", "all others run"];
+    // What Weir does by itself is no remedy. Nodes of release 0.2 send the last two.
+    private static readonly string[] Comforts =
+        ["retrying", "nothing is lost", "the other collectors are running", "it is tried again", "all others run"];
 
     public static Advice Of(string text)
     {

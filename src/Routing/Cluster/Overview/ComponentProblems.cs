@@ -9,10 +9,10 @@ internal sealed class ComponentProblems : IProblemKind
     private static readonly (string Text, string Remedy)[] Remedies =
     [
         ("in use", "another process uses this port: stop it, or give the component another port"),
-        ("the engine", "check that Docker is running and that Weir's user can access its socket (group docker)"),
+        (" engine", "check that Docker is running and that Weir's user can access its socket (group docker)"),
         ("it faulted", "`weir status --tree` shows the cause; if it persists, report it with a `weir support` bundle"),
         ("drop every one", "compare its rules with the labels of its targets (`weir nodes NODE`)"),
-        ("takes no more samples", "fix the spool or lane problem first; scraping then resumes automatically"),
+        ("no more samples", "fix the spool or lane problem first; scraping then resumes automatically"),
         ("be scraped:", "check that the target is running and reachable; `weir nodes NODE` lists all targets"),
         ("ermission denied", "give Weir's user read permission"),
     ];

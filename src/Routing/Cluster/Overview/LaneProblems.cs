@@ -139,8 +139,8 @@ internal sealed class LaneProblems : IProblemKind
     private static string NameOf(LaneView lane)
     {
         // Weir's own names, @broker and @writers, are words.
-        var endpoint = lane.Endpoint == LaneKey.Unrouted ? "unrouted"
-            : lane.Endpoint is ['@', .. var own] ? $"the {own}" : lane.Endpoint.Split('#')[0];
+        var endpoint = lane.Endpoint is LaneKey.Broker or LaneKey.Writers
+            ? $"the {lane.Endpoint[1..]}" : lane.Endpoint.TrimStart('@').Split('#')[0];
         return $"lane {lane.Destination} → {endpoint}{(lane.Tenant.Length > 0 ? $" (tenant {lane.Tenant})" : "")}";
     }
 }

@@ -194,8 +194,8 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
 
     private static Lookup? Fault(in QueryAnswer answer) => answer.Outcome switch
     {
-        QueryOutcome.Unreachable => new Lookup(LookupOutcome.Unreachable, Detail: answer.Detail),
-        QueryOutcome.Failed => new Lookup(LookupOutcome.Failed, Detail: answer.Detail),
+        QueryOutcome.Unreachable => new Lookup(LookupOutcome.Unreachable, Detail: answer.Detail.TrimEnd('.')),
+        QueryOutcome.Failed => new Lookup(LookupOutcome.Failed, Detail: answer.Detail.TrimEnd('.')),
         QueryOutcome.TooLarge => new Lookup(LookupOutcome.SkippedOverLimit),
         _ => answer.Status switch
         {

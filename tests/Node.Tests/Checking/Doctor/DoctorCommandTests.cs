@@ -42,7 +42,7 @@ public sealed class DoctorCommandTests : OperatorTrial
         var code = await InvokeAsync(WeirCommand.Create(), [.. command, "--addr", other.Address.Authority]);
 
         Assert.Equal((ExitCodes.Undecided, ""), (code, Output.ToString()));
-        Assert.Contains("or no Weir node", Errors.ToString(), StringComparison.Ordinal);
+        Assert.Contains("or is not a Weir node", Errors.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -135,7 +135,7 @@ public sealed class ContentTests
         Assert.Empty(second);
         Assert.Equal(HealthState.Unhealthy, rig["remote.http.r"].Health.State);
         Assert.Equal("text", Assert.IsType<StringValue>(Content(rig, "remote.http.r")).Text);
-        Assert.Contains("answered 503", Assert.Single(refused), StringComparison.Ordinal);
+        Assert.Contains("returned 503", Assert.Single(refused), StringComparison.Ordinal);
     }
 
     [Fact]

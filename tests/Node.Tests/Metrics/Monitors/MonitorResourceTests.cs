@@ -70,8 +70,8 @@ public sealed class MonitorResourceTests
         "x='/metrics http 20ms serviceMonitor/shop/m/0'")]
     [InlineData("", "'metricRelabelings':[{'action':'Uppercase','sourceLabels':['pod'],'targetLabel':'x'}]",
         "x='PAY-0'} 1;")]
-    [InlineData("", "'metricRelabelings':[{'action':'labeldrop','regex':'__name__'}]", "left it without a name")]
-    [InlineData("", "'metricRelabelings':[{'targetLabel':'a-b','replacement':'c'}]", "a name with other characters")]
+    [InlineData("", "'metricRelabelings':[{'action':'labeldrop','regex':'__name__'}]", "removed its name")]
+    [InlineData("", "'metricRelabelings':[{'targetLabel':'a-b','replacement':'c'}]", "a name with characters other")]
     [InlineData("'jobLabel':'team',", "'port':'web'", "job='blue'")]
     [InlineData("'jobLabel':'absent',", "'port':'web'", OfService)]
     [InlineData("'targetLabels':['app.kubernetes.io/name'],", "'port':'web'", "app_kubernetes_io_name='pay'")]

@@ -24,13 +24,13 @@ public sealed class MonitorTroubleTests
     [InlineData("'endpoints':[{'interval':'1s','scrapeTimeout':'2s'}]", "it is longer than the interval, 1s")]
     [InlineData("'endpoints':[{'port':'web'},{'port':'('}]", "spec.endpoints[1].port: regex")]
     [InlineData("'endpoints':[{'relabelings':[{'action':'3'}]}]", "relabelings[0].action: '3' is not a relabel action")]
-    [InlineData("'endpoints':[{'metricRelabelings':[{'action':'hashmod'}]}]", "hashmod needs a modulus")]
+    [InlineData("'endpoints':[{'metricRelabelings':[{'action':'hashmod'}]}]", "hashmod requires a modulus")]
     [InlineData("'selector':{'matchExpressions':[{'key':'a','operator':'Is'}]}", "operator: it must be In, NotIn")]
     [InlineData("'namespaceSelector':{'matchNames':['shop/pods?']}", "matchNames[0]: it is not a valid namespace name")]
     [InlineData("'endpoints':[{'tlsConfig':{'caFile':'absent'}}]", "tlsConfig.caFile: access to files")]
     [InlineData("'endpoints':[{'tlsConfig':{'certFile':'absent'}}]", "tlsConfig.certFile: access to files")]
     [InlineData("'endpoints':[{'tlsConfig':{'keyFile':'absent'}}]", "tlsConfig.keyFile: access to files")]
-    [InlineData("'endpoints':[{'tlsConfig':{'ca':{'secret':{'name':'s','key':'k'}}}}]", "holds no certificate")]
+    [InlineData("'endpoints':[{'tlsConfig':{'ca':{'secret':{'name':'s','key':'k'}}}}]", "contains no certificate")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'s','key':'x'}}]", "the Secret shop/s has no key 'x'")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'far','key':'k','namespace':'office'}}]",
         "the Secret shop/far does not exist: create it")]
@@ -170,7 +170,7 @@ public sealed class MonitorTroubleTests
 
         rig.Json = "";
 
-        await rig.SeeAsync("httpSDConfigs: http://127.0.0.1:PORT/json answered 503");
+        await rig.SeeAsync("httpSDConfigs: http://127.0.0.1:PORT/json returned 503");
         await rig.SeeAsync("spec.fileSDConfigs is not supported");
         await rig.ScrapesAsync(3);
         Assert.DoesNotContain(Stale, rig.Seen, StringComparison.Ordinal);

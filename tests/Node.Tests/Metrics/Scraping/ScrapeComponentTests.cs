@@ -210,7 +210,7 @@ public sealed class ScrapeComponentTests
         await full.Reached.Task;
 
         await rig.TurnAsync();
-        await rig.Host.ReportedAsync(HealthState.Blocked, "downstream components are not accepting samples");
+        await rig.Host.ReportedAsync(HealthState.Blocked, "downstream components accept no more samples");
         full.Room.SetResult();
 
         await rig.IdleAsync();

@@ -99,7 +99,7 @@ public sealed class PassedValueTests : OtlpTrial
         var answer = await SendAsync(new string('a', PassedValue.LengthMax + 1));
 
         Assert.Equal(
-            (400, "the header tenant must have at most 150 printable characters of ASCII"),
+            (400, "the header tenant must have at most 150 printable ASCII characters"),
             (answer.Status, answer.Detail));
         Assert.Empty(_spool.Journal);
         Assert.Contains("reason=\"tenant_refused\"} 1", _exporting.Metrics.Render());
@@ -125,7 +125,7 @@ public sealed class PassedValueTests : OtlpTrial
         }
 
         Assert.Equal(
-            [null, null, "the header tenant has 2 other values already: use one of them", null],
+            [null, null, "the header tenant already has 2 other values: use one of them", null],
             requests.Select(request => request.Refusal));
     }
 

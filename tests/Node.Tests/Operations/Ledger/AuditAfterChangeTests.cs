@@ -13,8 +13,8 @@ public sealed class AuditAfterChangeTests : OperatorTrial
     private int _sent;
 
     [Theory]
-    [InlineData(false, 0, "of 3 lines in 1 streams, all are present exactly once")]
-    [InlineData(true, 1, "of 3 lines in 1 streams, 2 are lacking")]
+    [InlineData(false, 0, "of 3 lines in 1 streams every one is there once")]
+    [InlineData(true, 1, "of 3 lines in 1 streams 2 are lacking")]
     public async Task Lines_of_a_former_tenant_are_found_and_a_real_loss_is_reported(
         bool losesFirst, int expected, string text)
     {

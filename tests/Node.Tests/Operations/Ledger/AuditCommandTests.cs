@@ -37,12 +37,12 @@ public sealed class AuditCommandTests : OperatorTrial
         await SendAsync(rig, "4", "5");
         var lacking = await RunAsync(rig, ["audit", """{job="test"}""", .. Since]);
 
-        Assert.Equal((0, "", "of 3 lines in 1 streams, all are present exactly once"),
+        Assert.Equal((0, "", "of 3 lines in 1 streams every one is there once"),
             (whole, complaints, said.Trim()));
         Assert.Equal(1, lacking);
         Assert.Matches(
             """(?m)^2023-11-14T22:00Z +\{job="test"\} +acme +store:3100 +5 +2 +-$""", Output.ToString());
-        Assert.Contains("of 5 lines in 1 streams, 2 are lacking and 0 are doubled", Output.ToString());
+        Assert.Contains("of 5 lines in 1 streams 2 are lacking and 0 are doubled", Output.ToString());
     }
 
     [Fact]

@@ -124,7 +124,7 @@ public sealed class FleetServerTests : IAsyncLifetime
         Assert.Equal(First, given.Content);
         Assert.Equal(First, next.Content);
         Assert.Contains("default.alloy:1:", files[0].Mistake, StringComparison.Ordinal);
-        Assert.Contains("only the node's own files may have it", files[1].Mistake, StringComparison.Ordinal);
+        Assert.Contains("only allowed in the node's local files", files[1].Mistake, StringComparison.Ordinal);
         Assert.Equal(Second, Ask("a", given.Hash).Content);
         Assert.Equal("", _fleet.View.Files[0].Mistake);
     }

@@ -217,7 +217,7 @@ public sealed class FileSourceTests
 
         Assert.Equal(["one"], files.Receiver.Texts);
         Assert.Equal(
-            [null, "it is a directory; name the files in it with a glob in local.file_match",
+            [null, "it is a directory; select the files in it with a glob in local.file_match",
                 "there is no such file; it is read as soon as it appears"],
             files.States.Select(state => state.Problem));
     }

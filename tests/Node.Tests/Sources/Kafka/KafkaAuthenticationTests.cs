@@ -168,7 +168,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
 
         await LoadAsync(Azure);
 
-        await HealthAsync(HealthState.Unhealthy, "the token server answered 400; set AZURE_TENANT_ID");
+        await HealthAsync(HealthState.Unhealthy, "the token server returned 400; set AZURE_TENANT_ID");
     }
 
     [Theory]

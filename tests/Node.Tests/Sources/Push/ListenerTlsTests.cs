@@ -100,15 +100,15 @@ public sealed class ListenerTlsTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("client_ca_file = \"VOLUME/tls.key\"", "tls.key holds no certificate")]
-    [InlineData("client_ca_pem = \"ca.crt\"", "client_ca_pem holds no certificate")]
+    [InlineData("client_ca_file = \"VOLUME/tls.key\"", "tls.key contains no certificate")]
+    [InlineData("client_ca_pem = \"ca.crt\"", "client_ca_pem contains no certificate")]
     public Task Authorities_without_a_certificate_are_not_replaced_by_those_of_the_host(string listener, string said) =>
         ListenAsync($"{Files}\n{Verifying}{listener}", said);
 
     [Theory]
-    [InlineData("client_ca_file = \"ca\"", "client_auth_type: no client is checked")]
-    [InlineData(Verifying + "client_ca_file = \"ca\"\n client_ca = \"pem\"", "client_ca_file: it is not read")]
-    [InlineData("cipher_suites = [\"AES\"]", "cipher_suites: \"AES\" is no cipher suite")]
+    [InlineData("client_ca_file = \"ca\"", "client_auth_type: client certificates are not verified")]
+    [InlineData(Verifying + "client_ca_file = \"ca\"\n client_ca = \"pem\"", "client_ca_file: it is ignored")]
+    [InlineData("cipher_suites = [\"AES\"]", "cipher_suites: unknown cipher suite \"AES\"")]
     [InlineData("curve_preferences = [\"X25519\"]", "curve_preferences: it has no effect")]
     public void What_does_not_protect_is_named_at_load(string listener, string expected)
     {

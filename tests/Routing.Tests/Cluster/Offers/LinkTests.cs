@@ -181,7 +181,7 @@ public sealed class LinkTests
 
         Assert.Equal(9, taken);
         var ended = await Assert.ThrowsAsync<CallException>(() => running.WaitAsync(Signals.Patience));
-        Assert.Equal("it does not read", ended.Message);
+        Assert.Equal("the peer is not reading", ended.Message);
     }
 
     private NodeMessage StateOf(string id, long startedAt = 1) => new()

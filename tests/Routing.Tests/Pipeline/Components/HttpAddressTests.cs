@@ -41,13 +41,13 @@ public sealed class HttpAddressTests
     [Theory]
     [InlineData("loki:3100", "begin with http:// or https://")]
     [InlineData("ftp://loki/", "begin with http:// or https://")]
-    [InlineData("http://", "names no host")]
-    [InlineData("http://user:hunter2@/push", "names no host")]
-    [InlineData("http://loki:<PORT>/push", "port is no number")]
+    [InlineData("http://", "has no host")]
+    [InlineData("http://user:hunter2@/push", "has no host")]
+    [InlineData("http://loki:<PORT>/push", "port is not a number")]
     [InlineData("http://loki:70000/push", "above 65535")]
-    [InlineData("http://lo ki/push", "a character that no host has: a blank")]
-    [InlineData("http://{{ host }}:3100/push", "a character that no host has: {")]
-    [InlineData("http://user:hunter2@${HOST}/push", "a character that no host has: {")]
+    [InlineData("http://lo ki/push", "an invalid character: whitespace")]
+    [InlineData("http://{{ host }}:3100/push", "an invalid character: {")]
+    [InlineData("http://user:hunter2@${HOST}/push", "an invalid character: {")]
     public void What_is_no_address_says_why_and_no_password(string text, string expected)
     {
         Assert.False(HttpAddress.TryParse(text, out _, out var problem));

@@ -31,14 +31,14 @@ public sealed class TargetGroupsTests
     [InlineData("[{\"targets\":[[]]}]", "a target: expected string, got array")]
     [InlineData("[{\"targets\":[\"a\"],\"labels\":[]}]", "\"labels\": expected object, got array")]
     [InlineData("[{\"targets\":[\"a\"],\"labels\":{\"x\":{}}}]", "label \"x\": expected string, got object")]
-    [InlineData("[{", "the text is no valid JSON (line 1, byte 3)")]
+    [InlineData("[{", "the text is not valid JSON (line 1, byte 3)")]
     public void Groups_of_JSON_are_read(string text, string expected) => Assert.Equal(expected, Read(text, false));
 
     [Theory]
     [InlineData("", "")]
     [InlineData("- targets:\n  - 127.0.0.1:9999\n  - b\n  labels:\n    job: worker\n    on: true\n",
         "__address__=127.0.0.1:9999,job=worker,on=true | __address__=b,job=worker,on=true")]
-    [InlineData("- targets: [a\n", "the text is no valid YAML: it ends too early")]
+    [InlineData("- targets: [a\n", "the text is not valid YAML: unexpected end of input")]
     public void Groups_of_YAML_are_read(string text, string expected) => Assert.Equal(expected, Read(text, true));
 
     [Fact]

@@ -37,12 +37,12 @@ public sealed class BlackboxComponentTests
     }
 
     [Theory]
-    [InlineData("modules: [", "the text is no valid YAML: it ends too early")]
-    [InlineData("modules: [}\n", "the text is no valid YAML (line 1, column 11)")]
+    [InlineData("modules: [", "the text is not valid YAML: unexpected end of input")]
+    [InlineData("modules: [}\n", "the text is not valid YAML (line 1, column 11)")]
     [InlineData("module: {}", "no modules are defined")]
     [InlineData("modules: { a: { timeout: 5s } }", "modules.a: prober is missing")]
     [InlineData("modules: { a: { prober: http, http: { methd: GET } } }",
-        "modules.a.http.methd: it is not known; did you mean \"method\"?")]
+        "modules.a.http.methd: unknown key; did you mean \"method\"?")]
     [InlineData("modules: { a: { prober: http, http: { valid_status_codes: 200 } } }",
         "modules.a.http.valid_status_codes: expected list(number), got number")]
     [InlineData("modules: { a: { prober: http, http: { fail_if_body_matches_regexp: ['('] } } }",
