@@ -47,17 +47,24 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
     /// <returns>Null when the token is accepted.</returns>
     public Refusal? Check(string id)
     {
-        const string Remedy = "create a new one with `weir cluster token --name NAME` on a writer";
         return Find(id) switch
         {
             null => Refusals.Of("unknown_token",
-                $"the writer has no record of this token, as happens after a restore; {Remedy}"),
-            { IsRevoked: true } token => Refusals.Of("revoked_token", $"the token {token.Name} is revoked; {Remedy}"),
+                $"the writer has no record of this token, as happens after a restore; create a new one for the same "
+                + "role with `weir cluster token --name NAME` on a writer"),
+            { IsRevoked: true } token => Refusals.Of("revoked_token",
+                $"the token {token.Name} is revoked; {DescribeReplacement(token)}"),
             var token when !IsActive(token) => Refusals.Of("expired_token",
-                $"the token {token.Name} expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}; {Remedy}"),
+                $"the token {token.Name} expired at {DateTimeOffset.FromUnixTimeSeconds(token.ExpiresAt):u}; "
+                + DescribeReplacement(token)),
             _ => null,
         };
     }
+
+    private static string DescribeReplacement(TokenRecord token) =>
+        "create a new one with `weir cluster token --name NAME"
+        + (token.Role == TokenRole.Host ? "" : $" --{token.Role.ToString().ToLowerInvariant()}")
+        + (token.Tenants.Count > 0 ? " --tenant ID" : "") + "` on a writer";
 
     /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
     public string? DescribeOlderWriter() =>

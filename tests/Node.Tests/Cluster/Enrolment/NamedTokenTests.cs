@@ -35,6 +35,20 @@ public sealed class NamedTokenTests
         Assert.Equal("expired_token", _tokens.Check("2")?.Reason);
     }
 
+    [Theory]
+    [InlineData("Host", "")]
+    [InlineData("Writer", " --writer")]
+    [InlineData("Operator", " --operator")]
+    [InlineData("Reader", " --reader --tenant ID", "shop")]
+    public void The_remedy_for_a_revoked_token_keeps_its_role(string role, string flags, params string[] tenants)
+    {
+        _tokens.Add(new TokenRecord(Create("1")) { Role = Enum.Parse<TokenRole>(role), Tenants = { tenants } });
+
+        _tokens.Revoke("team");
+
+        Assert.Contains($"`weir cluster token --name NAME{flags}`", _tokens.Check("1")!.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_older_writer_blocks_named_tokens_and_revocation_by_role_until_it_is_forgotten()
     {
