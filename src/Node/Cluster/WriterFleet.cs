@@ -58,7 +58,7 @@ internal sealed class WriterFleet : IFleet
         Membership member, FleetSettings settings, ActorSystem actors, NodeEvents events, TimeProvider time)
     {
         (_member, _name, _events, _time) = (member, settings.NodeName, events, time);
-        _side = new HostSide(member, actors.Materializer(), () => null, events, time);
+        _side = new HostSide(member, actors.Materializer(), DescribeStartup, events, time);
         member.Change(settings.ApplyTo);
         _address = WriterAddress.Of(member.Stored);
         member.Change(stored => stored.Journal = stored.Journal.Length > 0 ? stored.Journal : _address.Advertised);
@@ -238,6 +238,10 @@ internal sealed class WriterFleet : IFleet
                 _side.Store(stored => stored.RevokedUnnamed.Add(token.Id));
         };
     }
+
+    /// <summary>The writer's own lanes learn their endpoints once it has tried to read its journal.</summary>
+    private string? DescribeStartup() =>
+        _journal.Tried.IsCompleted ? null : "the writer is starting; wait until it is ready";
 
     private IEnumerable<ComponentState> FindTroubles()
     {

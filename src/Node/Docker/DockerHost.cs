@@ -53,7 +53,8 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
     {
         // What the framework makes of a path that is not there.
         SocketError.AddressNotAvailable =>
-            $"{SocketPath} does not exist; start Docker, or mount the socket into Weir's container",
+            $"{SocketPath} does not exist; start Docker, mount the socket into Weir's container, or remove "
+                + "the Docker components from the configuration",
         SocketError.AccessDenied => $"permission denied for {SocketPath}; add the user to the socket's group "
             + "(usermod -aG docker USER; in a container, use --group-add with the group's ID)",
         SocketError.ConnectionRefused => $"nothing is listening on {SocketPath}; start Docker",

@@ -28,7 +28,8 @@ public sealed class DockerHostTests
         var fault = await Assert.ThrowsAsync<DockerException>(() => engine.InspectAsync("web", default));
 
         Assert.Equal($"GET /containers/web/json: {path} does not exist; "
-            + "start Docker, or mount the socket into Weir's container", fault.Message);
+            + "start Docker, mount the socket into Weir's container, or remove the Docker components from the "
+            + "configuration", fault.Message);
     }
 
     [Theory]

@@ -37,6 +37,8 @@ internal sealed class PathMatchCheck(IHostInspection host) : IConfigurationCheck
         findings.Add("path-matches-nothing", PlaceOf(body, argument, index),
             count is null ? $"{path} is not a valid glob" : $"{path} matches no file on this host",
             count is null ? "fix the glob; \\ escapes the next character"
+            : path.Split('/') is ["", "tmp", ..] or ["", "var", "tmp", ..]
+                ? "check the spelling; the systemd service and containers have their own /tmp and /var/tmp"
             : path.StartsWith('/') ? "check the spelling; in a container, the folder has to be mounted into it"
             : "a relative path depends on Weir's working directory; use an absolute path");
     }

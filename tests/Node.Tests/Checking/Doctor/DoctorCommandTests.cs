@@ -89,6 +89,17 @@ public sealed class DoctorCommandTests : OperatorTrial
     }
 
     [Theory]
+    [InlineData("/tmp", true)]
+    [InlineData("/var/tmp", true)]
+    [InlineData("/tmpfs", false)]
+    public async Task A_missing_file_in_a_temporary_folder_gets_its_own_hint(string folder, bool isTemporary)
+    {
+        await InvokeAsync(WeirCommand.Create(), "doctor", WriteReading($"{folder}/{Folder.Name}/none.log"));
+
+        Assert.Equal(isTemporary, Errors.ToString().Contains("their own /tmp", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("compose/fleet/agent-files.alloy", "host")]
     [InlineData("compose/fleet/agent-containers.alloy", "host")]
     [InlineData("kubernetes/fleet/agent.alloy", "host")]

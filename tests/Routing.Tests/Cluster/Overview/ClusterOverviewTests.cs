@@ -235,6 +235,19 @@ public sealed class ClusterOverviewTests
         Assert.Equal(("spool", "free space on the disk"), (overview.Problems[0].Link, overview.Problems[0].Remedy));
     }
 
+    [Theory]
+    [InlineData("cannot listen: Address already in use; retrying", "another process uses this port")]
+    [InlineData("cannot listen: Address already in use; it is tried again", "another process uses this port")]
+    [InlineData("cannot watch the Docker engine at tcp://a; retrying: timed out", "check that Docker is running")]
+    [InlineData("logs: broker error; retrying; check the broker's log", "check the broker's log")]
+    public void A_retry_is_not_shown_as_the_remedy(string message, string remedy)
+    {
+        var node = NodeNamed("a");
+        node.Unhealthy.Add($"loki.source.api.a: {message}");
+
+        Assert.StartsWith(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Shards_without_an_owner_name_what_is_missing()
     {
