@@ -5,6 +5,7 @@ import socket
 import subprocess
 import threading
 import time
+import urllib.request
 
 from trial import PATIENCE, census, check, end, lines, run, wait
 
@@ -27,6 +28,16 @@ loki.source.syslog "load" {
   }
   forward_to = [loki.write.default.receiver]
 }
+
+prometheus.exporter.unix "host" {
+  enable_collectors = ["processes", "tcpstat"]
+}
+
+prometheus.exporter.process "host" {
+  matcher { cmdline = [".+"] }
+}
+
+prometheus.exporter.cadvisor "host" { }
 
 loki.write "default" {
   endpoint {
@@ -119,6 +130,10 @@ with Load() as load:
 check("an upgrade refuses nobody", load.refused == 0, f"{load.sent} connections, {load.refused} refused, {took:.1f} s")
 census("an upgrade under load: the file", load.written, NODE, "files")
 census("an upgrade under load: syslog", load.sent, NODE, "syslog")
+for exporter, metric in [("unix", "node_timex_sync_status"), ("process", 'groupname="systemd"'), ("cadvisor", "container_last_seen")]:
+    url = f"{NODE}/api/v0/component/prometheus.exporter.{exporter}.host/metrics"
+    check(f"the {exporter} exporter works in the sandbox",
+          wait(lambda: metric in urllib.request.urlopen(url, timeout=PATIENCE).read().decode()) is not None)
 
 run("rm", "-r", "/etc/systemd/system/weir.socket.d", "/var/log/load.log")
 run("dpkg", "--purge", "weir")
