@@ -55,6 +55,10 @@ public sealed class ConfigInputTests(ITestOutputHelper output)
         fleet.Say((await writer.AskAsync("config", "history")).Expect(0, "(token ci)"));
         await fleet.ExpectVersionAsync("one", web);
         await fleet.ExpectVersionAsync(null, unmanaged);
+
+        await Task.WhenAll(web.StopAsync(), unmanaged.StopAsync());
+        (await web.ClusterAsync("leave", "--force")).Expect(0, "join with --cluster.managed");
+        Assert.DoesNotContain("--cluster.managed", (await unmanaged.ClusterAsync("leave", "--force")).Expect(0));
     }
 
     private static async Task RejectAsync(TrialFleet fleet, FleetNode writer)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;
 using Weir.Node.Terminal;
 using Weir.Protocol.Cluster;
@@ -84,6 +85,9 @@ internal static class ClusterLeaveCommand
         }
 
         var outcome = member.IsWriter ? Outcome.Done : await RevokeAsync(member, proxy, cancel);
+        var unmanaged = !ManagedSettings.AreStored(member.Folder) ? ""
+            : "\nIt now uses its local configuration. To manage it again, join with --cluster.managed, and repeat its "
+                + "attributes and public key.";
         Directory.Delete(member.Folder, recursive: true);
         return "This node has left its cluster. It needs endpoints of its own, or another cluster." + outcome switch
         {
@@ -91,7 +95,7 @@ internal static class ClusterLeaveCommand
             Outcome.Shared => "\nIts certificate is not revoked, because a copy of its storage folder uses it too. "
                 + $"If no host needs it any more, run on a writer: weir cluster revoke {member.Id}",
             _ => "",
-        };
+        } + unmanaged;
     }
 
     /// <summary>Has a writer revoke the host's certificate, unless another host uses it.</summary>

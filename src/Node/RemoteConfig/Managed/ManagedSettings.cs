@@ -19,6 +19,8 @@ internal sealed record ManagedSettings(
         : SignedText.ProblemOf(text, PublicKeyFile ?? "") is { } problem ? $"the file is not trusted: {problem}"
         : null;
 
+    public static bool AreStored(string folder) => File.Exists(Path.Combine(folder, FileName));
+
     /// <summary>Completes the flags with the settings that <c>weir cluster join</c> stored.</summary>
     /// <param name="folder">The folder of the host's membership.</param>
     /// <exception cref="IOException">The stored settings are unreadable.</exception>
