@@ -131,6 +131,8 @@ internal sealed class LaneProblems : IProblemKind
             return $"{LaneRemedy.Of(lane)}; then `weir deadletters resend --all`";
         if (text.Contains("timestamp too new", StringComparison.Ordinal))
             return "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)";
+        if (text.Contains("too far behind", StringComparison.Ordinal))
+            return "the stream has much newer lines: check stage.timestamp, or raise Loki's max_chunk_age";
         return text.Contains("timestamp too old", StringComparison.Ordinal)
             ? "check whether the host's clock is behind, or raise Loki's reject_old_samples_max_age"
             : "`weir deadletters` shows each response; fix the cause, then `weir deadletters resend --all`";

@@ -8,6 +8,7 @@ namespace Weir.Routing.Cluster.Overview;
 internal static class LaneRemedy
 {
     private const string Status = "status ";
+    private const string ApplyCredentials = "`weir reload`, or restart Weir if they come from the environment";
 
     // What the failure says, and what helps; the first that fits counts.
     private static readonly (string Text, string Remedy)[] Failures =
@@ -20,6 +21,7 @@ internal static class LaneRemedy
         ("No route to host", "check the firewall and the network routes"),
         ("Network is unreachable", "check the firewall and the network routes"),
         ("no answer within", "check whether the server is overloaded or a firewall is dropping the traffic"),
+        ("_file: ", "check that this file exists and that Weir's user can read it; Weir then retries automatically"),
     ];
 
     public static string Of(LaneView lane)
@@ -41,8 +43,8 @@ internal static class LaneRemedy
             400 when AnswerText.IsWrongPath(text) => "correct the path in the endpoint's url, then `weir reload`",
             401 or 403 when lane.Tenant.Length > 0 =>
                 "check user, password or token of the endpoint or its tenant entry (`weir tenants` shows which), and "
-                + "whether they may write for this tenant; then `weir reload`",
-            401 or 403 => "check user, password or token of the endpoint, then `weir reload`",
+                + $"whether they may write for this tenant; then {ApplyCredentials}",
+            401 or 403 => $"check user, password or token of the endpoint, then {ApplyCredentials}",
             404 when text.Contains("--store.enabled", StringComparison.Ordinal) =>
                 "start the node at this address with --store.enabled, or give the endpoint the url of a Loki",
             260 => "ingestion is blocked for this tenant: contact the endpoint's operator",

@@ -235,19 +235,6 @@ public sealed class ClusterOverviewTests
         Assert.Equal(("spool", "free space on the disk"), (overview.Problems[0].Link, overview.Problems[0].Remedy));
     }
 
-    [Theory]
-    [InlineData("cannot listen: Address already in use; retrying", "another process uses this port")]
-    [InlineData("cannot listen: Address already in use; it is tried again", "another process uses this port")]
-    [InlineData("cannot watch the Docker engine at tcp://a; retrying: timed out", "check that Docker is running")]
-    [InlineData("logs: broker error; retrying; check the broker's log", "check the broker's log")]
-    public void A_retry_is_not_shown_as_the_remedy(string message, string remedy)
-    {
-        var node = NodeNamed("a");
-        node.Unhealthy.Add($"loki.source.api.a: {message}");
-
-        Assert.StartsWith(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
-    }
-
     [Fact]
     public void Shards_without_an_owner_name_what_is_missing()
     {
@@ -293,25 +280,6 @@ public sealed class ClusterOverviewTests
         var problem = Assert.Single(Of(agent).Problems);
 
         Assert.Equal(("no connection: wrong password", "check it"), (problem.Cause, problem.Remedy));
-    }
-
-    [Theory]
-    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too new: 2027-01-01T00:00:00Z", "is ahead")]
-    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "is behind")]
-    [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend --all`")]
-    [InlineData("status 400: per-user series limit of 2600 exceeded", "raise the tenant's series limit")]
-    [InlineData("status 400: tenant ID 'a b' contains unsupported character ' '", "change the tenant id")]
-    public void Refused_entries_say_what_helps(string error, string remedy)
-    {
-        var node = NodeNamed("a");
-        var lane = Lane("idle", error, 0, TimeSpan.Zero);
-        lane.RefusedLately = 7;
-        node.Lanes.Add(lane);
-
-        var overview = Of(node);
-
-        Assert.Equal("Endpoints rejected 7 entries in the last 5 minutes.", overview.Sentence);
-        Assert.Contains(remedy, Assert.Single(overview.Problems).Remedy, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -377,7 +345,7 @@ public sealed class ClusterOverviewTests
         Assert.Equal(more, Assert.Single(Of(nodes).Problems).MoreNodes);
     }
 
-    private static ClusterOverview Of(params NodeState[] nodes) => Of(null, nodes);
+    internal static ClusterOverview Of(params NodeState[] nodes) => Of(null, nodes);
 
     private static ClusterOverview Of(RecentLines? lines, params NodeState[] nodes) => ClusterOverview.Of(
         nodes[0].Name, [.. nodes.Select(node => new Member(node.Name, Now, MemberCondition.Alive, Now, node))],
@@ -385,14 +353,14 @@ public sealed class ClusterOverviewTests
 
     private static RecentLines Lines(params LedgerBalance[] sources) => new(Now.AddMinutes(-74), Now, sources);
 
-    private static NodeState NodeNamed(string name) => new()
+    internal static NodeState NodeNamed(string name) => new()
     {
         Name = name,
         ClockMs = Now.ToUnixTimeMilliseconds(),
         Spool = new SpoolState { IsHealthy = true, BytesMax = 1000 },
     };
 
-    private static Protocol.Cluster.LaneState Lane(
+    internal static Protocol.Cluster.LaneState Lane(
         string state, string error, long waiting, TimeSpan age, string tenant = "") => new()
     {
         Destination = "loki.write.default",

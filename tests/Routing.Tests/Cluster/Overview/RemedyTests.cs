@@ -1,0 +1,51 @@
+using static Weir.Routing.Tests.Cluster.Overview.ClusterOverviewTests;
+
+namespace Weir.Routing.Tests.Cluster.Overview;
+
+/// <summary>The remedy that the status derives from the text of an error.</summary>
+public sealed class RemedyTests
+{
+    [Theory]
+    [InlineData("cannot listen: Address already in use; retrying", "another process uses this port")]
+    [InlineData("cannot listen: Address already in use; it is tried again", "another process uses this port")]
+    [InlineData("cannot watch the Docker engine at tcp://a; retrying: timed out", "check that Docker is running")]
+    [InlineData("logs: broker error; retrying; check the broker's log", "check the broker's log")]
+    public void A_retry_is_not_shown_as_the_remedy(string message, string remedy)
+    {
+        var node = NodeNamed("a");
+        node.Unhealthy.Add($"loki.source.api.a: {message}");
+
+        Assert.StartsWith(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("retrying", "password_file: Access to the path '/etc/weir/shop' is denied.", "user can read it")]
+    [InlineData("misconfigured", "status 401: unauthorized", "restart Weir if they come from the environment")]
+    public void A_credential_failure_names_the_local_fix(string state, string error, string remedy)
+    {
+        var node = NodeNamed("a");
+        node.Lanes.Add(Lane(state, error, 500, TimeSpan.FromSeconds(2)));
+
+        Assert.Contains(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too new: 2027-01-01T00:00:00Z", "is ahead")]
+    [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "is behind")]
+    [InlineData("status 400: entry too far behind, oldest acceptable timestamp is: 2027-01-01", "max_chunk_age")]
+    [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend --all`")]
+    [InlineData("status 400: per-user series limit of 2600 exceeded", "raise the tenant's series limit")]
+    [InlineData("status 400: tenant ID 'a b' contains unsupported character ' '", "change the tenant id")]
+    public void Refused_entries_say_what_helps(string error, string remedy)
+    {
+        var node = NodeNamed("a");
+        var lane = Lane("idle", error, 0, TimeSpan.Zero);
+        lane.RefusedLately = 7;
+        node.Lanes.Add(lane);
+
+        var overview = Of(node);
+
+        Assert.Equal("Endpoints rejected 7 entries in the last 5 minutes.", overview.Sentence);
+        Assert.Contains(remedy, Assert.Single(overview.Problems).Remedy, StringComparison.Ordinal);
+    }
+}
