@@ -3,7 +3,7 @@ namespace Weir.Node.Cluster.Enrolment;
 /// <summary>A host that has joined the cluster.</summary>
 /// <param name="Since">When it joined, or was revoked.</param>
 /// <param name="Status">alive, stopped, missing, retired or unknown. Null from a writer of release 0.2.</param>
-/// <param name="BacklogBytes">Compressed, at its last report before it went.</param>
+/// <param name="BacklogBytes">Compressed, at its last report.</param>
 internal sealed record EnrolledHost(
     string Id, string Name, bool IsRevoked, DateTimeOffset Since, string? Status = null,
     DateTimeOffset? LastSeen = null, long BacklogBytes = 0);

@@ -17,7 +17,7 @@ namespace Weir.Node.Cluster.Writers;
 /// </summary>
 internal sealed class ConfigRoutes(
     RolloutLog log, RevisionStore store, RevisionSync sync, WriterCluster cluster, Directories directories,
-    Func<IReadOnlyList<Member>> listMembers, TimeProvider time) : IAdminRoutes
+    Func<IEnumerable<Member>> listHosts, TimeProvider time) : IAdminRoutes
 {
     private const int UserLengthMax = 64;
 
@@ -44,7 +44,7 @@ internal sealed class ConfigRoutes(
         return query["limit"] is [{ } text]
             && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit)
             ? AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "limit must be a whole number")
-            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, listMembers(), $"{query["host"]}", limit));
+            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, listHosts(), $"{query["host"]}", limit));
     }
 
     private Task ShowDiffAsync(HttpContext context)
@@ -94,7 +94,7 @@ internal sealed class ConfigRoutes(
     private ChangeRequest ValidateApply(ConfigChange change, List<string> warnings)
     {
         var revision = new Revision(change.Files ?? []);
-        var hosts = listMembers();
+        var hosts = listHosts().ToList();
         List<string> errors =
         [
             .. RevisionCheck.FindErrors(revision, directories.Defines),

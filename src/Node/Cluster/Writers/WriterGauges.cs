@@ -37,7 +37,7 @@ internal static class WriterGauges
             var current = inventory.Current.ToList();
             foreach (var status in (HostStatus[])[HostStatus.Alive, HostStatus.Stopped, HostStatus.Missing])
                 hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
-            stranded.Set(current.Sum(host => (double)host.BacklogBytes));
+            stranded.Set(current.Where(host => host.IsProblem).Sum(host => (double)host.BacklogBytes));
         });
     }
 }

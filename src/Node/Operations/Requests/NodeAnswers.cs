@@ -79,7 +79,7 @@ internal static class NodeAnswers
         var names = cluster.Members.Names;
         return cluster.Members.All.Where(member => member.Condition == MemberCondition.Gone)
             .Select(member => (member.Id, Name: names.Of(member.Id)))
-            .UnionBy((cluster.Members.Inventory?.FindProblems() ?? []).Select(one => (one.Id, one.Name)), one => one.Id)
+            .UnionBy((cluster.Members.Inventory?.FindAbsent() ?? []).Select(one => (one.Id, one.Name)), one => one.Id)
             .Select(node => $"node {node.Name} is unreachable: its lines are "
                 + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"));
     }

@@ -37,7 +37,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         }
         if (await PlanRequest.ReadAsync(context) is not { } request) return;
         var candidate = new Revision(request.Files);
-        var hosts = fleet.Cluster.Members.All.Where(member => !member.IsWriter).ToList();
+        var hosts = fleet.Cluster.Members.ExpectedHosts.ToList();
         string[] errors =
         [
             .. RevisionCheck.FindErrors(candidate, directories.Defines),
@@ -55,7 +55,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         var names = fleet.Cluster.Members.Names;
         var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
         foreach (var (_, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes)) summary.Add(row);
-        var missing = fleet.Cluster.Members.Inventory?.FindProblems() ?? [];
+        var missing = fleet.Cluster.Members.Inventory?.FindAbsent() ?? [];
         foreach (var host in missing.ExceptBy(members.Select(member => member.Id), host => host.Id))
             summary.Add(new PlannedHost(host.Name, PlanOutcome.Offline));
 

@@ -5,7 +5,7 @@ namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>An enrolled host in the inventory.</summary>
 /// <param name="LastSeen">Null when it has never reported.</param>
-/// <param name="BacklogBytes">Compressed, at its last report; 0 while it is alive.</param>
+/// <param name="BacklogBytes">Compressed, at its last report.</param>
 internal sealed record InventoryHost(
     string Id, string Name, HostStatus Status, DateTimeOffset? LastSeen, long BacklogBytes)
 {
@@ -21,6 +21,11 @@ internal interface IHostInventory
 {
     /// <summary>The hosts that are missing, or stopped with a backlog.</summary>
     IReadOnlyList<InventoryHost> FindProblems();
+
+    /// <summary>Those, and the hosts that have yet to reconnect since this writer started.</summary>
+    IEnumerable<InventoryHost> FindAbsent();
+
+    bool IsRetired(string id);
 
     /// <summary>The ledgers of the hosts that departed since the given time, the latest departure first.</summary>
     IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since);

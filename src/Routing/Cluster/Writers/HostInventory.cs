@@ -69,6 +69,12 @@ internal sealed class HostInventory : IHostInventory
     public IReadOnlyList<InventoryHost> FindProblems() =>
         [.. Current.Where(host => host.IsProblem).OrderBy(host => (host.Name, host.Id))];
 
+    public IEnumerable<InventoryHost> FindAbsent() =>
+        Current.Where(host => host.IsProblem || host.Status == HostStatus.Unknown).OrderBy(host => host.Name);
+
+    public bool IsRetired(string id) =>
+        _decisions.Find($"host/{id}") is { } decision && Describe(decision).Status == HostStatus.Retired;
+
     public IEnumerable<DepartedLedger> ReadLedgers(DateTimeOffset since) => _ledgers.LatestFirst
         // A stopping host still commits after it was last seen, perhaps in the next hour.
         .TakeWhile(record => StoredLedgers.GetDepartureMs(record)
@@ -90,7 +96,7 @@ internal sealed class HostInventory : IHostInventory
         if (decision.Enrolled is not { } record)
             return new(decision.Revoked.Id, decision.Revoked.Name, HostStatus.Retired, null, 0);
         if (_members?.Find(record.Id) is { IsLive: true } live)
-            return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, 0);
+            return new(record.Id, record.Name, HostStatus.Alive, live.LastSeen + live.Age, SumBacklog(live));
         DateTimeOffset? seen =
             record.LastSeenMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(record.LastSeenMs) : null;
         // It went while no writer was there to record that.
@@ -129,7 +135,7 @@ internal sealed class HostInventory : IHostInventory
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
-                BacklogBytes = Math.Max(last?.BacklogBytes ?? SumBacklog(member, status), 0),
+                BacklogBytes = Math.Max(last?.BacklogBytes ?? (member.IsLive ? 0 : SumBacklog(member)), 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
             };
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
@@ -180,10 +186,10 @@ internal sealed class HostInventory : IHostInventory
     }
 
     /// <summary>A host that says goodbye still delivers what the lanes hold that keep up.</summary>
-    private static long SumBacklog(Member member, HostStatus status) => status == HostStatus.Alive ? 0
-        : member.State.Lanes.Where(lane => status == HostStatus.Missing || lane.State is not ("idle" or "sending")
-                || lane.OldestAgeMs > KeepingUpMsMax)
-            .Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
+    private static long SumBacklog(Member member) => member.State.Lanes
+        .Where(lane => member.Condition != MemberCondition.Left || lane.State is not ("idle" or "sending")
+            || lane.OldestAgeMs > KeepingUpMsMax)
+        .Sum(lane => Math.Clamp(lane.BacklogBytes, 0, long.MaxValue / MembershipLimits.StateBytesMax));
 
     /// <summary>Only a host that is not expected back, and that left no data behind, retires by itself.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>

@@ -45,12 +45,34 @@ public sealed class HostInventoryTests
     {
         var restarted = new Writer(_time, StartWithHost());
         Assert.Empty(restarted.Problems);
+        Assert.Single(restarted.Inventory.FindAbsent());
 
         _time.Advance(MembershipLimits.HeardAgainWithin);
         Assert.Equal("web-1", Assert.Single(restarted.Problems).Node);
 
         restarted.Hear();
         Assert.Empty(restarted.Problems);
+        Assert.Empty(restarted.Inventory.FindAbsent());
+    }
+
+    [Fact]
+    public void The_backlog_of_a_running_host_is_listed_but_is_no_problem_of_the_inventory()
+    {
+        var host = StartWithHost(backlog: 9).Host;
+
+        Assert.Equal((HostStatus.Alive, 9, false), (host.Status, host.BacklogBytes, host.IsProblem));
+    }
+
+    [Fact]
+    public void A_stopped_host_is_expected_back_until_it_is_revoked()
+    {
+        var writer = StartWithHost();
+        writer.HearGoodbye(0);
+        Assert.Single(writer.ExpectedHosts);
+
+        writer.Inventory.Revoke("h", "web-1");
+
+        Assert.Empty(writer.ExpectedHosts);
     }
 
     [Fact]
@@ -216,6 +238,8 @@ public sealed class HostInventoryTests
         public Decisions Decisions { get; }
 
         public HostInventory Inventory { get; }
+
+        public IEnumerable<Member> ExpectedHosts => _members.ExpectedHosts;
 
         public InventoryHost Host => Inventory.Describe(Decisions.Find("host/h")!);
 

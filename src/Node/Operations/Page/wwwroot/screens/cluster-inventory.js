@@ -32,7 +32,7 @@ const columns = [
     return html`<${State} mood=${mood}>${text}<//>`;
   }],
   ['Last seen', host => (host.status === 'alive' ? 'now' : host.last_seen ? ago(host.last_seen) : '–'), 'number'],
-  ['Backlog left behind', host => (host.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–'), 'number'],
+  ['Backlog', host => (host.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–'), 'number'],
 ];
 
 /** @param {Host} host */
