@@ -96,7 +96,7 @@ public sealed class ScrapeComponentTests
     {
         { "status", context => Answer(context, "", 503), "server returned HTTP status 503 Service Unavailable" },
         { "page", context => Answer(context, "<!DOCTYPE html><p>Hi"), "the response is a web page, not metrics" },
-        { "page", context => Answer(context, "a 1\nb{\n"), "line 2 is not a sample (its labels do not end): b{" },
+        { "page", context => Answer(context, "a 1\nb{\n"), "line 2 is not a sample (its labels are not closed): b{" },
         {
             "body_size_limit", context => Answer(context, new string('#', 5000)),
             "the response is larger than 4KiB, the body_size_limit"

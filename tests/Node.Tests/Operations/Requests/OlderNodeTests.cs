@@ -10,7 +10,7 @@ namespace Weir.Node.Tests.Operations.Requests;
 public sealed class OlderNodeTests : OperatorTrial
 {
     [Theory]
-    [InlineData("nodes", "web-1: spool: accepts nothing")]
+    [InlineData("nodes", "web-1: spool: blocked")]
     [InlineData("nodes web-1", "loki.echo.e")]
     [InlineData("status", "web-1: loki.write.a: it is so")]
     [InlineData("drain web-1", "node web-1 is draining")]

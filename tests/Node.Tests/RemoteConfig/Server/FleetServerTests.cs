@@ -93,7 +93,7 @@ public sealed class FleetServerTests : IAsyncLifetime
         var options = new RemotecfgOptions { Url = _server.Address.ToString(), Id = "a", Name = "Anna" };
         using var shown = new StringWriter();
 
-        await RunAsync(options, HealthState.Unhealthy, "there is no configuration yet; write default.alloy there");
+        await RunAsync(options, HealthState.Unhealthy, "there is no configuration yet; create default.alloy there");
         RolloutCommand.Print(_fleet.View, Screen.Of(shown));
 
         Assert.Contains("No file is served: add default.alloy", shown.ToString(), StringComparison.Ordinal);

@@ -230,7 +230,7 @@ public sealed class LaneWriterTests
         Assert.Equal((90, 90, "entries become dead letters (status 400: bad)"),
             (during!.RefusedEntries, during.RefusedLately, during.LastError));
         Assert.Equal((90, 0, ""), (after!.RefusedEntries, after.RefusedLately, after.LastError));
-        var said = _fixture.Log.Lines.Where(line => line.Contains("refused entries", StringComparison.Ordinal))
+        var said = _fixture.Log.Lines.Where(line => line.Contains("rejected entries", StringComparison.Ordinal))
             .Select(line => line.Split("entries=")[1].Split(' ')[0]).ToList();
         Assert.Equal(3, said.Count);
         Assert.Equal(90, said.Sum(int.Parse));
