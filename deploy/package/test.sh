@@ -33,8 +33,9 @@ sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Zgzip -z1 -b "$work/next" "$work/root/root/weir-next.deb" > /dev/null
 rm -rf "$work/next"
 
-# Its own network, so that no port of this machine is in the way.
-systemd-nspawn -q -D "$work/root" -M "$machine" --register=no --keep-unit --private-network -b > "$work/boot.log" 2>&1 &
+# Its own network, so that no port of this machine is in the way. Like a real host, it may read the clock's state.
+systemd-nspawn -q -D "$work/root" -M "$machine" --register=no --keep-unit --private-network \
+  --system-call-filter="adjtimex clock_adjtime" -b > "$work/boot.log" 2>&1 &
 booted=$!
 for _ in $(seq 100); do
   init=$(pgrep -P "$booted" -x systemd || true)
