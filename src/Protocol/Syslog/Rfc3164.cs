@@ -33,6 +33,9 @@ public static class Rfc3164
     /// <summary>Promtail's limit.</summary>
     private const int TagBytesMax = 48;
 
+    /// <summary>An IPv6 address has more, unless it has <c>::</c>.</summary>
+    private const int MacColons = 5;
+
     private static readonly SearchValues<byte> OfTags =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./%@()"u8);
 
@@ -73,10 +76,23 @@ public static class Rfc3164
         return true;
     }
 
+    /// <param name="rest">What follows the priority.</param>
+    internal static bool IsRfc5424Header(ReadOnlySpan<byte> rest) =>
+        rest.StartsWith("1 - "u8) || (rest.StartsWith("1 "u8) && SyslogTime.LooksLikeOne(rest[2..]));
+
+    /// <summary>Whether a timestamp follows the priority, directly or after Cisco's fields.</summary>
+    /// <param name="rest">What follows the priority.</param>
+    internal static bool StartsWithTime(ReadOnlySpan<byte> rest)
+    {
+        SyslogMessage ignored = default;
+        ReadCiscoParts(ref rest, CiscoParts.All, ref ignored);
+        return SyslogTime.LooksLikeOne(WithoutMark(rest));
+    }
+
     /// <returns>"" for a message that has no head, which the RFC allows.</returns>
     private static string FaultOfHead(ReadOnlySpan<byte> rest, long now)
     {
-        if (rest.StartsWith("1 - "u8) || (rest.StartsWith("1 "u8) && SyslogTime.LooksLikeOne(rest[2..])))
+        if (IsRfc5424Header(rest))
             return "it has the head of RFC 5424: set syslog_format to rfc5424 if senders use that";
         SyslogMessage ignored = default;
         // Not behind a word and a colon: that is a tag, and the time is part of the text.
@@ -168,6 +184,19 @@ public static class Rfc3164
         return (end < 0 || word[end] == '%') && (word.Count((byte)':') > 2 || word.IndexOf("::"u8) >= 0);
     }
 
+    /// <summary>Whether the word before a colon is an app name, and not the start of a time, a URL, a Windows path, a
+    /// MAC address or an IPv6 address.</summary>
+    private static bool IsNameBeforeText(ReadOnlySpan<byte> text, int colon)
+    {
+        if (colon > TagBytesMax || text[..colon].ContainsAnyExcept(OfTags) || char.IsAsciiDigit((char)text[0]))
+            return false;
+        var after = text[(colon + 1)..];
+        if (after[0] == ':' || after.StartsWith("//"u8) || (colon == 1 && after[0] is (byte)'\\' or (byte)'/'))
+            return false;
+        var address = text.IndexOfAnyExcept(OfAddresses) is >= 0 and var end ? text[..end] : text;
+        return address.Count((byte)':') < MacColons && address.IndexOf("::"u8) < 0;
+    }
+
     /// <summary><c>name: </c> or <c>name[id]: </c>. Behind an id, colon or space is enough.</summary>
     private static void ReadTag(scoped ref ReadOnlySpan<byte> rest, scoped ref SyslogMessage message)
     {
@@ -185,9 +214,8 @@ public static class Rfc3164
         }
         else if (after is [_, not ((byte)' ' or (byte)'\t'), ..])
         {
-            // As in Promtail, `app:text` names the app and stays whole. A time or an address is no name.
-            if (end <= TagBytesMax && !text[..end].ContainsAnyExcept(OfTags) && !char.IsAsciiDigit((char)text[0]))
-                message.AppName = text[..end];
+            // As in Promtail, `app:text` names the app and stays whole.
+            if (IsNameBeforeText(text, end)) message.AppName = text[..end];
             return;
         }
 

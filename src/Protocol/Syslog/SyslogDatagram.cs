@@ -1,21 +1,38 @@
 namespace Weir.Protocol.Syslog;
 
 /// <summary>Finds the messages of a datagram. RFC 5426 allows only one, but some senders batch several.</summary>
+/// <remarks>A sender formats all its messages alike. So after a message with a full header, a line that has only a
+/// priority is quoted text, such as the output of <c>dmesg -r</c>.</remarks>
 internal static class SyslogDatagram
 {
-    /// <summary>Takes the first message off a datagram. It ends at a newline that a valid priority follows.</summary>
-    /// <param name="hasVersion">Whether the version of RFC 5424 must follow that priority.</param>
+    /// <summary>Takes the first message off a datagram. It ends at a newline that another message follows.</summary>
+    /// <param name="hasVersion">Whether the version of RFC 5424 must follow a priority.</param>
     public static ReadOnlySpan<byte> TakeMessage(scoped ref ReadOnlySpan<byte> datagram, bool hasVersion)
     {
-        var rest = datagram;
-        do rest = rest.IndexOf("\n<"u8) is >= 0 and var newline ? rest[(newline + 1)..] : default;
-        while (!rest.IsEmpty && !IsHeader(rest, hasVersion));
+        var rest = FindNextLine(datagram);
+        var needsHeader = !rest.IsEmpty && HasHeader(AfterPriority(datagram));
+        while (!rest.IsEmpty && !IsMessage(AfterPriority(rest), hasVersion, needsHeader)) rest = FindNextLine(rest);
         var message = datagram[..^rest.Length];
         datagram = rest;
         return message.TrimEnd("\r\n\0"u8);
     }
 
-    private static bool IsHeader(ReadOnlySpan<byte> text, bool hasVersion) =>
-        SyslogMessage.ReadPriority(text, out _) is > 0 and var length
-        && (hasVersion ? text[length..].StartsWith("1 "u8) : text.Length > length);
+    private static ReadOnlySpan<byte> FindNextLine(ReadOnlySpan<byte> text) =>
+        text.IndexOf("\n<"u8) is >= 0 and var newline ? text[(newline + 1)..] : default;
+
+    /// <returns>Empty if the text does not start with a valid priority.</returns>
+    private static ReadOnlySpan<byte> AfterPriority(ReadOnlySpan<byte> text) =>
+        SyslogMessage.ReadPriority(text, out _) is > 0 and var length ? text[length..] : default;
+
+    private static bool IsMessage(ReadOnlySpan<byte> text, bool hasVersion, bool needsHeader) =>
+        !text.IsEmpty && (!hasVersion || text.StartsWith("1 "u8))
+        && (needsHeader ? HasHeader(text) : !HasKernelTime(text));
+
+    private static bool HasHeader(ReadOnlySpan<byte> text) =>
+        Rfc3164.IsRfc5424Header(text) || Rfc3164.StartsWithTime(text);
+
+    /// <summary>Seconds since boot, as in <c>[    1.200000]</c>.</summary>
+    private static bool HasKernelTime(ReadOnlySpan<byte> text) =>
+        text is [(byte)'[', .. var inside] && inside.TrimStart(" 0123456789"u8) is [(byte)'.', .. var fraction]
+        && fraction.TrimStart("0123456789"u8) is [(byte)']', ..];
 }
