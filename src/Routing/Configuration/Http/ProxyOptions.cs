@@ -23,6 +23,9 @@ public sealed record ProxyOptions : IValidated
     public IReadOnlyDictionary<string, IReadOnlyList<Secret>> ConnectHeaders { get; init; } =
         new Dictionary<string, IReadOnlyList<Secret>>();
 
+    /// <summary>As in gRPC: every connection, with or without TLS, is a tunnel through <c>HTTPS_PROXY</c>.</summary>
+    internal bool IsForGrpc { get; init; }
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {

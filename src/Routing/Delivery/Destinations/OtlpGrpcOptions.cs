@@ -116,6 +116,7 @@ public sealed record OtlpGrpcClientOptions : OtlpClientOptions, IValidated
         {
             Tls = Tls?.ToOptions(),
             FollowRedirects = false,
+            Proxy = new ProxyOptions { FromEnvironment = true, IsForGrpc = true },
             Connections = KeepAlive is null ? null : new ConnectionOptions
             {
                 PingDelay = KeepAlive.PingWait,

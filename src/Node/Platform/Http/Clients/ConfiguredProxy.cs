@@ -46,23 +46,27 @@ internal sealed class ConfiguredProxy : IWebProxy
     }
 
     /// <returns>Null when the options name none.</returns>
-    public static ConfiguredProxy? From(ProxyOptions options)
+    /// <param name="variable">Reads an environment variable.</param>
+    public static ConfiguredProxy? From(ProxyOptions options, Func<string, string?>? variable = null)
     {
+        variable ??= Environment.GetEnvironmentVariable;
+
         // As Go: a list of exceptions, and the environment, spare this machine too.
         if (options.Url.Length > 0)
             return new ConfiguredProxy(options.Url, options.Url, options.NoProxy, options.NoProxy.Length > 0);
         if (!options.FromEnvironment) return null;
-        return new ConfiguredProxy(Read("HTTP_PROXY"), Read("HTTPS_PROXY"), Read("NO_PROXY"), spareLoopback: true);
+        var (forHttps, without) = (Read("HTTPS_PROXY"), Read("NO_PROXY"));
+        if (!options.IsForGrpc) return new ConfiguredProxy(Read("HTTP_PROXY"), forHttps, without, spareLoopback: true);
+        return forHttps.Length > 0 ? new ConfiguredProxy(forHttps, forHttps, without, spareLoopback: true) : null;
+
+        string Read(string name) =>
+            variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
     }
 
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _forHttps : _forHttp;
 
     public bool IsBypassed(Uri host) =>
         GetProxy(host) is null || (_spareLoopback && host.IsLoopback) || _without.Contains(host);
-
-    private static string Read(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value
-            : Environment.GetEnvironmentVariable(name.ToLowerInvariant()) ?? "";
 
     /// <returns>Without its user: the runtime's error messages show it.</returns>
     private static Uri? AddressOf(string text, out NetworkCredential? user)

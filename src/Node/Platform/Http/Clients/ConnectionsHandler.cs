@@ -47,7 +47,8 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         _material = new TlsMaterial(_tls);
     }
 
-    private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0;
+    private bool DialsItself => _options.Proxy.ConnectHeaders.Count > 0 || _tls.ServerName.Length > 0
+        || (_options.Proxy.IsForGrpc && _proxy is not null);
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {

@@ -50,7 +50,7 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
             }
 
             if (server.Scheme == Uri.UriSchemeHttps)
-                stream = await SecureAsync(stream, TlsTo(server, request.Version), cancel);
+                stream = await SecureAsync(stream, TlsTo(NameOf(request), request.Version), cancel);
             isOpen = true;
             return stream;
         }
@@ -60,9 +60,14 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
         }
     }
 
-    private SslClientAuthenticationOptions TlsTo(Uri server, Version version) => new()
+    /// <summary>gRPC verifies the certificate against its <c>authority</c>, which is sent as the Host header.</summary>
+    private string NameOf(HttpRequestMessage request) =>
+        options.Proxy.IsForGrpc && Uri.TryCreate($"https://{request.Headers.Host}", UriKind.Absolute, out var authority)
+            ? authority.IdnHost : request.RequestUri!.IdnHost;
+
+    private SslClientAuthenticationOptions TlsTo(string server, Version version) => new()
     {
-        TargetHost = string.IsNullOrEmpty(tls.TargetHost) ? server.IdnHost : tls.TargetHost,
+        TargetHost = string.IsNullOrEmpty(tls.TargetHost) ? server : tls.TargetHost,
         EnabledSslProtocols = tls.EnabledSslProtocols,
         RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
         ClientCertificateContext = tls.ClientCertificateContext,
