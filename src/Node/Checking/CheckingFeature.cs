@@ -17,7 +17,8 @@ internal static class CheckingFeature
 {
     public static IEnumerable<Command> CreateCommands() =>
     [
-        ValidateCommand.Create(new HostInspection()), TestCommand.Create(), DoctorCommand.Create(new HostInspection()),
+        ValidateCommand.Create(new HostInspection()), TestCommand.Create(),
+        DoctorCommand.Create(new HostInspection { ChecksNetwork = true }),
     ];
 
     /// <param name="reader">The node's own.</param>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Weir.Node.Metrics.Exporters.Unix;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Globbing;
 using Weir.Node.Sources.Journal;
 using Weir.Routing.Foundation.Ports;
@@ -38,6 +39,12 @@ internal sealed class HostInspection : IHostInspection
     public bool HasVariable(string name) => Environment.GetEnvironmentVariable(name) is not null;
 
     public bool HasCollector(string name) => CollectorCatalog.IsBuilt(name);
+
+    /// <summary>Whether the configuration will run in this network namespace. Otherwise its addresses are irrelevant.
+    /// </summary>
+    public bool ChecksNetwork { get; init; }
+
+    public bool IsDualStack => ChecksNetwork && HostAddresses.OfProcess.IsDualStack;
 
     public bool HasFolder(string path) => Directory.Exists(path);
 

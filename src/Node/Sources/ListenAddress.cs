@@ -41,11 +41,12 @@ internal sealed record ListenAddress(string Host, int Port)
     public static Socket Bind(IPEndPoint endpoint, SocketType type, ProtocolType protocol)
     {
         if (HandedSockets.OfProcess.Find(endpoint, type) is { } handed) return handed;
-        var socket = new Socket(endpoint.AddressFamily, type, protocol);
+        var bound = HostAddresses.OfProcess.Resolve(endpoint);
+        var socket = new Socket(bound.AddressFamily, type, protocol);
         try
         {
-            if (endpoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
-            socket.Bind(endpoint);
+            if (bound.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
+            socket.Bind(bound);
             return socket;
         }
         catch (SocketException failed)

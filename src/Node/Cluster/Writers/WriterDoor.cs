@@ -69,7 +69,11 @@ internal sealed class WriterDoor(
             new Status(StatusCode.PermissionDenied, refusal?.Reason ?? "this call needs a writer's certificate"));
     }
 
-    public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "";
+    public static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress switch
+    {
+        { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
+        var address => address?.ToString() ?? "",
+    };
 
     private Refusal? FindRefusal(Known known)
     {

@@ -6,6 +6,8 @@ using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Doctor;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -84,8 +86,8 @@ internal static class TakeoverCommand
 
         running.Adopt();
         if (!running.TryParse(out var settings, out var problem)) return problem;
-        var read = new ConfigurationReader(settings.Stability, settings.Format, new HostInspection())
-            .ReadPath(settings.Configuration!);
+        var host = new HostInspection { ChecksNetwork = true };
+        var read = new ConfigurationReader(settings.Stability, settings.Format, host).ReadPath(settings.Configuration!);
         if (read.Plans is null)
             return $"{string.Join("\n\n", read.Errors)}\n\nWeir cannot run this configuration: {name} was not changed";
         var positions = Path.GetFullPath(read.PositionsFile ?? Path.Combine(settings.AlloyPath, "."));
@@ -97,6 +99,8 @@ internal static class TakeoverCommand
             .TakeOverAsync(command, needsStateDirectory: isTemporary && settings.StoragePath.Length == 0);
         if (problem.Length > 0) return problem;
 
+        if (host.IsDualStack)
+            foreach (var hint in ListIPv4Hints(settings, read)) output.WriteLine(hint);
         var delivery = FindListener(settings, read) is not { Port: > 0 } listens ? ""
             : await CountDeliveredAsync(listens) is > 0 and var lines ? $" {lines} lines delivered so far."
             : " No lines delivered yet.";
@@ -114,6 +118,19 @@ internal static class TakeoverCommand
 
     private static ServiceSwitch CreateSwitch(ForeignService service, TextWriter output) =>
         new(service, output, () => Task.Delay(SettleTime));
+
+    /// <summary>The listeners that accepted IPv6 before the takeover of a dual-stack host, and no longer do.</summary>
+    internal static IEnumerable<string> ListIPv4Hints(NodeSettings settings, ReadConfiguration read)
+    {
+        if (FindListener(settings, read) is { } listens && listens.Address.Equals(IPAddress.Any))
+        {
+            yield return $"Unlike {settings.Dialect}, Weir accepts only IPv4 on {listens}. To accept IPv6 too, set the "
+                + $"HTTP server's listen address to [::]:{listens.Port}.";
+        }
+
+        foreach (var finding in read.Findings.Where(finding => finding.Code == Ipv4ListenerCheck.Code))
+            yield return DiagnosticRenderer.Render(finding).TrimEnd();
+    }
 
     /// <returns>Null if Promtail's server is disabled.</returns>
     internal static IPEndPoint? FindListener(NodeSettings settings, ReadConfiguration read) =>

@@ -50,7 +50,7 @@ public static class ConfigurationDoctor
         new PlaceholderHostCheck(), new EmptySourceCheck(),
         new DeadEndCheck(role), new NeverMatchingCheck(), new UnanchoredCheck(), new DuplicateEndpointCheck(),
         new PlainSecretCheck(), new OpenListenerCheck(), new PortClashCheck(), new NamelessSeriesCheck(),
-        new OtlpEndpointCheck(),
+        new OtlpEndpointCheck(), new Ipv4ListenerCheck(host),
         new DockerSocketCheck(host), new JournalAccessCheck(host), new PathMatchCheck(host),
         new CollectorCheck(host), new KernelFolderCheck(host), new ScrapeCheck(),
         new WriterRulesCheck(), new TenantEndpointsCheck(),

@@ -1,6 +1,9 @@
 using System.Text.Json;
 using Weir.Node.Checking.Doctor;
+using Weir.Node.Configuration;
 using Weir.Node.Tests.Terminal;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -109,6 +112,30 @@ public sealed class BrokenConfigurationTests : CommandTrial
         Assert.Contains("2 components, 3 warnings", Said(), StringComparison.Ordinal); // nothing sends to it
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 0)]
+    public void Listeners_on_the_IPv4_wildcard_get_a_hint_on_a_dual_stack_host(bool isDualStack, int expected)
+    {
+        var host = new ScriptedHost { IsDualStack = isDualStack };
+        var reader = new ConfigurationReader(Stability.GenerallyAvailable, new ConfigurationFormat(), host);
+
+        var read = reader.ReadFiles([new SourceFile("c.alloy", """
+            loki.source.gelf "default" { forward_to = [] }
+            loki.source.syslog "s" {
+              listener { address = "0.0.0.0:514" }
+              listener { address = "[::]:515" }
+              forward_to = []
+            }
+            loki.source.api "a" {
+              http { listen_address = "0.0.0.0" }
+              forward_to = []
+            }
+            """)]);
+
+        Assert.Equal(expected, read.Findings.Count(finding => finding.Code == "ipv4-only-listener"));
+    }
+
     private string Said() =>
         (Errors.ToString() + Output).Replace(Cases + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
 
@@ -126,6 +153,8 @@ public sealed class BrokenConfigurationTests : CommandTrial
         public bool HasVariable(string name) => !name.StartsWith("WEIR_TEST_", StringComparison.Ordinal);
 
         public bool HasCollector(string name) => name != "perf";
+
+        public bool IsDualStack { get; init; }
 
         public bool HasFolder(string path) => path == "/rootfs";
 

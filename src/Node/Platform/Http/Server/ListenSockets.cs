@@ -5,11 +5,12 @@ using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Platform.Http.Server;
 
-/// <summary>Lets an HTTP listener take over the socket that systemd holds for its address.</summary>
+/// <summary>Binds the socket of an HTTP listener, or takes over the one that systemd holds.</summary>
 internal static class ListenSockets
 {
     public static void AddTo(IServiceCollection services) => services.Configure<SocketTransportOptions>(sockets =>
         sockets.CreateBoundListenSocket = static address =>
             (address is IPEndPoint endpoint ? HandedSockets.OfProcess.Find(endpoint, SocketType.Stream) : null)
-            ?? SocketTransportOptions.CreateDefaultBoundListenSocket(address));
+            ?? SocketTransportOptions.CreateDefaultBoundListenSocket(
+                address is IPEndPoint configured ? HostAddresses.OfProcess.Resolve(configured) : address));
 }
