@@ -10,7 +10,7 @@ namespace Weir.Protocol.Loki;
 /// <summary>Turns Loki's JSON push body into a <c>PushRequest</c>, so that all behind it knows one form only.</summary>
 /// <remarks>
 /// <c>{"streams":[{"stream":{"a":"b"},"values":[["ns","line",{"k":"v"}]]}]}</c>. Labels come out sorted by name.
-/// Reused by one owner: it keeps its buffers. Unknown members are skipped.
+/// Reused by one owner: it keeps its buffers. Unknown members are skipped, and invalid Unicode becomes U+FFFD.
 /// </remarks>
 public sealed class JsonPush
 {
@@ -29,13 +29,17 @@ public sealed class JsonPush
     /// refuses their stream alone. Otherwise they make the whole body malformed.</summary>
     public bool PassesBadLabels { get; init; }
 
+    /// <summary>Whether a member of the last body was skipped.</summary>
+    internal bool HasUnknownFields { get; private set; }
+
     /// <param name="json">The whole body, decompressed.</param>
     /// <param name="request">Receives the request; on a fault, what was whole before it.</param>
     /// <param name="fault">What is wrong and at which byte, "" otherwise.</param>
     /// <returns>False when the body is malformed.</returns>
     public bool TryConvert(ReadOnlySpan<byte> json, IBufferWriter<byte> request, out string fault)
     {
-        var reader = new Utf8JsonReader(json, Options);
+        HasUnknownFields = false;
+        var reader = new Utf8JsonReader(TextRepair.RepairJson(json) is { } repaired ? repaired : json, Options);
         try
         {
             fault = ReadBody(ref reader, request);
@@ -44,10 +48,6 @@ public sealed class JsonPush
         catch (JsonException malformed)
         {
             fault = $"invalid JSON: {malformed.Message}";
-        }
-        catch (InvalidOperationException) // a string that is no UTF-8 or holds half a surrogate pair
-        {
-            fault = $"invalid Unicode in a string at byte {reader.TokenStartIndex}";
         }
 
         return fault.Length == 0;
@@ -63,7 +63,7 @@ public sealed class JsonPush
             reader.Read();
             if (!isStreams)
             {
-                reader.Skip();
+                Skip(ref reader);
                 continue;
             }
 
@@ -93,7 +93,7 @@ public sealed class JsonPush
             var fault = "";
             if (isStream) fault = ReadLabels(ref reader);
             else if (isValues) fault = ReadValues(ref reader);
-            else reader.Skip();
+            else Skip(ref reader);
             if (fault.Length > 0) return fault;
         }
 
@@ -101,6 +101,12 @@ public sealed class JsonPush
 
         WriteStream(request);
         return "";
+    }
+
+    private void Skip(ref Utf8JsonReader reader)
+    {
+        HasUnknownFields = true;
+        reader.Skip();
     }
 
     private void WriteStream(IBufferWriter<byte> request)

@@ -28,7 +28,13 @@ public static class ExportRequest
     /// <param name="fault">What is wrong and at which byte; "" where nothing is.</param>
     /// <returns>False when the request is malformed.</returns>
     public static bool TryInspect(
-        OtlpSignal signal, ReadOnlySpan<byte> request, out ExportFacts facts, out string fault)
+        OtlpSignal signal, ReadOnlySpan<byte> request, out ExportFacts facts, out string fault) =>
+        TryInspect(signal, request, out facts, out fault, out _);
+
+    /// <param name="hasUnknownFields">Whether a field was skipped.</param>
+    internal static bool TryInspect(
+        OtlpSignal signal, ReadOnlySpan<byte> request, out ExportFacts facts, out string fault,
+        out bool hasUnknownFields)
     {
         var inspection = new Inspection { Oldest = long.MaxValue, Newest = long.MinValue };
         var isWhole = inspection.Check(request, OtlpShapes.Of(signal), 0, 1);
@@ -36,6 +42,7 @@ public static class ExportRequest
             ? new ExportFacts(inspection.Items, 0, 0)
             : new ExportFacts(inspection.Items, inspection.Oldest, inspection.Newest);
         fault = isWhole ? "" : $"{inspection.Fault} at byte {inspection.Offset} of the request";
+        hasUnknownFields = inspection.HasUnknownFields;
         return isWhole;
     }
 
@@ -46,6 +53,7 @@ public static class ExportRequest
         public long Newest;
         public string Fault;
         public int Offset;
+        public bool HasUnknownFields;
 
         /// <param name="start">Where the message begins in the request.</param>
         public bool Check(ReadOnlySpan<byte> message, MessageShape shape, int start, int depth)
@@ -87,6 +95,7 @@ public static class ExportRequest
         /// <param name="start">Where the field begins in the request.</param>
         private bool CheckField(in FieldReader field, FieldShape? shape, int start, int depth)
         {
+            HasUnknownFields |= shape is null;
             if (shape is null || (shape.CanBePacked && field.Type == WireType.Bytes)) return true;
             if (field.Type != shape.WireType)
                 return Fail($"wrong type for field {shape.Name}", start + field.Offset);

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
@@ -44,6 +46,12 @@ internal sealed record FieldShape(
         FieldContent.Fixed32 => WireType.Fixed32,
         _ => WireType.Bytes,
     };
+
+    /// <summary><see cref="Name"/> in UTF-8.</summary>
+    public byte[] JsonName { get; } = Encoding.UTF8.GetBytes(Name);
+
+    /// <summary>The snake_case name in the .proto file, in UTF-8. JSON may use either name.</summary>
+    public byte[] ProtoName { get; } = Encoding.UTF8.GetBytes(JsonNamingPolicy.SnakeCaseLower.ConvertName(Name));
 
     /// <summary>For an enum: the names of its values, indexed by number. JSON may have either.</summary>
     public string[] EnumNames { get; init; } = [];

@@ -2,13 +2,15 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
 
 /// <summary>Turns an export request in JSON into protobuf, so that all behind it knows one form only.</summary>
-/// <remarks>64-bit numbers may be strings, ids are hexadecimal, enums are numbers or names. Unknown members are
-/// skipped. Reused by one owner: it keeps its buffers.</remarks>
+/// <remarks>64-bit numbers may be strings, ids are hexadecimal, enums are numbers or names. Names are camelCase or
+/// snake_case, unknown members are skipped, and invalid Unicode becomes U+FFFD. Reused by one owner: it keeps its
+/// buffers.</remarks>
 public sealed class OtlpJson
 {
     // A value within a value takes up to four levels: two objects, an array and an object.
@@ -20,7 +22,9 @@ public sealed class OtlpJson
     /// <returns>False when the body is malformed. Else <see cref="Request"/> has it.</returns>
     public bool TryConvert(OtlpSignal signal, ReadOnlySpan<byte> json, out string fault)
     {
-        var reader = new Utf8JsonReader(json, Options);
+        var repaired = TextRepair.RepairJson(json);
+        (IsRepaired, HasUnknownFields) = (repaired is not null, false);
+        var reader = new Utf8JsonReader(repaired is null ? json : repaired, Options);
         try
         {
             reader.Read();
@@ -32,16 +36,18 @@ public sealed class OtlpJson
         {
             fault = $"invalid JSON: {malformed.Message}";
         }
-        catch (InvalidOperationException) // a string that is no UTF-8 or holds half a surrogate pair
-        {
-            fault = $"invalid Unicode in a string at byte {reader.TokenStartIndex}";
-        }
 
         return fault.Length == 0;
     }
 
     /// <summary>Valid until the next call.</summary>
     public ReadOnlySpan<byte> Request => _buffers[0].Written;
+
+    /// <summary>Whether the last body had invalid Unicode.</summary>
+    internal bool IsRepaired { get; private set; }
+
+    /// <summary>Whether a member of the last body was skipped.</summary>
+    internal bool HasUnknownFields { get; private set; }
 
     private string ReadMessage(ref Utf8JsonReader reader, MessageShape shape, int level)
     {
@@ -53,6 +59,7 @@ public sealed class OtlpJson
         {
             var field = FieldOf(ref reader, shape);
             reader.Read();
+            HasUnknownFields |= field is null;
             if (field is null) reader.Skip();
             else if (reader.TokenType != JsonTokenType.Null
                 && ReadField(ref reader, field, level) is { Length: > 0 } fault) return fault;
@@ -64,7 +71,7 @@ public sealed class OtlpJson
     private static FieldShape? FieldOf(ref Utf8JsonReader reader, MessageShape shape)
     {
         foreach (var field in shape.Fields)
-            if (reader.ValueTextEquals(field.Name)) return field;
+            if (reader.ValueTextEquals(field.JsonName) || reader.ValueTextEquals(field.ProtoName)) return field;
         return null;
     }
 

@@ -15,6 +15,19 @@ public sealed class JsonPushTests
     private readonly JsonPush _push = new();
 
     [Fact]
+    public void Unpaired_surrogates_are_replaced_and_pairs_are_kept()
+    {
+        const string Body = """
+            {"streams":[{"stream":{"a":"\uDE00"},"values":[["1","\ud83d \ud83d\ude00 \\ud83d",{"k":"\ud800"}]]}]}
+            """;
+
+        Assert.True(Convert(Body, out var request, out var fault), fault);
+
+        string[] expected = ["{a=\"\ufffd\"}", "1 \ufffd \U0001F600 \\ud83d k=\ufffd"];
+        Assert.Equal(expected, Describe(request));
+    }
+
+    [Fact]
     public void A_body_becomes_the_same_streams_in_protobuf()
     {
         Assert.True(Convert(Valid, out var request, out var fault), fault);
@@ -50,7 +63,6 @@ public sealed class JsonPushTests
     [InlineData("""{"streams":[{"values":[["1","x",{"k":1}]]}]}""", "expected metadata values to be strings")]
     [InlineData("""{"streams":[{"values":[["1","x",{},4]]}]}""", "expected a value with two or three elements")]
     [InlineData("""{"streams":[]} x""", "invalid JSON")]
-    [InlineData("""{"streams":[{"values":[["1","\ud800"]]}]}""", "invalid Unicode in a string")]
     public void Malformed_bodies_are_refused_with_the_reason(string json, string expected)
     {
         Assert.False(Convert(json, out _, out var fault));

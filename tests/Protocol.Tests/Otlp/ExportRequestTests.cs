@@ -8,6 +8,21 @@ namespace Weir.Protocol.Tests.Otlp;
 public sealed class ExportRequestTests
 {
     [Fact]
+    public void A_repair_changes_only_invalid_strings()
+    {
+        // 126 bytes: after the repair, the lengths of the string and its message need a second byte.
+        var text = new string('x', 124);
+        var bytes = new AnyValue { BytesValue = ByteString.CopyFrom(0xff, 0xfe) };
+        var request = Logs(new LogRecord { SeverityText = text + "??", Body = bytes });
+        Assert.Null(ExportRepair.Repair(OtlpSignal.Logs, request));
+        request.AsSpan(request.AsSpan().IndexOf("??"u8), 2).Fill(0xff);
+
+        var repaired = ExportRepair.Repair(OtlpSignal.Logs, request);
+
+        Assert.Equal(Logs(new LogRecord { SeverityText = text + "\ufffd\ufffd", Body = bytes }), repaired);
+    }
+
+    [Fact]
     public void What_another_writer_wrote_is_counted_alone_and_joined()
     {
         Fuzz.Run(300, random =>

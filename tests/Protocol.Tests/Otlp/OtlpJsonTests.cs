@@ -10,6 +10,17 @@ public sealed class OtlpJsonTests
     private static readonly string[] Pieces =
         ["{", "}", "[", "]", "\"", ":", ",", "null", "1e9", "\"resourceLogs\"", "\\ud800", "-1", "true"];
 
+    [Theory]
+    [InlineData(OtlpSignal.Logs, """{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"timeUnixNano":"7"}]}]}]}""",
+        """{"resource_logs":[{"scopeLogs":[{"log_records":[{"time_unix_nano":"7"}]}]}]}""")]
+    [InlineData(OtlpSignal.Traces, """{"resourceSpans":[{"scopeSpans":[{"spans":[{"traceState":"a"}]}]}]}""",
+        """{"resource_spans":[{"scope_spans":[{"spans":[{"trace_state":"a"}]}]}]}""")]
+    [InlineData(OtlpSignal.Metrics,
+        """{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"sum":{"dataPoints":[{"asInt":1}]}}]}]}]}""",
+        """{"resource_metrics":[{"scope_metrics":[{"metrics":[{"sum":{"data_points":[{"as_int":1}]}}]}]}]}""")]
+    public void Names_may_be_those_of_the_proto_files(OtlpSignal signal, string camelCase, string snakeCase) =>
+        Assert.Equal(Convert(signal, camelCase), Convert(signal, snakeCase));
+
     [Fact]
     public void A_log_record_is_the_same_in_both_forms()
     {

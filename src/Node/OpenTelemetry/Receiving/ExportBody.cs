@@ -1,5 +1,6 @@
 using System.Buffers;
 using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
 
@@ -18,6 +19,12 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     private bool _isDetached;
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _used);
+
+    /// <summary>Whether the conversion from JSON skipped a field.</summary>
+    public bool HasUnknownFields { get; init; }
+
+    /// <summary>Whether invalid Unicode was replaced.</summary>
+    public bool IsRepaired { get; set; }
 
     /// <summary>Reads to the end.</summary>
     /// <param name="length">As the request claims it; null: it does not say.</param>
@@ -49,6 +56,17 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         if (_bytes.Length - _used < bytes.Length) Grow(_used + bytes.Length);
         bytes.CopyTo(_bytes.AsSpan(_used));
         _used += bytes.Length;
+    }
+
+    /// <summary>Replaces invalid UTF-8 in the strings of the request.</summary>
+    /// <returns>False if there is none.</returns>
+    /// <exception cref="PushesBusyException">Others hold too much.</exception>
+    public bool TryRepair(OtlpSignal signal)
+    {
+        if (ExportRepair.Repair(signal, Bytes) is not { } repaired) return false;
+        (_used, IsRepaired) = (0, true);
+        Append(repaired);
+        return true;
     }
 
     /// <summary>Hands over the memory and what it holds of the budget.</summary>

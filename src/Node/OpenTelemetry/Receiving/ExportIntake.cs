@@ -1,4 +1,5 @@
 using System.Net;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Foundation.Metrics;
@@ -25,6 +26,11 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
     private readonly MetricFamily _answers = host.Events.Metrics.Counter(
         "weir_otlp_answers_total", "Requests by response status.", "component_id", "protocol", "status");
 
+    private readonly Metric _repaired = host.Events.Metrics.Counter("weir_otlp_repaired_requests_total",
+        "Requests in which invalid Unicode was replaced by U+FFFD.", "component_id").With(host.Id);
+
+    private readonly UnrecognizedRequests _unrecognized = new(host, "an OTLP request for the signal of its path");
+
     public TimeProvider Time => host.Time;
 
     /// <summary>Counts a request, whatever was wrong with it.</summary>
@@ -39,10 +45,10 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         OtlpSignal signal, ExportBody body, TimeSpan? timeout, IPAddress? sender, RequestMetadata? metadata,
         CancellationToken gone)
     {
-        if (!ExportRequest.TryInspect(signal, body.Bytes, out var facts, out var fault))
+        if (Inspect(signal, body, out var facts) is { Code: not RpcCode.Ok } rejection)
         {
             body.Dispose();
-            return new RpcStatus(RpcCode.InvalidArgument, fault);
+            return rejection;
         }
 
         var status = facts.Items > 0
@@ -51,6 +57,25 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         var (accepted, refused) = _metrics[signal];
         (status.Code == RpcCode.Ok ? accepted : refused).Add((long)facts.Items);
         return status;
+    }
+
+    private RpcStatus Inspect(OtlpSignal signal, ExportBody body, out ExportFacts facts)
+    {
+        var isValid = ExportRequest.TryInspect(signal, body.Bytes, out facts, out var fault, out var hasUnknownFields);
+        try
+        {
+            if (!isValid && body.TryRepair(signal))
+                isValid = ExportRequest.TryInspect(signal, body.Bytes, out facts, out fault, out hasUnknownFields);
+        }
+        catch (PushesBusyException busy)
+        {
+            return new RpcStatus(RpcCode.Unavailable, busy.Message, RetryAfter);
+        }
+
+        if (!isValid) return new RpcStatus(RpcCode.InvalidArgument, fault);
+        if (body.IsRepaired) _repaired.Increment();
+        _unrecognized.Observe(facts.Items, hasUnknownFields || body.HasUnknownFields);
+        return new RpcStatus(RpcCode.Ok, "");
     }
 
     private static (Metric, Metric) MetricsOf(IComponentHost host, string records) => (

@@ -148,7 +148,10 @@ internal sealed class HttpRoutes(
         var converter = new OtlpJson();
         if (!converter.TryConvert(signal, json.Bytes, out var fault)) throw new PushException(fault);
         json.Dispose();
-        var request = new ExportBody(budget.Open());
+        var request = new ExportBody(budget.Open())
+        {
+            HasUnknownFields = converter.HasUnknownFields, IsRepaired = converter.IsRepaired,
+        };
         request.Append(converter.Request);
         return request;
     }

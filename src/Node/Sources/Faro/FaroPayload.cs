@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Sources.Faro.SourceMaps;
+using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Sources.Faro;
@@ -34,6 +35,8 @@ internal sealed class FaroPayload
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = ExportRequest.DepthMax * 4 };
 
+    private static readonly string[] Sections = ["meta", "logs", "exceptions", "measurements", "events", "traces"];
+
     private readonly List<FaroItem> _items = [];
     private int _values;
 
@@ -47,6 +50,9 @@ internal sealed class FaroPayload
 
     public ExportFacts TraceFacts { get; private set; }
 
+    /// <summary>Whether a section of the request, or a field of its traces, was skipped.</summary>
+    public bool HasUnknownFields { get; private set; }
+
     /// <summary>Reads all of it, or nothing.</summary>
     /// <exception cref="PushException">It is malformed.</exception>
     /// <exception cref="PayloadLimitException">It has too many values.</exception>
@@ -54,7 +60,7 @@ internal sealed class FaroPayload
     {
         try
         {
-            using var json = JsonDocument.Parse(PayloadText.Repair(body), Options);
+            using var json = JsonDocument.Parse(TextRepair.RepairJson(body.Span) is { } text ? text : body, Options);
             var (root, payload) = (new PayloadPart(json.RootElement, ""), new FaroPayload());
             payload.ReadMeta(root["meta"]);
             foreach (var item in root["logs"].Elements) payload.ReadLog(item);
@@ -62,6 +68,8 @@ internal sealed class FaroPayload
             foreach (var item in root["measurements"].Elements) payload.ReadMeasurement(item);
             foreach (var item in root["events"].Elements) payload.ReadEvent(item);
             payload.ReadTraces(root["traces"]);
+            foreach (var (name, _) in root.Members)
+                payload.HasUnknownFields |= !Sections.Contains(name, StringComparer.OrdinalIgnoreCase);
             return payload;
         }
         catch (JsonException malformed)
@@ -152,6 +160,7 @@ internal sealed class FaroPayload
             || !ExportRequest.TryInspect(OtlpSignal.Traces, converter.Request, out var facts, out fault))
             throw new PushException($"traces must be OTLP in JSON: {fault}");
         (Traces, TraceFacts) = (converter.Request.ToArray(), facts);
+        HasUnknownFields |= converter.HasUnknownFields;
     }
 
     /// <summary>Begins the fields of an item.</summary>

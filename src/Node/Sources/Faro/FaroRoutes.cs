@@ -33,6 +33,7 @@ internal sealed class FaroRoutes(
         "too many requests: send less often, or raise rate in rate_limiting of faro.receiver", "rate");
 
     private readonly PushBudget _budget = new(host);
+    private readonly UnrecognizedRequests _unrecognized = new(host, "a Faro JSON payload");
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -172,6 +173,7 @@ internal sealed class FaroRoutes(
         if (push.Lines > 0 && !await IsDurableAsync(push, context.RequestAborted))
             return NotTaken(push, "the pipeline cannot keep up: the request is not durable yet");
         metrics.Took(payload);
+        _unrecognized.Observe(payload.Items.Count + payload.TraceFacts.Items, payload.HasUnknownFields);
         if (push.Batches is [.., TelemetryBatch { Metadata.Refusal: { } refusal }])
         {
             metrics.NotHandedOver("traces"); // not to be repeated: the lines are stored

@@ -26,8 +26,9 @@ internal sealed class FirehoseRecords(
     private long _held;
     private LabelSet? _direct;
     private bool _hasDirect;
+    private bool _hasUnreadable;
 
-    public PushedBatches Batches => lines.Batches;
+    public PushedBatches Batches => lines.Batches with { HasUnknownFields = _hasUnreadable };
 
     /// <exception cref="PushException">It is no request of Firehose. Nothing of it is kept.</exception>
     public void Read(ReadOnlySpan<byte> body)
@@ -37,7 +38,10 @@ internal sealed class FirehoseRecords(
             Hold(body.Length * 4L); // the records as text, and their lines
             var request = JsonText.Read<FirehoseRequest>(body, JsonText.Foreign);
             foreach (var record in request.Records ?? throw new JsonException("it has no records"))
+            {
+                _hasUnreadable |= record.Data is null;
                 Take(record.Data ?? "", request.Timestamp * UnixNanoseconds.PerMillisecond);
+            }
         }
         catch (JsonException malformed)
         {
@@ -56,7 +60,7 @@ internal sealed class FirehoseRecords(
         var buffer = ArrayPool<byte>.Shared.Rent(data.Length);
         try
         {
-            if (!Convert.TryFromBase64String(data, buffer, out var length)) metrics.Damaged("base64-decode");
+            if (!Convert.TryFromBase64String(data, buffer, out var length)) Skip("base64-decode");
             else if (buffer.AsSpan(0, length).StartsWith((ReadOnlySpan<byte>)[0x1f, 0x8b, 8]))
                 TakePacked(buffer, length, timestamp);
             else if (length > 0) TakeDirect(buffer.AsSpan(0, length), timestamp);
@@ -65,6 +69,12 @@ internal sealed class FirehoseRecords(
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
+    }
+
+    private void Skip(string reason)
+    {
+        _hasUnreadable = true;
+        metrics.Damaged(reason);
     }
 
     private void TakeDirect(ReadOnlySpan<byte> record, long timestamp)
@@ -78,11 +88,11 @@ internal sealed class FirehoseRecords(
     {
         if (Unpack(packed, length) is not { } record)
         {
-            metrics.Damaged("gzip-deflate");
+            Skip("gzip-deflate");
             return;
         }
 
-        if (CloudWatchOf(record) is not { LogEvents: { } events } message)
+        if (CloudWatchOf(TextRepair.RepairJson(record) ?? record) is not { LogEvents: { } events } message)
         {
             TakeDirect(record, timestamp); // who sends may pack its own lines
             return;

@@ -13,7 +13,7 @@ namespace Weir.Node.Sources.Firehose;
 internal sealed class FirehoseRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<FirehoseSourceOptions> options, FirehoseMetrics records)
-    : PushRoutes(host, intake, budget, metrics, access, options)
+    : PushRoutes(host, intake, budget, metrics, access, options, "Firehose records in base64")
 {
     private const string Path = "/awsfirehose/api/v1/push";
     private const string RequestId = "X-Amz-Firehose-Request-Id";

@@ -33,7 +33,7 @@ internal sealed class GelfLines(IComponentHost host, GelfSourceOptions options, 
         }
 
         // What sends over TCP as well ends messages with a zero byte.
-        var json = unpacked.AsSpan().Trim("\0\r\n "u8);
+        var json = (TextRepair.RepairJson(unpacked) ?? unpacked).AsSpan().Trim("\0\r\n "u8);
         if (GelfMessage.Read(json) is not { } message) Refuse("it is not a JSON object");
         else if (LabelsOf(message) is not { } labels) metrics.Unwanted(1);
         else batch.Add(TimeOf(message), labels, json, resume: 0);

@@ -9,7 +9,7 @@ namespace Weir.Node.Sources.Heroku;
 internal sealed class DrainRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<HerokuSourceOptions> options)
-    : PushRoutes(host, intake, budget, metrics, access, options)
+    : PushRoutes(host, intake, budget, metrics, access, options, "a Heroku log drain")
 {
     private const string Path = "/heroku/api/v1/drain";
 

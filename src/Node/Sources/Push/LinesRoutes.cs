@@ -7,7 +7,7 @@ namespace Weir.Node.Sources.Push;
 internal sealed class LinesRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ActiveTenants tenants, ApiMetrics metrics,
     PushAccess access, Func<ApiSourceOptions> options)
-    : PushRoutes(host, intake, budget, metrics, access, options)
+    : PushRoutes(host, intake, budget, metrics, access, options, "a Loki push request")
 {
     private const string Push = "push";
     private const string Raw = "raw";
@@ -49,6 +49,7 @@ internal sealed class LinesRoutes(
     private static void ReadJson(PushedLines lines, ReadOnlySpan<byte> json, PushShare share)
     {
         share.Hold(json.Length * 3L); // the text, the request made of it, and its lines
-        lines.Read(PushDecoder.RequestOf(json));
+        lines.Read(PushDecoder.RequestOf(json, out var hasUnknownFields));
+        lines.HasUnknownFields = hasUnknownFields;
     }
 }

@@ -10,20 +10,27 @@ namespace Weir.Node.Sources.Push;
 /// <param name="BytesHeld">Memory that the batches take.</param>
 /// <param name="Unwanted">Entries that a rule drops.</param>
 internal readonly record struct PushedBatches(
-    IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0, RefusedStreams? Refused = null);
+    IReadOnlyList<IBatch> Batches, int Count, long BytesHeld, int Unwanted = 0, RefusedStreams? Refused = null)
+{
+    /// <summary>Whether a part of the push was skipped. Needed only if it has no entries.</summary>
+    public bool HasUnknownFields { get; init; }
+}
 
 /// <summary>What a source that takes pushes answers, whatever is pushed.</summary>
 /// <remarks>204 when the spool has the lines; 503 or 429 when it could not take them, so that the sender pushes them
 /// again. That repetition takes up what the pipeline already has.</remarks>
+/// <param name="format">The format of a push, for messages.</param>
 internal abstract class PushRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
-    Func<IPushListenerOptions> options)
+    Func<IPushListenerOptions> options, string format)
 {
     /// <summary>Longest wait for the spool: Loki's clients give up after ten seconds, without a reason to
     /// show.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
     private const string RetryAfterSeconds = "1";
+
+    private readonly UnrecognizedRequests _unrecognized = new(host, format);
 
     public abstract void Map(IEndpointRouteBuilder routes);
 
@@ -142,6 +149,7 @@ internal abstract class PushRoutes(
         var digest = intake.DigestOf(tenant, form, context.Request.ContentType ?? "", body.Span);
         if (intake.Join(digest) is { } repeated) return repeated;
         var pushed = Read(context.Request, tenant, form, body.Span, share);
+        _unrecognized.Observe(pushed.Count + pushed.Unwanted + (pushed.Refused?.Lines ?? 0), pushed.HasUnknownFields);
         try
         {
             share.Hold(pushed.BytesHeld);

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
+using Weir.Protocol.Protobuf;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Push;
@@ -10,11 +11,16 @@ namespace Weir.Node.Sources.Push;
 /// <param name="tenant">"" where the request names none.</param>
 internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant)
 {
+    /// <summary>A <c>PushRequest</c> has <c>streams</c> and <c>format</c>.</summary>
+    private const int LastField = 2;
+
     private readonly ReceivedLines _lines = new(host, tenant);
     private RefusedStreams? _refused;
     private bool _isRefused;
 
-    public PushedBatches Batches => _lines.Batches with { Refused = _refused };
+    public PushedBatches Batches => _lines.Batches with { Refused = _refused, HasUnknownFields = HasUnknownFields };
+
+    public bool HasUnknownFields { get; set; }
 
     /// <param name="request">A <c>PushRequest</c>.</param>
     /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
@@ -42,6 +48,7 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
                     _lines.Discard();
                     throw new PushException($"{reader.Fault} at byte {reader.Offset} of the push request");
                 default:
+                    HasUnknownFields = UnknownFields.AreIn(request, LastField);
                     return;
             }
         }

@@ -13,6 +13,9 @@ internal sealed class PushedSamples(PushedSeries known)
     private const int ExemplarsField = 3;
     private const int HistogramsField = 4;
 
+    /// <summary>Of a <c>WriteRequest</c>. The fields of version 2 have higher numbers.</summary>
+    private const int MetadataField = 3;
+
     private readonly List<SampleBatch> _batches = [];
     private byte[] _wire = [];
 
@@ -26,6 +29,8 @@ internal sealed class PushedSamples(PushedSeries known)
     public int Histograms { get; private set; }
 
     public int Exemplars { get; private set; }
+
+    public bool HasUnknownFields { get; private set; }
 
     /// <param name="request">A <c>WriteRequest</c>.</param>
     /// <exception cref="PushException">It is malformed: the message says how. Nothing of it is kept.</exception>
@@ -65,6 +70,7 @@ internal sealed class PushedSamples(PushedSeries known)
                     _batches.Clear();
                     throw new PushException($"{reader.Fault} at byte {reader.Offset} of the write request");
                 case WriteToken.End:
+                    HasUnknownFields = _batches.Count == 0 && UnknownFields.AreIn(request, MetadataField);
                     return;
             }
         }

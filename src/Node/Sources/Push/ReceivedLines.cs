@@ -63,6 +63,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     /// <summary>Adds structured metadata to the line added last.</summary>
     public void AddMetadata(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
+        if (TextRepair.RepairUtf8(name) is { } validName) name = validName;
+        if (TextRepair.RepairUtf8(value) is { } validValue) value = validValue;
         var batch = _last!;
         var room = batch.Reserve(PushRequestWriter.MetadataBytes(name.Length, value.Length)).Span;
         var written = PushRequestWriter.WriteMetadata(room, name, value);

@@ -10,7 +10,7 @@ namespace Weir.Node.Sources.Push;
 internal sealed class SamplesRoutes(
     IComponentHost host, PushIntake intake, PushBudget budget, ApiMetrics metrics, PushAccess access,
     Func<ReceiveHttpOptions> options, PushedSeries series)
-    : PushRoutes(host, intake, budget, metrics, access, options)
+    : PushRoutes(host, intake, budget, metrics, access, options, "the remote write version in Content-Type")
 {
     private const string Path = "/api/v1/metrics/write";
     private const string Written = "X-Prometheus-Remote-Write-";
@@ -30,7 +30,10 @@ internal sealed class SamplesRoutes(
         headers[$"{Written}Samples-Written"] = samples.Samples.ToString(CultureInfo.InvariantCulture);
         headers[$"{Written}Histograms-Written"] = samples.Histograms.ToString(CultureInfo.InvariantCulture);
         headers[$"{Written}Exemplars-Written"] = samples.Exemplars.ToString(CultureInfo.InvariantCulture);
-        return new PushedBatches(samples.Batches, samples.Samples + samples.Histograms, samples.BytesHeld);
+        return new PushedBatches(samples.Batches, samples.Samples + samples.Histograms, samples.BytesHeld)
+        {
+            HasUnknownFields = samples.HasUnknownFields,
+        };
     }
 
     private Task WriteAsync(HttpContext context)

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Unicode;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
@@ -84,7 +82,7 @@ internal sealed class StdinSource(
             _last = ArrivalTime.GetNext(_last, now);
             var line = left[..length].TrimEnd((byte)'\r');
             // Loki refuses what is no UTF-8: such bytes are replaced.
-            if (!Utf8.IsValid(line)) line = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(line));
+            if (TextRepair.RepairUtf8(line) is { } repaired) line = repaired;
             if (line.Length > 0) batch.Add(_last, labels, line, resume: 0);
             left = left[(hasBreak ? length + 1 : length)..];
         }

@@ -18,6 +18,43 @@ namespace Weir.Node.Tests.OpenTelemetry.Receiving;
 /// <summary>The receiver of OTLP behind real sockets, and Weir's own clients before it.</summary>
 public sealed class OtlpSourceTests : OtlpTrial
 {
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Invalid_unicode_is_replaced_and_costs_no_record(bool isJson)
+    {
+        await StartAsync();
+        var json = """
+            {"resourceLogs":[{"scopeLogs":[{"logRecords":[{"severityText":"T?r"},{"severityText":"ok"}]}]}]}
+            """u8.ToArray();
+        var converter = new OtlpJson();
+        Assert.True(converter.TryConvert(OtlpSignal.Logs, json, out _));
+        var body = isJson ? json : converter.Request.ToArray();
+        body[body.AsSpan().IndexOf("T?r"u8) + 1] = 0xfc;
+
+        using var answer = await PostAsync("/v1/logs", body, isJson ? "application/json" : Protobuf);
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal(["T\ufffdr", "ok"], Receiver.Records.Select(record => record.SeverityText));
+        Assert.Equal(1, Host.Metrics.Sum("weir_otlp_repaired_requests_total"));
+    }
+
+    [Theory]
+    [InlineData("""{"resourceSpans":[{"scopeSpans":[{"spans":[{}]}]}]}""", "application/json", 1)]
+    [InlineData("""{"resourceLogs":[]}""", "application/json", 0)]
+    [InlineData("""{"later":1,"resourceLogs":[{"scopeLogs":[{"logRecords":[{}]}]}]}""", "application/json", 0)]
+    [InlineData("\u0012\u0001x", Protobuf, 1)]
+    [InlineData("", Protobuf, 0)]
+    public async Task A_request_with_only_unknown_fields_is_counted(string body, string type, int expected)
+    {
+        await StartAsync();
+
+        using var answer = await PostAsync("/v1/logs", Encoding.UTF8.GetBytes(body), type);
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal(expected, Host.Metrics.Sum("weir_receiver_unrecognized_requests_total"));
+    }
+
     [Fact]
     public async Task JSON_is_taken_and_answered_with_JSON()
     {

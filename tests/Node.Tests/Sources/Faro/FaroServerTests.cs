@@ -21,6 +21,17 @@ public sealed class FaroServerTests : FaroTrial
         """;
 
     [Fact]
+    public async Task A_payload_with_only_unknown_sections_is_counted()
+    {
+        await ListenAsync();
+
+        foreach (var json in (string[])["""{"log":[{"message":"a"}]}""", """{"meta":{},"logs":[]}""", OneLog])
+            Assert.Equal(HttpStatusCode.Accepted, await PostAsync(json));
+
+        AssertMetric("weir_receiver_unrecognized_requests_total", "", 1);
+    }
+
+    [Fact]
     public async Task Lines_and_traces_of_a_request_go_their_ways_and_are_counted()
     {
         var port = LoopbackPort.Pick();

@@ -32,6 +32,16 @@ public sealed class FirehoseSourceTests() : PushTrial("loki.source.awsfirehose.t
     };
 
     [Fact]
+    public async Task An_unpaired_surrogate_does_not_merge_the_events_of_cloudwatch()
+    {
+        await StartAsync();
+
+        await PostAsync(Request(Base64(Packed(CloudWatch.Replace("one", @"\ud83d", StringComparison.Ordinal)))));
+
+        Assert.Equal(["\ufffd", "two"], await Receiver.LinesAsync(2));
+    }
+
+    [Fact]
     public async Task Records_are_lines_and_those_of_cloudwatch_hold_many()
     {
         await StartAsync();

@@ -64,6 +64,14 @@ public sealed class GelfSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Invalid_unicode_is_replaced()
+    {
+        await _sender.SendAsync(Encoding.Latin1.GetBytes("""{"host":"tür","facility":"\ud83d"}"""));
+
+        Assert.Equal(["{\"host\":\"t\ufffdr\",\"facility\":\"\\ufffd\"}"], await _receiver.LinesAsync(1));
+    }
+
+    [Fact]
     public async Task Chunks_are_put_together_in_any_order_also_those_of_two_messages()
     {
         var (one, two) = (Chunks(Pack(Message, "gzip"), id: 1), Chunks(Pack(Message, ""), id: 2));

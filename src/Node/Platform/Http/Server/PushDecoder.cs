@@ -64,15 +64,17 @@ internal sealed class PushDecoder(LabelSets labelSets)
             ? request[..written] : throw new PushException("the body is not a valid Snappy block");
 
     /// <exception cref="PushException">It is malformed: the message says how.</exception>
-    public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Inspect(RequestOf(json));
+    public DecodedPush DecodeJson(ReadOnlySpan<byte> json) => Inspect(RequestOf(json, out _));
 
     /// <summary>The <c>PushRequest</c> that a body in JSON stands for. Its labels are not checked.</summary>
     /// <exception cref="PushException">It is malformed: the message says how.</exception>
-    public static ReadOnlySpan<byte> RequestOf(ReadOnlySpan<byte> json)
+    public static ReadOnlySpan<byte> RequestOf(ReadOnlySpan<byte> json, out bool hasUnknownFields)
     {
         var request = new ArrayBufferWriter<byte>(json.Length + 256);
-        return new JsonPush { PassesBadLabels = true }.TryConvert(json, request, out var fault)
-            ? request.WrittenSpan : throw new PushException(fault);
+        var converter = new JsonPush { PassesBadLabels = true };
+        if (!converter.TryConvert(json, request, out var fault)) throw new PushException(fault);
+        hasUnknownFields = converter.HasUnknownFields;
+        return request.WrittenSpan;
     }
 
     /// <summary>What the sender of a stream is told whose labels cannot be parsed.</summary>

@@ -1,0 +1,14 @@
+namespace Weir.Protocol.Protobuf;
+
+/// <summary>Recognizes a message of another type, which protobuf parses as an empty message.</summary>
+internal static class UnknownFields
+{
+    /// <summary>Whether the message itself has a field whose number is above the last known one.</summary>
+    public static bool AreIn(ReadOnlySpan<byte> message, int lastKnown)
+    {
+        var fields = new FieldReader(message);
+        while (fields.TryRead())
+            if (fields.Field > lastKnown) return true;
+        return false;
+    }
+}
