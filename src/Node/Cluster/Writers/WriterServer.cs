@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Node.Platform.Http.Server;
-using Weir.Node.Platform.Linux;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 
@@ -97,7 +96,7 @@ internal sealed class WriterServer : IAsyncDisposable
         // Room for heartbeats beside the offers that are on their way.
         kestrel.Limits.Http2.InitialConnectionWindowSize = (OfferLimits.UploadsMax + 1) * CallWindowBytes;
         (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (PingAfter, PongWithin);
-        kestrel.Listen(HostAddresses.OfProcess.Resolve(address), listen =>
+        kestrel.Listen(address, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
             listen.UseHttps(new HttpsConnectionAdapterOptions
