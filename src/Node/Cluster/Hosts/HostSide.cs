@@ -29,6 +29,8 @@ internal sealed class HostSide : IDisposable
         Route = new WritersRoute(Calls, new WriterAddresses(time, Random.Shared), new RefusalEvents(events, time))
         {
             LinkTrouble = linkTrouble,
+            LeaseWaits = new LeaseWaitFiles(
+                Path.Combine(member.Folder, LeaseWaitFiles.FolderName), LeaseWaitFiles.IdentifyClock(), events.Log),
         };
         Route.Adopt(member.Stored.Directory?.Endpoints ?? []);
         Route.Addresses.Replace(member.Addresses);

@@ -22,15 +22,15 @@ internal enum OfferState
 
 /// <summary>The one offer that a lane has in flight, over all its attempts: its state and its lease.</summary>
 /// <param name="fragments">Taken from the lane and not yet acknowledged.</param>
-/// <param name="leaseEnd">See <see cref="WritersRoute.LeaseEnd"/>.</param>
 internal sealed class LaneOffer(
-    ILaneQueue lane, IReadOnlyList<Fragment> fragments, Func<TimeSpan, TimeSpan> leaseEnd, TimeProvider time)
+    ILaneQueue lane, IReadOnlyList<Fragment> fragments, WritersRoute route, TimeProvider time)
 {
     // Approximate sizes on the wire, with the headers of a new call.
     private const int ProposalHeadBytes = 200;
     private const int ProposedFragmentBytes = 50;
 
-    private readonly long _startedAt = time.GetTimestamp();
+    private long _waitsSince = time.GetTimestamp(); // no earlier process or forwarder has granted a lease since
+    private bool _isWaitRecorded;
     private Lease? _lease; // while a writer may push the fragments
     private TimeSpan? _pushTimeout; // the longest that a writer has named
 
@@ -42,16 +42,24 @@ internal sealed class LaneOffer(
         ProposalHeadBytes + ProposedFragmentBytes * Math.Min(fragments.Count, OfferLimits.FragmentsMax);
 
     public TimeSpan LeaseLeft => _lease is not { } lease ? TimeSpan.Zero
-        : _pushTimeout is { } timeout ? leaseEnd(timeout) - time.GetElapsedTime(lease.AnsweredAt)
-        : leaseEnd(TimeSpan.MaxValue / 2);
+        : _pushTimeout is { } timeout ? route.LeaseEnd(timeout) - time.GetElapsedTime(lease.AnsweredAt)
+        : route.LeaseEnd(TimeSpan.MaxValue / 2);
 
     /// <summary>Starts the next offer with fragments that were just taken.</summary>
     /// <param name="wasOffered">By an earlier process or forwarder, to a writer that is no longer known.</param>
     public void Begin(bool wasOffered)
     {
+        if (!wasOffered)
+        {
+            MoveTo(OfferState.Unsent);
+            return;
+        }
+
         // The spool's mark stays where it is, because it may also cover later fragments.
-        if (wasOffered) (State, _lease) = (OfferState.InDoubt, _lease ?? new Lease(Writer: 0, _startedAt));
-        else MoveTo(OfferState.Unsent);
+        State = OfferState.InDoubt;
+        if (_lease is not null) return;
+        _waitsSince = route.LeaseWaits?.GetOrAdd(lane.Key, fragments[0].Id, _waitsSince) ?? _waitsSince;
+        (_lease, _isWaitRecorded) = (new Lease(Writer: 0, _waitsSince), true);
     }
 
     /// <summary>Call it before the last chunk is sent. A writer never pushes an incomplete offer.</summary>
@@ -62,7 +70,11 @@ internal sealed class LaneOffer(
     }
 
     /// <summary>Call it before the answer to a heartbeat is sent.</summary>
-    public void RenewLease(ulong writer) => _lease = new Lease(writer, time.GetTimestamp());
+    public void RenewLease(ulong writer)
+    {
+        if (_isWaitRecorded) route.LeaseWaits?.Remove(lane.Key);
+        (_lease, _isWaitRecorded) = (new Lease(writer, time.GetTimestamp()), false);
+    }
 
     public void NotePushTimeout(TimeSpan timeout)
     {

@@ -40,7 +40,7 @@ internal sealed class OfferForwarder : LaneRunner
         (_lane, _offeredAs, _route, _random) = (lane, offeredAs, route, random);
         _book = new OutcomeBook(lane, context);
         _call = new LaneCall(route.Calls, context.Time);
-        _offer = new LaneOffer(lane, InFlight, route.LeaseEnd, context.Time);
+        _offer = new LaneOffer(lane, InFlight, route, context.Time);
     }
 
     public override LaneStatus Status

@@ -39,6 +39,9 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     public Func<TimeSpan, TimeSpan> LeaseEnd { get; init; } =
         pushTimeout => OfferLimits.Lease + pushTimeout + OfferLimits.LeaseMargin;
 
+    /// <summary>Null: every start begins the wait for a lease again.</summary>
+    public ILeaseWaits? LeaseWaits { get; init; }
+
     internal override string Placeholder => LaneKey.Writers;
 
     /// <summary>Puts names in force. Call it through <see cref="Delivery.NodeDelivery.RerouteAsync"/>.</summary>

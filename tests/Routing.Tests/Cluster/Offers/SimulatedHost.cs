@@ -8,6 +8,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 
@@ -19,6 +20,7 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
     private readonly Signal _written = new();
     private readonly List<string> _tenants = []; // of each line
     private IReadOnlyList<DirectoryEntry> _directory = []; // on its disk
+    private readonly MemoryLeaseWaits _leaseWaits = new(); // on its disk
     private WritersRoute _route = null!;
 
     public Caller Caller { get; } = new() { Id = id, Name = id };
@@ -64,7 +66,10 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
         var events = new NodeEvents(Log, new MetricRegistry());
         var addresses = new WriterAddresses(fleet.Time, new Random(random.Next()));
         addresses.Replace(fleet.Addresses);
-        _route = new WritersRoute(fleet.Network.CallsOf(Caller), addresses, new RefusalEvents(events, fleet.Time));
+        _route = new WritersRoute(fleet.Network.CallsOf(Caller), addresses, new RefusalEvents(events, fleet.Time))
+        {
+            LeaseWaits = _leaseWaits,
+        };
         if (!fleet.HasLeases) _route = _route with { LeaseEnd = _ => TimeSpan.Zero };
         _route.Adopt(_directory);
         Delivery = new NodeDelivery(Spool, _labels, events, fleet.Time, new Random(random.Next()), _route);
@@ -101,5 +106,18 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
 
             await inlet.SendAsync(batch, default);
         }
+    }
+
+    private sealed class MemoryLeaseWaits : ILeaseWaits
+    {
+        private readonly Dictionary<LaneKey, (long Fragment, long Since)> _waits = [];
+
+        public long GetOrAdd(LaneKey lane, long fragment, long since)
+        {
+            if (!_waits.TryGetValue(lane, out var wait) || wait.Fragment != fragment) _waits[lane] = (fragment, since);
+            return _waits[lane].Since;
+        }
+
+        public void Remove(LaneKey lane) => _waits.Remove(lane);
     }
 }

@@ -1,0 +1,84 @@
+using System.Globalization;
+using Weir.Protocol.Checksums;
+using Weir.Routing.Cluster.Hosts;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster.Hosts;
+
+/// <summary>Keeps one small file for each lane that waits for a lease.</summary>
+/// <remarks>The processes of one boot share the monotonic clock and the page cache. A file counts only in the boot
+/// that wrote it, so it needs no sync, and a step of the wall clock has no effect.</remarks>
+/// <param name="clock">Identifies the monotonic clock; null if that is unknown, and then nothing is stored.</param>
+/// <seealso href="docs/formats/fleet-protocol.md"/>
+internal sealed class LeaseWaitFiles(string folder, string? clock, IProcessLog log) : ILeaseWaits
+{
+    public const string FolderName = "lease-waits";
+
+    private const string BootIdFile = "/proc/sys/kernel/random/boot_id";
+    private const string ClockOffsetsFile = "/proc/self/timens_offsets";
+
+    private int _failures;
+
+    /// <summary>Combines the boot id with the offsets of the time namespace, by which containers can differ.</summary>
+    public static string? IdentifyClock()
+    {
+        try
+        {
+            var offsets = File.Exists(ClockOffsetsFile) ? File.ReadAllText(ClockOffsetsFile) : "";
+            return $"{File.ReadAllText(BootIdFile).Trim()}/{Fnv1a.Add(Fnv1a.Start, offsets):x16}";
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    public long GetOrAdd(LaneKey lane, long fragment, long since)
+    {
+        if (clock is null) return since;
+        var (path, id) = (GetPath(lane), fragment.ToString(CultureInfo.InvariantCulture));
+        try
+        {
+            // The final newline shows that the file is complete.
+            if (File.Exists(path) && File.ReadAllText(path).Split('\n') is [var ofClock, var ofId, var timestamp, ""]
+                && (ofClock, ofId) == (clock, id)
+                && long.TryParse(timestamp, NumberStyles.None, CultureInfo.InvariantCulture, out var earlier)
+                && earlier <= since) return earlier;
+            Directory.CreateDirectory(folder);
+            File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $"{clock}\n{id}\n{since}\n"));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            LogFirst(failure);
+        }
+
+        return since;
+    }
+
+    public void Remove(LaneKey lane)
+    {
+        try
+        {
+            if (Directory.Exists(folder)) File.Delete(GetPath(lane));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            LogFirst(failure);
+        }
+    }
+
+    private string GetPath(LaneKey lane)
+    {
+        var name = string.Create(
+            CultureInfo.InvariantCulture, $"{lane.Destination}\n{lane.Endpoint}\n{lane.Tenant}\n{lane.Partition}");
+        return Path.Combine(folder, $"{Fnv1a.Add(Fnv1a.Start, name):x16}");
+    }
+
+    private void LogFirst(Exception failure)
+    {
+        if (Interlocked.Increment(ref _failures) > 1) return;
+        log.Write(LogSeverity.Warn, "cluster",
+            "cannot record the wait for a writer's lease, so a restart can delay or duplicate a push; check the disk",
+            new LogField("error", failure.Message));
+    }
+}
