@@ -27,7 +27,11 @@ internal sealed partial class Machine : IAsyncDisposable
     public string Address { get; private set; } = "";
 
     /// <summary>Goes before a command that is to run here. The command keeps the id of the process.</summary>
-    public string[] Prefix => ["nsenter", $"--net=/run/netns/{_name}"];
+    public string[] Prefix => ["nsenter", $"--net=/run/netns/{_name}", .. HostsFile is null ? [] : (string[])
+        ["unshare", "--mount", "sh", "-ec", "mount --bind \"$0\" /etc/hosts; exec \"$@\"", HostsFile]];
+
+    /// <summary>The file that its commands see as <c>/etc/hosts</c>; null: that of the tests.</summary>
+    public string? HostsFile { get; set; }
 
     /// <summary>One that only connects others.</summary>
     public static async Task<Machine> CreateSwitchAsync()
@@ -38,14 +42,15 @@ internal sealed partial class Machine : IAsyncDisposable
     }
 
     /// <summary>Makes a machine that is connected to this switch.</summary>
-    public async Task<Machine> PlugAsync()
+    /// <param name="isIPv6Only">It has no IPv4 address besides loopback.</param>
+    public async Task<Machine> PlugAsync(bool isIPv6Only = false)
     {
         var number = Interlocked.Increment(ref _plugged);
-        var machine = new Machine { Address = $"10.0.0.{number}" };
+        var machine = new Machine { Address = isIPv6Only ? $"fd00::{number}" : $"10.0.0.{number}" };
         await ShellAsync($$"""
             ip netns add {{machine._name}}
             ip -n {{_name}} link add name port{{number}} up master switch type veth peer eth0 netns {{machine._name}}
-            ip -n {{machine._name}} address add {{machine.Address}}/24 dev eth0
+            ip -n {{machine._name}} address add {{machine.Address}}{{(isIPv6Only ? "/64 nodad" : "/24")}} dev eth0
             ip -n {{machine._name}} link set eth0 up
             ip -n {{machine._name}} link set lo up
             """);

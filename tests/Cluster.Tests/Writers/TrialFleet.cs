@@ -36,6 +36,9 @@ internal sealed class TrialFleet : IAsyncDisposable
     /// <summary>Of the next writers. A lane whose writer has died waits for that long and 7 s.</summary>
     public string PushTimeout { get; set; } = "3s";
 
+    /// <summary>Of the next nodes.</summary>
+    public bool IsIPv6Only { get; set; }
+
     public string HostToken { get; private set; } = "";
 
     /// <summary>Runs a trial with a fleet of its own. When it fails, the output has the logs of all nodes.</summary>
@@ -159,7 +162,7 @@ internal sealed class TrialFleet : IAsyncDisposable
 
     private async Task<FleetNode> AddAsync(string name, string program)
     {
-        var node = new FleetNode(name, Folder, await _switch.PlugAsync(), program);
+        var node = new FleetNode(name, Folder, await _switch.PlugAsync(IsIPv6Only), program);
         _nodes.Enqueue(node);
         return node;
     }

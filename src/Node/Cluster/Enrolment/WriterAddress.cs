@@ -21,6 +21,9 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
 
     public string Advertised => $"{Host}:{Port}";
 
+    /// <summary>Of the address that it listens on, or of this machine's main address if it listens on all.</summary>
+    public AddressFamily Family { get; init; } = AddressFamily.InterNetwork;
+
     /// <summary>Whether it is <c>host:port</c>, and nothing else.</summary>
     public static bool IsOne(string address) => address.LastIndexOf(':') is > 0 and var colon
         && Uri.CheckHostName(address[..colon]) != UriHostNameType.Unknown
@@ -42,19 +45,24 @@ internal sealed record WriterAddress(IPEndPoint Listen, string Host, int Port, i
             throw new EnrolmentException(
                 $"--cluster.listen-addr {text} is not an address: use the form :{PortDefault}");
         var isAny = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
+        var own = isAny ? ChooseOwn(ListOwn()) : listen.Address;
+        if (isAny && own.AddressFamily == AddressFamily.InterNetworkV6) listen.Address = IPAddress.IPv6Any;
         var advertised = settings.AdvertiseAddress.Length > 0 ? Complete(settings.AdvertiseAddress, listen.Port)
-            : new IPEndPoint(isAny ? FindOwn() : listen.Address, listen.Port).ToString();
+            : new IPEndPoint(own, listen.Port).ToString();
         var colon = advertised.LastIndexOf(':');
         return new WriterAddress(
             listen, advertised[..colon], ushort.Parse(advertised[(colon + 1)..], null),
-            settings.ActorPort > 0 ? settings.ActorPort : listen.Port + ActorPortAfter);
+            settings.ActorPort > 0 ? settings.ActorPort : listen.Port + ActorPortAfter) { Family = own.AddressFamily };
     }
 
-    /// <summary>The address of the interface with the default route, else of any other one.</summary>
-    private static IPAddress FindOwn() => NetworkInterface.GetAllNetworkInterfaces()
+    /// <summary>Chooses the first address that other machines can reach, and prefers IPv4.</summary>
+    public static IPAddress ChooseOwn(IEnumerable<IPAddress> own) => own
+        .Where(one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal)
+        .OrderBy(one => one.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault(IPAddress.Loopback);
+
+    /// <summary>The addresses of the interface with the default route come first.</summary>
+    private static IEnumerable<IPAddress> ListOwn() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(one => one.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
         .Select(one => one.GetIPProperties()).OrderByDescending(one => one.GatewayAddresses.Count > 0)
-        .SelectMany(one => one.UnicastAddresses.Select(unicast => unicast.Address))
-        .FirstOrDefault(one => one.AddressFamily == AddressFamily.InterNetwork && !IPAddress.IsLoopback(one))
-        ?? IPAddress.Loopback;
+        .SelectMany(one => one.UnicastAddresses.Select(unicast => unicast.Address));
 }

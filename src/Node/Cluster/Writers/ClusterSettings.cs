@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Akka.Actor;
@@ -68,6 +69,9 @@ internal sealed record ClusterSettings(
         akka.persistence.snapshot-store.sql.initialization-retry-delay = 3s
         """;
 
+    /// <summary>The family to which the names of other writers are resolved.</summary>
+    public AddressFamily NameFamily { get; init; } = Address.Family;
+
     public ActorSystem CreateSystem(IProcessLog log, TimeProvider time)
     {
         var tls = new DotNettySslSetup(
@@ -104,6 +108,7 @@ internal sealed record ClusterSettings(
           hostname = {{Quote(Address.Listen.Address.ToString())}}
           public-hostname = {{Quote(Address.Host)}}
           port = {{Address.ActorPort}}
+          dns-use-ipv6 = {{(NameFamily == AddressFamily.InterNetworkV6 ? "on" : "off")}}
           tcp-reuse-addr = on
           enable-ssl = on
         }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Akka.Actor;
 using Grpc.Core;
 using Weir.Node.Cluster.Hosts;
@@ -12,8 +13,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Keeps a writer in the cluster of writers. It joins those that it remembers, or founds a cluster when none
-/// answers. When it is downed, meets a larger cluster or gets a new key, it begins again with a new actor system.
-/// </summary>
+/// answers. When it is downed, meets a larger cluster, gets a new key or needs another address family, it begins again
+/// with a new actor system.</summary>
 /// <param name="remembered">Addresses at which writers have been.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
@@ -33,6 +34,7 @@ internal sealed class WriterCluster(
     private volatile IActorRef? _journal;
     private volatile ActorSystem? _system;
     private volatile Outside? _outside = new(time.GetUtcNow(), "");
+    private AddressFamily _nameFamily = settings.NameFamily;
 
     /// <summary>A new actor system is about to join the cluster.</summary>
     public event Action<ActorSystem>? Starting;
@@ -115,12 +117,15 @@ internal sealed class WriterCluster(
     /// <summary>Leaves the cluster when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
+        // The names of the other writers probably resolve like this writer's own name.
+        await FollowNamesAsync([settings.Address.Advertised], cancel);
         while (true)
         {
             // Akka checks a certificate only when a connection opens, and cannot replace its own.
             var superseded = settings.Keys.Superseded;
             await using var waking = superseded.Register(_changed.Set);
-            var system = await Task.Run(() => settings.CreateSystem(events.Log, time), cancel);
+            var current = settings with { NameFamily = _nameFamily };
+            var system = await Task.Run(() => current.CreateSystem(events.Log, time), cancel);
             try
             {
                 Start(system);
@@ -157,7 +162,9 @@ internal sealed class WriterCluster(
             string[] strangers =
                 [.. remembered().Except(_members.Select(one => one.Address).Append(settings.Address.Advertised))];
             var others = (await Task.WhenAll(strangers.Select(one => IntroduceAsync(one, cancel))))
-                .OfType<Introduction>().Where(other => other.ActorAddress.Length > 0);
+                .OfType<Introduction>().Where(other => other.ActorAddress.Length > 0).ToList();
+            var peers = _members.Select(one => one.Address).Union(others.Select(one => one.Address));
+            if (await FollowNamesAsync(peers.Except([settings.Address.Advertised]), cancel)) return;
             var self = Self;
             wasMember |= self.Members.Count > 0;
             if (ClusterChoice.Choose(self, others) is { } chosen)
@@ -175,6 +182,14 @@ internal sealed class WriterCluster(
 
         events.Log.Write(LogSeverity.Warn, "cluster",
             "this writer was cut off from other writers: rejoining, and still serving hosts");
+    }
+
+    /// <returns>Whether these writers need another address family than the one in use.</returns>
+    private async Task<bool> FollowNamesAsync(IEnumerable<string> addresses, CancellationToken cancel)
+    {
+        var before = _nameFamily;
+        _nameFamily = await NameFamilies.FindRequiredAsync(addresses, time, cancel) ?? before;
+        return _nameFamily != before;
     }
 
     private void Note(Introduction other)
