@@ -7,6 +7,7 @@ using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Lanes;
@@ -34,6 +35,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     private const int LooksMax = 4;
 
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>The writers of the fleet, including former ones; null unless this node is one of them.</summary>
+    public KnownWriters? Writers { get; init; }
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/audit", AnswerAsync);
 
@@ -82,7 +86,10 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         {
             foreach (var endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems))
             {
-                var coverage = periods.GetCoverage(lane.Key.Destination, endpoint, lane.Key.Tenant);
+                var coverage = periods.GetCoverage(lane.Key.Destination, endpoint, lane.Key.Tenant) with
+                {
+                    IsPerWriter = Writers?.All.Count > 1 && EndpointCoverage.IsLoopback(endpoint.Host),
+                };
                 var audit = new EndpointAudit(lane.Key.Destination, endpoint, lane.Key.Tenant)
                 {
                     Coverage = coverage, DepartedLines = departed,

@@ -13,6 +13,6 @@ internal sealed class LedgerFeature : Feature
     [
         new LedgerRoutes(fleet.Cluster, fleet.Time),
         new ServiceRoutes(fleet.Cluster, fleet.Time),
-        new AuditRoutes(fleet.Cluster, fleet.Delivery, fleet.Time),
+        new AuditRoutes(fleet.Cluster, fleet.Delivery, fleet.Time) { Writers = fleet.Directories?.Known },
     ];
 }

@@ -3,10 +3,14 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Auditing;
 
-/// <summary>Separates lost lines from lines that may have been delivered elsewhere before a change.</summary>
+/// <summary>Separates lost lines from lines that may have been delivered elsewhere before a change, or by
+/// another writer.</summary>
 /// <param name="nodes">The counts of each node.</param>
 internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
 {
+    private const string PerWriter = "the endpoint has a loopback address, so each writer pushes to its own server, "
+        + "and only this writer's was queried. To audit all lines, give the writers one shared endpoint";
+
     private const string FormerTenantUnread = "the endpoint's former tenant_id could not be read";
 
     private readonly ILookup<(string, string, string), (StreamCounts Node, CountedStream Stream)> _streams = nodes
@@ -37,13 +41,15 @@ internal sealed class AuditDoubts(IReadOnlyList<StreamCounts> nodes)
         return (result with { Findings = findings, Lines = lines },
         [
             .. unknown.Select(one => $"{one.Value} lines were not found, and it is unknown whether they are lost or "
-                + $"were delivered elsewhere: {one.Key}. Use --since to audit only later hours"),
+                + $"were delivered elsewhere: {one.Key}"
+                + (coverage.IsPerWriter ? "" : ". Use --since to audit only later hours")),
         ]);
     }
 
     private IEnumerable<(string Reason, long Entries)> FindDoubts(
         AuditFinding finding, string tenant, EndpointCoverage coverage)
     {
+        if (coverage.IsPerWriter) yield return (PerWriter, finding.Lacking);
         if (finding.IsFormerTenantUnread) yield return (FormerTenantUnread, finding.Lacking);
         var hour = StreamCount.HourOf(UnixNanoseconds.Of(finding.Hour) + 1);
         foreach (var (node, stream) in _streams[(finding.Destination, tenant, finding.Labels)])

@@ -16,6 +16,15 @@ internal sealed record EndpointCoverage(
     /// <summary>A node that began at most this long before the auditing node had no earlier writer.</summary>
     public long StartSpreadMs { get; init; }
 
+    /// <summary>Other writers reach other servers at the endpoint's address, and each has a part of the lines.
+    /// </summary>
+    public bool IsPerWriter { get; init; }
+
+    /// <summary>Whether every machine reaches itself at this address.</summary>
+    /// <param name="host">As <see cref="Lanes.EndpointSettings.Host"/>.</param>
+    public static bool IsLoopback(string host) => Uri.TryCreate($"http://{host}", UriKind.Absolute, out var url)
+        && (url.IsLoopback || url.Host is "0.0.0.0" or "[::]");
+
     /// <summary>The tenants under which lines of an hour may be stored, apart from the current one.</summary>
     public IEnumerable<string> GetFormerTenants(int hour) =>
         FormerTenants.Where(one => hour * HourMs <= one.UntilMs).Select(one => one.Id).Distinct();
