@@ -52,7 +52,7 @@ internal static class Enroller
             Protocol = OfferLimits.Protocol, Token = token, Name = name,
             PublicKey = ByteString.CopyFrom(member.PublicKey.ExportSubjectPublicKeyInfo()),
         };
-        var failures = new List<(string Address, string Why)>();
+        var failures = new List<(string Address, string Why, bool IsForeign)>();
         foreach (var address in token.Addresses)
         {
             using var channel = new WriterChannel(address, Trust.Of(token), own: null, proxy);
@@ -66,13 +66,13 @@ internal static class Enroller
             catch (RpcException failure)
             {
                 cancel.ThrowIfCancellationRequested();
-                failures.Add((address, WriterChannel.Describe(failure)));
-                if (failures[^1].Why == WriterChannel.Foreign) await KnockAsync(address, proxy, time, cancel);
+                failures.Add((address, WriterChannel.Describe(failure), WriterChannel.IsForeign(failure)));
+                if (failures[^1].IsForeign) await KnockAsync(address, proxy, time, cancel);
             }
         }
 
         var tried = string.Join(", ", failures.Select(one => $"{one.Address} ({one.Why})"));
-        throw failures.TrueForAll(one => one.Why == WriterChannel.Foreign)
+        throw failures.TrueForAll(one => one.IsForeign)
             ? new EnrolmentException(
                 $"the token belongs to a different cluster than the server at {failures[0].Address}; get a new one "
                 + "with `weir cluster token` on that writer")

@@ -12,9 +12,6 @@ namespace Weir.Node.Cluster.Enrolment;
 /// node's own cluster, whatever its name is.</summary>
 internal sealed class WriterChannel : IDisposable
 {
-    /// <summary>The message of a call to a server of another cluster.</summary>
-    public const string Foreign = "the peer is not a writer of this cluster";
-
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(3);
 
     // The writer pings sooner, which is as good a sign of life.
@@ -83,15 +80,17 @@ internal sealed class WriterChannel : IDisposable
         }
     }
 
+    /// <summary>Whether a call has failed because the server belongs to another cluster.</summary>
+    public static bool IsForeign(RpcException failure) =>
+        failure.Status.DebugException?.GetBaseException() is AuthenticationException;
+
     /// <summary>Why a call has failed, in a few words.</summary>
     public static string Describe(RpcException failure)
     {
+        if (IsForeign(failure)) return "the peer is not a writer of this cluster";
         var cause = failure.Status.DebugException;
         for (var inner = cause; inner is not null; inner = inner.InnerException)
-        {
-            if (inner is AuthenticationException { InnerException: null }) return Foreign;
             if (inner is TimeoutException) return $"no connection within {ConnectWithin.TotalSeconds:0} s";
-        }
 
         return cause?.GetBaseException().Message.TrimEnd('.') ?? failure.Status.Detail;
     }
