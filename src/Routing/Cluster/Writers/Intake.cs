@@ -34,6 +34,9 @@ internal sealed class Intake(
 
     public bool IsStopping => _isStopping;
 
+    /// <summary>Id of this node, which is also the host of its own lines.</summary>
+    public string OwnHost { get; init; } = "";
+
     /// <summary>By the id of a host.</summary>
     public Func<string, bool> IsRevoked { get; init; } = _ => false;
 
@@ -94,7 +97,8 @@ internal sealed class Intake(
     public ValueTask RemoveAsync(string destination, CancellationToken cancel) =>
         ApplyAsync(destination, new DestinationSettings());
 
-    /// <summary>Sends hosts to other writers from now on, and finishes the pushes that are under way.</summary>
+    /// <summary>Sends hosts to other writers from now on, and finishes the pushes that are under way. This node's own
+    /// offers are still served, until their endpoint is removed: there may be no other writer.</summary>
     public ValueTask StopAsync()
     {
         lock (_gate) _isStopping = true;
@@ -143,15 +147,20 @@ internal sealed class Intake(
         return await placement.LocateAsync(key, cancel);
     }
 
+    /// <summary>Whether an offer has to go to another writer, because this one is stopping.</summary>
+    public bool IsStoppingFor(Caller host, SlotKey key) =>
+        _isStopping && (host.Id != OwnHost || FindEndpoint(key.Destination, key.Endpoint) is null);
+
     /// <summary>Finds the slot here, or stands in for its owner.</summary>
     public bool TryServe(
-        SlotKey key, [NotNullWhen(true)] out Slot? slot, [NotNullWhen(false)] out Refusal? refusal)
+        Caller host, SlotKey key, [NotNullWhen(true)] out Slot? slot, [NotNullWhen(false)] out Refusal? refusal)
     {
         refusal = null;
         lock (_gate)
         {
-            if (_slots.TryGetValue(key, out slot) && (!slot.IsClosed || _isStopping)) return true;
-            slot = Create(key);
+            var isStopping = IsStoppingFor(host, key);
+            if (_slots.TryGetValue(key, out slot) && (!slot.IsClosed || isStopping)) return true;
+            slot = isStopping ? null : Create(key);
             if (slot is null)
             {
                 refusal = FindEndpoint(key.Destination, key.Endpoint) is null ? Refusals.NoEndpoint
@@ -171,6 +180,7 @@ internal sealed class Intake(
         Slot? former, slot;
         lock (_gate)
         {
+            if (_isStopping) return null;
             former = _slots.GetValueOrDefault(key);
             slot = Create(key);
         }
@@ -198,7 +208,7 @@ internal sealed class Intake(
     /// <summary>Call it under the lock.</summary>
     private Slot? Create(SlotKey key)
     {
-        if (_isStopping || _slots.Count >= WriterLimits.SlotsMax
+        if (_slots.Count >= WriterLimits.SlotsMax
             || FindEndpoint(key.Destination, key.Endpoint) is not { } endpoint) return null;
         context.Events.Lanes.Add(key.Destination, key.Tenant);
         gates.Lanes.Add(key.Destination, key.Tenant);

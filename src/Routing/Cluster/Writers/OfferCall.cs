@@ -96,8 +96,8 @@ internal sealed class OfferCall(
                 return null;
         }
 
-        if (intake.IsStopping) return new WriterMessage { MovedTo = "" };
-        if (!intake.TryServe(key, out _slot, out refusal))
+        if (intake.IsStoppingFor(_host, key)) return new WriterMessage { MovedTo = "" };
+        if (!intake.TryServe(_host, key, out _slot, out refusal))
         {
             var refused = Refuse(refusal);
             return intake.FindOtherWriter(key) is { } other ? new WriterMessage { MovedTo = other } : refused;
@@ -159,7 +159,7 @@ internal sealed class OfferCall(
     /// <returns>Null when the offer has to go back to its host.</returns>
     private async ValueTask<Slot?> OpenSuccessorAsync(Slot closed, Proposal proposal) =>
         (proposal.WantsRelay || await intake.LocateAsync(closed.Key, cancel) is null)
-        && intake.TryServe(closed.Key, out var next, out _) && next.Endpoint == closed.Endpoint ? next : null;
+        && intake.TryServe(_host, closed.Key, out var next, out _) && next.Endpoint == closed.Endpoint ? next : null;
 
     /// <summary>Demands the bytes of an offer, and reads them.</summary>
     /// <returns>Null when they have arrived.</returns>

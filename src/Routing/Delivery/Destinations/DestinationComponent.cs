@@ -92,8 +92,9 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     public override async ValueTask DisposeAsync()
     {
-        if (writers is not null) await writers.RemoveAsync(Id, CancellationToken.None);
+        // In this order, because a writer's own last lines can go through its own endpoints.
         await Delivery.RemoveAsync(Id, CancellationToken.None);
+        if (writers is not null) await writers.RemoveAsync(Id, CancellationToken.None);
         foreach (var (_, settings, _) in _endpoints) Close(settings);
         _endpoints.Clear();
         await base.DisposeAsync();
@@ -125,7 +126,9 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             _history.Note(all);
             settings = settings with
             {
-                Successors = _succession.Apply([.. all.Select(one => ((IEndpointOptions)one, GetAccount(one)))]),
+                Successors = _succession.Apply(
+                    [.. all.Select(one => ((IEndpointOptions)one, GetAccount(one)))],
+                    all.Where(one => !SplitTenants(one).Tenants.SendsOthers)),
             };
         }
 

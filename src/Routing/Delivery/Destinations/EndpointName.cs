@@ -22,10 +22,14 @@ internal static class EndpointName
     /// <summary>Host, path and tenant: what no two endpoints without a name may share. Neither user and password nor
     /// the query, which may hold a token.</summary>
     /// <param name="endpoint">With a URL that is one.</param>
-    public static string AddressOf(IEndpointOptions endpoint)
+    public static string AddressOf(IEndpointOptions endpoint) =>
+        GetAddressWithoutTenant(endpoint) + (endpoint.TenantId.Length > 0 ? $"#{endpoint.TenantId}" : "");
+
+    /// <param name="endpoint">With a valid URL.</param>
+    public static string GetAddressWithoutTenant(IEndpointOptions endpoint)
     {
         var url = HttpAddress.Parse(endpoint.Url);
-        return url.Authority + url.AbsolutePath + (endpoint.TenantId.Length > 0 ? $"#{endpoint.TenantId}" : "");
+        return url.Authority + url.AbsolutePath;
     }
 
     /// <summary>Reports a name or an address that cannot be.</summary>

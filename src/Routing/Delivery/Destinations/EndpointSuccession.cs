@@ -4,8 +4,8 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Routing.Delivery.Destinations;
 
 /// <summary>Detects that a reload or restart replaced exactly one unnamed endpoint with exactly one other of the same
-/// tenant and account. The new endpoint inherits the backlog. In any other case, the data could reach the wrong
-/// readers.</summary>
+/// tenant and account, or gave a first <c>tenant_id</c> to an endpoint that holds data without a tenant. The new
+/// endpoint inherits the backlog. In any other case, the data could reach the wrong readers.</summary>
 /// <remarks>Stored as positions of the component.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class EndpointSuccession(string component, ISourcePositions positions)
@@ -21,8 +21,10 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Offset, note.Context));
 
     /// <param name="endpoints">Those that are configured now. An account is null where it is unknown.</param>
+    /// <param name="holding">Those of them that send only the tenants with an entry.</param>
     /// <returns>As <see cref="Lanes.DestinationSettings.Successors"/>.</returns>
-    public Dictionary<string, string> Apply(IReadOnlyList<(IEndpointOptions Options, long? Account)> endpoints)
+    public Dictionary<string, string> Apply(
+        IReadOnlyList<(IEndpointOptions Options, long? Account)> endpoints, IEnumerable<IEndpointOptions> holding)
     {
         var next = new Dictionary<string, (long Account, string Successor)>();
         foreach (var (options, account) in endpoints)
@@ -30,18 +32,26 @@ internal sealed class EndpointSuccession(string component, ISourcePositions posi
         var before = _notes.Where(note => note.Value.Successor.Length == 0).Select(note => note.Key).ToList();
         var successors = _notes.Where(note => note.Value.Successor.Length > 0 && !next.ContainsKey(note.Key))
             .Take(EndpointHistory.NamesMax).ToDictionary(note => note.Key, note => note.Value.Successor);
-        if (before.Except(next.Keys).ToList() is [var removed]
-            && endpoints.ExceptBy(before, one => EndpointName.Of(one.Options)).ToList() is [var added]
-            && added.Account == _notes[removed].Account)
+        var removed = before.Except(next.Keys).ToList();
+        var added = endpoints.ExceptBy(before, one => EndpointName.Of(one.Options)).ToList();
+        if (removed is [var former] && added is [var only] && only.Account == _notes[former].Account)
+            Succeed(former, only.Options);
+        foreach (var same in added.Select(one => one.Options).GroupBy(EndpointName.GetAddressWithoutTenant))
         {
-            foreach (var name in successors.Keys.Where(name => successors[name] == removed).Append(removed).ToList())
-                successors[name] = EndpointName.Of(added.Options);
+            if (removed.Contains(same.Key) && same.ToList() is [{ TenantId.Length: > 0 } adopting]
+                && holding.Contains(adopting)) Succeed(same.Key, adopting);
         }
 
         successors = successors.Where(one => next.ContainsKey(one.Value)).ToDictionary();
         foreach (var (name, successor) in successors) next[name] = (0, successor);
         Store(next);
         return successors;
+
+        void Succeed(string gone, IEndpointOptions heir)
+        {
+            foreach (var name in successors.Keys.Where(name => successors[name] == gone).Append(gone).ToList())
+                successors[name] = EndpointName.Of(heir);
+        }
     }
 
     private void Store(Dictionary<string, (long Account, string Successor)> next)

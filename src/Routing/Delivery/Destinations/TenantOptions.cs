@@ -32,6 +32,9 @@ public sealed record EndpointTenantOptions : IValidated
 
     internal bool HasEntries => Entries.Count > 0 || File.Length > 0;
 
+    /// <summary>Whether data of a tenant without an entry is sent.</summary>
+    internal bool SendsOthers => Others is { } rule ? rule == OtherTenants.Send : !HasEntries;
+
     /// <summary>Whether the endpoint treats tenants differently, or sends none of them.</summary>
     internal bool IsSelective => HasEntries || Others is OtherTenants.Hold or OtherTenants.Skip;
 

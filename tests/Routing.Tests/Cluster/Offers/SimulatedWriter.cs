@@ -17,6 +17,9 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
 
     public SimulatedProcess Process { get; private set; } = new(fleet.Schedule);
 
+    /// <summary>The host that stands for its own sources.</summary>
+    public string OwnHost { get; set; } = "";
+
     public bool IsAlive { get; private set; }
 
     public Intake Intake { get; private set; } = null!;
@@ -44,7 +47,7 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
             context, Gates, this, fleet.Network.CallsOf(new Caller { Id = id, IsWriter = true }), OfferFleet.Hide,
             OfferFleet.Slots)
         {
-            IsRevoked = fleet.Revoked.Contains,
+            OwnHost = OwnHost, IsRevoked = fleet.Revoked.Contains,
         };
         // It has no slot to wait for, so this ends at once.
         _ = Intake.ApplyAsync(fleet.Destination, new DestinationSettings { Endpoints = fleet.Connect(id) }).AsTask();

@@ -23,19 +23,36 @@ public sealed class EndpointSuccessionTests
     [InlineData("a | a b | b", "")]
     [InlineData("a | b | a b | b", "")]
     [InlineData("ann@a | ann@b | bob@c", "")]
-    public void Only_one_replacement_of_the_same_account_inherits(string configurations, string expected)
+    public void Only_one_replacement_of_the_same_account_inherits(string configurations, string expected) =>
+        Assert.Equal(expected, FindSuccessors(configurations, holds: false));
+
+    [Theory]
+    [InlineData("a | a#shop", true, "a>a#shop")]
+    [InlineData("a b | a#shop b#ads", true, "a>a#shop b>b#ads")]
+    [InlineData("x | a | a#shop", true, "a>a#shop x>a#shop")]
+    [InlineData("a | a#shop", false, "")]
+    [InlineData("a#ads | a#shop", true, "")]
+    [InlineData("a | b#shop", true, "")]
+    [InlineData("a | a#shop a#ads", true, "")]
+    [InlineData("a | a a#shop", true, "")]
+    public void Held_data_adopts_the_first_tenant_id_of_its_endpoint(
+        string configurations, bool holds, string expected) =>
+        Assert.Equal(expected, FindSuccessors(configurations, holds));
+
+    private static string FindSuccessors(string configurations, bool holds)
     {
         var positions = new MemoryPositions();
         Dictionary<string, string> successors = [];
 
         foreach (var configuration in configurations.Split(" | "))
         {
+            var endpoints = configuration.Split(' ').Select(Parse).ToList();
             successors = new EndpointSuccession("loki.write.x", positions)
-                .Apply([.. configuration.Split(' ').Select(Parse)]);
+                .Apply(endpoints, holds ? endpoints.Select(one => one.Item1) : []);
         }
 
         var found = successors.Select(one => $"{one.Key}>{one.Value}".Replace("/", "")).Order();
-        Assert.Equal(expected, string.Join(' ', found));
+        return string.Join(' ', found);
     }
 
     private static (IEndpointOptions, long?) Parse(string text)
