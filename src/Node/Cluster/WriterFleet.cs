@@ -24,6 +24,9 @@ internal sealed class WriterFleet : IFleet
 {
     private const int NamesMax = 5;
 
+    /// <summary>How long a stop waits for a writer that does not confirm it.</summary>
+    private static readonly TimeSpan GoodbyeWithin = TimeSpan.FromSeconds(1);
+
     private readonly Membership _member;
     private readonly string _name;
     private readonly NodeEvents _events;
@@ -51,6 +54,7 @@ internal sealed class WriterFleet : IFleet
     private Members? _members;
     private WriterServer? _server;
     private Task _clustering = Task.CompletedTask;
+    private Task _goodbye = Task.CompletedTask;
 
     /// <param name="actors">The node's own.</param>
     /// <exception cref="IOException">A setting cannot be used.</exception>
@@ -75,12 +79,12 @@ internal sealed class WriterFleet : IFleet
             new KnownWriter
             {
                 Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true,
-                SupportsRevisions = true,
+                SupportsRevisions = true, IsExpected = true,
             },
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
         _tokens = new TokenRegistry(_decisions, _known, time) { IsRotatedOut = it => _keys.Authority.IsRotatedOut(it) };
-        _door = new WriterDoor(_keys, _decisions, _sync.Ready, Refusals, time);
+        _door = new WriterDoor(_keys, _decisions, _hosts.Rejected, _sync.Ready, Refusals, time);
         var actions = new ActionHistory(_known.Self, _decisions);
         _history = new HistoryRoutes(actions);
         _rotation = new KeyRotation(_keys, _cluster, _known, _hosts, actions, _sync, time);
@@ -104,7 +108,7 @@ internal sealed class WriterFleet : IFleet
         var context = new IntakeContext(_events, _time, Random.Shared, Refusals) { Pauses = delivery.Pauses };
         var intake = new Intake(context, _gates, _slots, _side.Calls, _keys.Authority.Hide, _keys.Authority.Key.Slots)
         {
-            IsRevoked = _decisions.IsRevoked,
+            OwnHost = _member.Id, IsRevoked = _decisions.IsRevoked,
         };
         var proxy = new OperatorProxy(_side.Calls, _side.Route.Addresses);
         var directories = new Directories(intake, _known, _keys.Authority.Hide);
@@ -158,15 +162,14 @@ internal sealed class WriterFleet : IFleet
 
     public async ValueTask LeaveAsync()
     {
-        var (_, intake, _, router, _) = _attached!;
-        router.StopReading();
-        await intake.StopAsync();
-        await _leave.CancelAsync();
+        if (_known.Leave() is { } left) _goodbye = _sync.PublishAsync([left]);
+        await StopServingAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_attached is not null) await LeaveAsync();
+        if (_attached is not null) await StopServingAsync();
+        await _goodbye.WaitAsync(GoodbyeWithin, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _open.End(null);
         if (_server is not null) await _server.DisposeAsync();
         await _clustering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -174,6 +177,13 @@ internal sealed class WriterFleet : IFleet
         _attached?.Intake.Context.Refusals.Dispose();
         _side.Dispose();
         _leave.Dispose();
+    }
+
+    private async ValueTask StopServingAsync()
+    {
+        _attached!.Router.StopReading();
+        await _attached.Intake.StopAsync();
+        await _leave.CancelAsync();
     }
 
     /// <summary>Hosts learn of writers and endpoints; this writer's own lanes do too.</summary>
@@ -252,8 +262,8 @@ internal sealed class WriterFleet : IFleet
                 "cluster.key", began, problem, _keys.IsLeftOut ? HealthState.Unhealthy : HealthState.Degraded);
         }
 
-        if (_door.Rejected.Review(id => _members?.Find(id) is { IsLive: true }) is var (rejected, calledAt))
-            yield return ClusterHealth.StateOf("cluster.rejected_hosts", calledAt, rejected, HealthState.Degraded);
+        if (_hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }) is var (rejected, calledAt))
+            yield return ClusterHealth.StateOf("cluster.rejected_hosts", calledAt, rejected);
         if (_sync.Trouble is var (waiting, startedAt))
             yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
         if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)

@@ -71,6 +71,7 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
         fleet.Lines.Write(host.Name, 10);
         await host.StartAsync();
         await DeadEndpointTests.SaysAsync(kept, "the certificate of h0");
+        await kept.ShowsAsync("/api/v1/hosts", "name", "h0", "status", "rejected");
         Assert.Equal(delivered, fleet.Sinks[0].Count);
 
         await File.WriteAllTextAsync(tokenFile, (await kept.ClusterAsync("token")).Expect(0));

@@ -42,7 +42,8 @@ internal sealed class DecisionRoutes(
                 || host.Status.ToString().Equals(query.Filter, StringComparison.OrdinalIgnoreCase)).ToList();
         var offset = query.GetOffset(found.Count);
         var page = found
-            .OrderBy(host => (!host.IsProblem, host.Status == HostStatus.Retired, host.Status == HostStatus.Alive))
+            .OrderBy(host => !host.IsProblem && host.Status != HostStatus.Rejected)
+            .ThenBy(host => (host.Status == HostStatus.Retired, host.Status == HostStatus.Alive))
             .ThenBy(host => host.Name, StringComparer.Ordinal).ThenBy(host => host.Id, StringComparer.Ordinal)
             .Skip(offset).Take(query.Limit).Select(host => decisions.Find($"host/{host.Id}"));
         return new HostPage([.. page.OfType<ClusterDecision>().Select(Describe)], offset, found.Count);

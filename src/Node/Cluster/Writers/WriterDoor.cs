@@ -12,7 +12,7 @@ namespace Weir.Node.Cluster.Writers;
 /// refused is told why.</summary>
 /// <param name="ready">Completes when the writer has the cluster's decisions.</param>
 internal sealed class WriterDoor(
-    WriterKeys keys, Decisions decisions, Task ready, RefusalEvents refusals, TimeProvider time)
+    WriterKeys keys, Decisions decisions, RejectedHosts rejected, Task ready, RefusalEvents refusals, TimeProvider time)
 {
     private static readonly Refusal Unknown = Refusals.Of("foreign_certificate",
         "the writer rejected a node without a certificate from its cluster; on that node, run `weir cluster leave "
@@ -20,8 +20,6 @@ internal sealed class WriterDoor(
 
     /// <summary>Which cluster key has issued a certificate.</summary>
     private enum Issuer { Current, BeingRotated, RotatedOut }
-
-    public RejectedHosts Rejected { get; } = new(decisions, time);
 
     /// <inheritdoc cref="WriterKeys.Superseded"/>
     public CancellationToken Superseded => keys.Superseded;
@@ -32,7 +30,7 @@ internal sealed class WriterDoor(
         var known = Read(context);
         if (FindRefusal(known) is { } refusal)
         {
-            if (known.Caller is { IsWriter: false }) Rejected.Add(known.Caller.Id);
+            if (known.Caller is { IsWriter: false }) rejected.Add(known.Caller.Id);
             refusals.Refused(refusal, known.Caller?.Name ?? AddressOf(context));
             return (null, refusal);
         }

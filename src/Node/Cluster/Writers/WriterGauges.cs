@@ -8,6 +8,9 @@ namespace Weir.Node.Cluster.Writers;
 /// <summary>What a writer shows of itself in its metrics, for as long as the node runs.</summary>
 internal static class WriterGauges
 {
+    private static readonly HostStatus[] Counted =
+        [HostStatus.Alive, HostStatus.Stopped, HostStatus.Missing, HostStatus.Rejected];
+
     public static void Register(
         MetricRegistry metrics, Intake intake, MessageRouter router, WriterCluster cluster, HostInventory inventory)
     {
@@ -35,9 +38,10 @@ internal static class WriterGauges
         metrics.OnCollect(() =>
         {
             var current = inventory.Current.ToList();
-            foreach (var status in (HostStatus[])[HostStatus.Alive, HostStatus.Stopped, HostStatus.Missing])
+            foreach (var status in Counted)
                 hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
-            stranded.Set(current.Where(host => host.IsProblem).Sum(host => (double)host.BacklogBytes));
+            stranded.Set(current.Where(host => host.IsProblem || host.Status == HostStatus.Rejected)
+                .Sum(host => (double)host.BacklogBytes));
         });
     }
 }

@@ -55,7 +55,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         var names = fleet.Cluster.Members.Names;
         var hosts = members.ConvertAll(one => (Member: one, Row: Classify(one, names.Of(one.Id), current, candidate)));
         foreach (var (_, row) in hosts.Where(host => host.Row.Outcome != PlanOutcome.Changes)) summary.Add(row);
-        var missing = fleet.Cluster.Members.Inventory?.FindAbsent() ?? [];
+        var missing = fleet.Cluster.Members.Inventory?.FindAbsent().Where(one => !one.IsWriter) ?? [];
         foreach (var host in missing.ExceptBy(members.Select(member => member.Id), host => host.Id))
             summary.Add(new PlannedHost(host.Name, PlanOutcome.Offline));
 

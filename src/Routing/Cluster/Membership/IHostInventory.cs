@@ -11,6 +11,9 @@ internal sealed record InventoryHost(
 {
     /// <summary>Lines may be lost: it is missing, or it stopped with a backlog.</summary>
     public bool IsProblem => Status == HostStatus.Missing || (Status == HostStatus.Stopped && BacklogBytes > 0);
+
+    /// <summary>It is a writer that crashed.</summary>
+    public bool IsWriter { get; init; }
 }
 
 /// <summary>The ledger totals that a host reported before it stopped, went missing or was revoked.</summary>
@@ -19,10 +22,10 @@ internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary)
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
 internal interface IHostInventory
 {
-    /// <summary>The hosts that are missing, or stopped with a backlog.</summary>
+    /// <summary>The hosts that are missing or stopped with a backlog, and the writers that are missing.</summary>
     IReadOnlyList<InventoryHost> FindProblems();
 
-    /// <summary>Those, and the hosts that have yet to reconnect since this writer started.</summary>
+    /// <summary>Those, and the hosts that are rejected or have yet to reconnect since this writer started.</summary>
     IEnumerable<InventoryHost> FindAbsent();
 
     bool IsRetired(string id);

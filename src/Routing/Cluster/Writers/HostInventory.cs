@@ -21,6 +21,9 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>Ids of the hosts that are alive, stopped or missing: few among years of retired ones.</summary>
     private readonly ConcurrentDictionary<string, bool> _current = new(StringComparer.Ordinal);
 
+    /// <summary>The writers that have started and have not stopped cleanly: their names, by id.</summary>
+    private readonly ConcurrentDictionary<string, string> _expectedWriters = new(StringComparer.Ordinal);
+
     private volatile Members? _members;
     private long _readyAt; // 0: hosts cannot connect yet
 
@@ -28,10 +31,11 @@ internal sealed class HostInventory : IHostInventory
     public HostInventory(Decisions decisions, TimeProvider time)
     {
         (_decisions, _ledgers, _time) = (decisions, new StoredLedgers(decisions), time);
+        Rejected = new RejectedHosts(decisions, time);
         decisions.Expired += record => _current.TryRemove(record.Enrolled.Id, out _);
         decisions.Changed += decision =>
         {
-            if (decision.Writer is { IsForgotten: true } writer) _members?.Dismiss(writer.Id);
+            if (decision.Writer is { } writer) NoteWriter(_decisions.Find($"writer/{writer.Id}")!.Writer);
             if ((decision.Enrolled?.Id ?? decision.Revoked?.Id) is not { } id) return;
             var status = FindRecord(id)?.Status ?? HostStatus.Retired;
             if (status is HostStatus.Unknown or HostStatus.Retired) _current.TryRemove(id, out _);
@@ -41,6 +45,8 @@ internal sealed class HostInventory : IHostInventory
         };
     }
 
+    public RejectedHosts Rejected { get; }
+
     /// <summary>The hosts that have reported at some time and are not retired.</summary>
     public IEnumerable<InventoryHost> Current => _current.Keys.Select(id => _decisions.Find($"host/{id}"))
         .OfType<ClusterDecision>().Select(Describe).Where(host => host.Status != HostStatus.Retired);
@@ -48,6 +54,11 @@ internal sealed class HostInventory : IHostInventory
     /// <summary>Hosts have had the time to reconnect since this writer started.</summary>
     private bool HasHeardAll => Volatile.Read(ref _readyAt) is var at and not 0
         && _time.GetElapsedTime(at) >= MembershipLimits.HeardAgainWithin;
+
+    /// <summary>A writer that went silent since this one started is still among the members, which report it.</summary>
+    private IEnumerable<InventoryHost> MissingWriters => _expectedWriters
+        .Where(writer => HasHeardAll && _members?.Find(writer.Key) is null)
+        .Select(writer => new InventoryHost(writer.Key, writer.Value, HostStatus.Missing, null, 0) { IsWriter = true });
 
     public static string GetName(HostStatus status) => status.ToString().ToLowerInvariant();
 
@@ -67,10 +78,11 @@ internal sealed class HostInventory : IHostInventory
     }
 
     public IReadOnlyList<InventoryHost> FindProblems() =>
-        [.. Current.Where(host => host.IsProblem).OrderBy(host => (host.Name, host.Id))];
+        [.. Current.Where(host => host.IsProblem).Concat(MissingWriters).OrderBy(host => (host.Name, host.Id))];
 
-    public IEnumerable<InventoryHost> FindAbsent() =>
-        Current.Where(host => host.IsProblem || host.Status == HostStatus.Unknown).OrderBy(host => host.Name);
+    public IEnumerable<InventoryHost> FindAbsent() => Current
+        .Where(host => host.IsProblem || host.Status is HostStatus.Unknown or HostStatus.Rejected)
+        .Concat(MissingWriters).OrderBy(host => host.Name);
 
     public bool IsRetired(string id) =>
         _decisions.Find($"host/{id}") is { } decision && Describe(decision).Status == HostStatus.Retired;
@@ -103,6 +115,7 @@ internal sealed class HostInventory : IHostInventory
         var status = record.Status != HostStatus.Alive ? record.Status
             : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
         if (IsRetiring(record, status)) status = HostStatus.Retired;
+        else if (status != HostStatus.Retired && Rejected.Contains(record.Id)) status = HostStatus.Rejected;
         return new(record.Id, record.Name, status, seen, record.BacklogBytes);
     }
 
@@ -119,6 +132,7 @@ internal sealed class HostInventory : IHostInventory
 
     public void Record(Member member, Goodbye? last = null)
     {
+        if (member.IsLive) Rejected.Remove(member.Id);
         lock (_gate)
         {
             if (_decisions.Find($"host/{member.Id}") is not { Enrolled: { } before } decision)
@@ -207,6 +221,13 @@ internal sealed class HostInventory : IHostInventory
         var decision = _decisions.Decide(new ClusterDecision { Enrolled = record });
         _ledgers.Trim();
         return decision;
+    }
+
+    private void NoteWriter(KnownWriter writer)
+    {
+        if (writer.IsExpected) _expectedWriters[writer.Id] = writer.Name;
+        else _expectedWriters.TryRemove(writer.Id, out _);
+        if (writer.IsForgotten) _members?.Dismiss(writer.Id);
     }
 
     private HostRecord? FindRecord(string id) => _decisions.Find($"host/{id}")?.Enrolled;

@@ -62,6 +62,16 @@ internal sealed class KnownWriters
         if (!decision.Writer.Equals(before)) _decisions.Decide(decision);
     }
 
+    /// <summary>Records that this writer stops cleanly, so that no other one reports it as missing. Its endpoints
+    /// still count.</summary>
+    /// <returns>Null when it has not announced itself.</returns>
+    public ClusterDecision? Leave()
+    {
+        Self.IsExpected = false;
+        return _decisions.Find($"writer/{Self.Id}")?.Writer is { IsExpected: true } own
+            ? _decisions.Decide(new ClusterDecision { Writer = new KnownWriter(own) { IsExpected = false } }) : null;
+    }
+
     /// <summary>Its endpoints stop counting. If it starts again, it announces them again.</summary>
     public void Forget(KnownWriter writer) =>
         Announce(new KnownWriter { Id = writer.Id, Name = writer.Name, IsForgotten = true }, []);

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Weir.Routing.Cluster.Writers;
 
-/// <summary>Enrolled hosts that keep calling with an outdated certificate. They cannot report their growing backlog,
-/// and the inventory may show them as stopped. Any thread.</summary>
+/// <summary>Enrolled hosts that keep calling with an outdated certificate. They cannot report their growing backlog.
+/// Any thread.</summary>
 internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
 {
     private const int NamesMax = 3;
@@ -19,6 +19,12 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
         var now = time.GetUtcNow();
         if (FindName(id) is not null) _calls.AddOrUpdate(id, (now, now), (_, calls) => (calls.First, now));
     }
+
+    public bool Contains(string id) =>
+        _calls.TryGetValue(id, out var calls) && time.GetUtcNow() - calls.Last <= ShownFor;
+
+    /// <summary>The host is accepted again.</summary>
+    public void Remove(string id) => _calls.TryRemove(id, out _);
 
     /// <summary>Forgets the hosts that have stopped calling, are accepted again or are revoked.</summary>
     /// <returns>Cause and remedy for the others; null without any.</returns>

@@ -168,6 +168,42 @@ public sealed class HostInventoryTests
         Assert.Empty(writer.Problems);
     }
 
+    [Theory]
+    [InlineData("crashes", true)]
+    [InlineData("stops", false)]
+    [InlineData("is forgotten", false)]
+    [InlineData("runs", false)]
+    [InlineData("has an older release", false)]
+    public void A_restarted_writer_still_misses_another_one_that_crashed(string other, bool isMissing)
+    {
+        var journal = new Writer(_time);
+        var known = new KnownWriters(
+            new KnownWriter { Id = "h", Name = "w2", IsExpected = other != "has an older release" }, journal.Decisions);
+        known.Announce(known.Self, []);
+        if (other == "stops") known.Leave();
+        if (other == "is forgotten") known.Forget(known.Self);
+
+        var restarted = new Writer(_time, journal);
+        Assert.Empty(restarted.Problems);
+        if (other == "runs") restarted.Hear(role: NodeSelf.Writer);
+        _time.Advance(MembershipLimits.HeardAgainWithin);
+
+        Assert.Equal(isMissing ? ["w2"] : [], restarted.Problems.Select(problem => problem.Node));
+    }
+
+    [Fact]
+    public void A_host_that_calls_with_an_outdated_certificate_is_rejected_and_not_stopped()
+    {
+        var writer = StartWithHost();
+        writer.HearGoodbye(0);
+
+        writer.Inventory.Rejected.Add("h");
+        Assert.Equal(HostStatus.Rejected, Assert.Single(writer.Inventory.FindAbsent()).Status);
+
+        _time.Advance(TimeSpan.FromMinutes(3));
+        Assert.Equal(HostStatus.Stopped, writer.Host.Status);
+    }
+
     [Fact]
     public void A_revoked_host_is_not_missed()
     {

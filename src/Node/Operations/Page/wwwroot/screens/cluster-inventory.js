@@ -19,6 +19,7 @@ const pageSize = 25;
 function stateOf({ status, is_revoked: isRevoked, backlog_bytes: backlog }) {
   if (status === 'alive') return ['well', 'Alive'];
   if (status === 'missing') return ['wrong', 'Missing'];
+  if (status === 'rejected') return ['wrong', 'Rejected'];
   if (status === 'stopped') return backlog > 0 ? ['wrong', 'Stopped with a backlog'] : ['paused', 'Stopped'];
   if (status === 'retired') return ['plain', isRevoked ? 'Retired (revoked)' : 'Retired'];
   return ['plain', 'Unknown'];
@@ -36,8 +37,16 @@ const columns = [
 ];
 
 /** @param {Host} host */
-const remedyOf = host => stateOf(host)[0] === 'wrong' && html`
-  <p class="why">Start Weir on this host. If it is gone for good, run <code>weir cluster forget ${host.id}</code>.</p>`;
+function remedyOf(host) {
+  if (host.status === 'rejected') {
+    return html`
+      <p class="why">Its certificate is outdated. On this host,
+        run <code>weir cluster join</code> with a new token.</p>`;
+  }
+  return stateOf(host)[0] === 'wrong' && html`
+    <p class="why">Start Weir on this host. If it is gone for good,
+      run <code>weir cluster forget ${host.id}</code>.</p>`;
+}
 
 /** @param {{ wanted?: string }} props the id of the only host to show */
 export function Inventory({ wanted }) {
