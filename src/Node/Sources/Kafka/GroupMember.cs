@@ -19,6 +19,7 @@ internal sealed class GroupMember : IDisposable
     private readonly WatchedFiles? _certificates;
     private readonly HandOverTime _handOver;
     private readonly OwnedPartitions _partitions;
+    private readonly KafkaCallbacks _callbacks = new();
     private readonly IConsumer<int, int> _consumer;
     private readonly HashSet<TopicPartition> _paused = [];
 
@@ -69,6 +70,7 @@ internal sealed class GroupMember : IDisposable
     public void Dispose()
     {
         _consumer.Dispose();
+        _callbacks.Dispose();
         _partitions.Dispose();
         _handOver.Dispose();
     }
@@ -88,7 +90,7 @@ internal sealed class GroupMember : IDisposable
             builder.SetOAuthBearerTokenRefreshHandler((consumer, _) => RenewToken(consumer, scopes));
         try
         {
-            return builder.Build();
+            return _callbacks.Build(builder);
         }
         catch (Exception refused) when (refused is InvalidOperationException or ArgumentException)
         {
