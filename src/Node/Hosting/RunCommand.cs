@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Checking.Trials;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
@@ -25,6 +26,7 @@ internal static class RunCommand
                 return Task.FromResult(ExitCodes.Misused);
             }
 
+            HeapLimit.Apply();
             settings = settings with { ExpectsPeers = parsed.GetValue<bool>("--cluster.enabled") };
             var log = new ProcessLog(Console.Error, TimeProvider.System) { LevelAsked = flags.LogLevel(parsed) };
             foreach (var flag in idle.Given(parsed))
