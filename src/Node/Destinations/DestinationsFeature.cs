@@ -1,5 +1,6 @@
 using Weir.Node.Features;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Http.Server;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Ports;
@@ -13,8 +14,8 @@ internal sealed class DestinationsFeature : Feature
     {
         ["loki.echo"] = host => new EchoComponent(host),
         ["loki.write"] = host => new WriteComponent(
-            host, node.Delivery, endpoint => node.Open?.Invoke(host.Id, endpoint) ?? OpenPush(endpoint, node.Time),
-            (endpoint, address) => OpenQuery(endpoint, address, node.Time), node.Writers, node.IsUndefined)
+            host, node.Delivery, endpoint => node.Open?.Invoke(host.Id, endpoint) ?? OpenPush(endpoint, node),
+            (endpoint, address) => OpenQuery(endpoint, address, node.Time, node.Access), node.Writers, node.IsUndefined)
         {
             Files = new SettingFiles(node.Watches),
         },
@@ -27,14 +28,16 @@ internal sealed class DestinationsFeature : Feature
         },
     };
 
-    private static LokiPushClient OpenPush(EndpointOptions endpoint, TimeProvider time) => new(
-        new LokiServerOptions
+    private static LokiPushClient OpenPush(EndpointOptions endpoint, ComponentContext node)
+    {
+        var server = new LokiServerOptions
         {
             Url = HttpAddress.Parse(endpoint.Url),
             Timeout = endpoint.RemoteTimeout,
             Headers = endpoint.Headers,
-        },
-        endpoint.Http, time);
+        };
+        return new LokiPushClient(Authorize(server, endpoint.Http, node.Access), endpoint.Http, node.Time);
+    }
 
     private static IPushClient OpenPush(RemoteWriteEndpointOptions endpoint, TimeProvider time)
     {
@@ -58,8 +61,17 @@ internal sealed class DestinationsFeature : Feature
         }, endpoint.Client, time));
     }
 
+    /// <param name="access">Of this process's admin endpoint; null if it has none.</param>
     public static LokiQueryClient OpenQuery(
-        EndpointOptions endpoint, LookupAddress address, TimeProvider time) => new(
-        new LokiServerOptions { Url = address.Url, Timeout = endpoint.RemoteTimeout, Headers = address.Headers },
-        address.Http, time);
+        EndpointOptions endpoint, LookupAddress address, TimeProvider time, AdminAccess? access = null)
+    {
+        var server = new LokiServerOptions
+        {
+            Url = address.Url, Timeout = endpoint.RemoteTimeout, Headers = address.Headers,
+        };
+        return new LokiQueryClient(Authorize(server, address.Http, access), address.Http, time);
+    }
+
+    private static LokiServerOptions Authorize(LokiServerOptions server, HttpClientOptions http, AdminAccess? access) =>
+        access is null ? server : OwnStore.Authorize(server, http.Proxy, access.Listeners, access.OwnToken);
 }

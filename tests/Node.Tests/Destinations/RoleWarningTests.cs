@@ -16,6 +16,12 @@ public sealed class RoleWarningTests
         AssertWarns(expected, RoleWarnings.FindOnHost(Read<WriteOptions>("loki.write", component, endpoint)));
 
     [Theory]
+    [InlineData("http://127.0.0.1:12345/loki/api/v1/push", false)]
+    [InlineData("http://127.0.0.1:3100/loki/api/v1/push", true)]
+    public void The_packaged_endpoint_is_no_problem_on_a_host(string url, bool warns) => Assert.Equal(
+        warns, RoleWarnings.FindOnHost(new WriteOptions { Endpoints = [new() { Url = url }] }) is not null);
+
+    [Theory]
     [InlineData("external_labels = {a = \"b\"}", "", true, "does not apply external_labels to")]
     [InlineData("max_streams = 5", "batch_wait = \"2s\"", false, "max_streams, batch_wait to")]
     [InlineData("max_streams = 5", "batch_wait = \"2s\"", true, null)]

@@ -1,18 +1,24 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace Weir.Node.Platform.Linux;
 
 /// <summary>Sockets that systemd has bound for this process (socket activation). Connections and datagrams wait in them
 /// while Weir restarts, so that no sender is refused.</summary>
 /// <remarks>https://www.freedesktop.org/software/systemd/man/latest/sd_listen_fds.html</remarks>
-internal sealed class HandedSockets
+internal sealed partial class HandedSockets
 {
     private const int FirstDescriptor = 3;
+    private const int ShutRead = 0;
+
+    /// <summary>As in <c>weir.socket</c>.</summary>
+    private const int Backlog = 4096;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, IPEndPoint> _unused = [];
+    private readonly Dictionary<int, IPEndPoint> _suspended = [];
     private readonly List<(int Descriptor, IPEndPoint Address, SocketType Type)> _sockets = [];
 
     /// <param name="variable">Reads an environment variable.</param>
@@ -61,6 +67,37 @@ internal sealed class HandedSockets
     public IPEndPoint? FindOther(IPEndPoint address, SocketType type) =>
         _sockets.Find(socket => socket.Type == type && socket.Address.Port == address.Port).Address;
 
+    /// <summary>Stops listening on the TCP sockets that keep an address from being bound, as 127.0.0.1 does for 0.0.0.0
+    /// on the same port. Linux then lets both be bound, because both sockets have <c>SO_REUSEADDR</c>.</summary>
+    public void Suspend(IPEndPoint address)
+    {
+        foreach (var (descriptor, handed, type) in _sockets)
+        {
+            if (type != SocketType.Stream || handed.Port != address.Port || IsSame(handed, address)
+                || !(IsAny(handed.Address) || IsAny(address.Address)) || ShutDown(descriptor, ShutRead) != 0) continue;
+            lock (_lock)
+            {
+                _unused.Remove(descriptor);
+                _suspended[descriptor] = address;
+            }
+        }
+    }
+
+    /// <summary>Undoes <see cref="Suspend"/>. Call it when the listener of that address is closed.</summary>
+    /// <remarks>After a crash, systemd finds the socket shut down and closes it. <c>Wants=weir.socket</c> opens it
+    /// again.</remarks>
+    public void Resume(IPEndPoint address)
+    {
+        lock (_lock)
+        {
+            foreach (var (descriptor, _) in _suspended.Where(one => one.Value.Equals(address)).ToList())
+            {
+                _ = Listen(descriptor, Backlog);
+                _suspended.Remove(descriptor);
+            }
+        }
+    }
+
     /// <summary>Leaves the sockets as they were. Call it when every listener is closed.</summary>
     public void Leave()
     {
@@ -94,4 +131,10 @@ internal sealed class HandedSockets
                 $"LISTEN_FDS announces descriptor {descriptor}, which is not open: only systemd may set it");
         return new Socket(new SafeSocketHandle(copy, ownsHandle: true));
     }
+
+    [LibraryImport("libc", EntryPoint = "shutdown")]
+    private static partial int ShutDown(int descriptor, int how);
+
+    [LibraryImport("libc", EntryPoint = "listen")]
+    private static partial int Listen(int descriptor, int backlog);
 }

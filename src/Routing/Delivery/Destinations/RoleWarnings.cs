@@ -9,6 +9,9 @@ internal static class RoleWarnings
     /// <summary>Settings that one warning names: the fleet cuts a health message at 300 characters.</summary>
     private const int NamesMax = 4;
 
+    /// <summary>The node's own store, the endpoint of the packaged configuration.</summary>
+    private const string OwnStoreUrl = "http://127.0.0.1:12345/loki/api/v1/push";
+
     /// <summary>Applied where data is collected. Relabeling can replace these for a writer's own data.</summary>
     private static readonly string[] Labeling =
         ["external_labels", "tenant_label", "tenant_id", "write_relabel_config"];
@@ -47,7 +50,8 @@ internal static class RoleWarnings
         var ignored = changed.Except(Collecting).Except(Shared).ToList();
         // An endpoint that has settings for collecting needs a url to be valid.
         var isNeeded = changed.Except(ignored).Any();
-        if (isNeeded) ignored.RemoveAll(name => name is "url" or "name");
+        if (isNeeded || options is WriteOptions { Endpoints: [{ Url: OwnStoreUrl }] })
+            ignored.RemoveAll(name => name is "url" or "name");
         return ignored.Count == 0 ? null
             : $"a host ignores its endpoint's {Join(ignored)}; configure the endpoint on the writers, and remove "
                 + $"{(isNeeded ? "these settings" : "the endpoint block")} here once its backlog is delivered";

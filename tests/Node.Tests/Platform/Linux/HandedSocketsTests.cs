@@ -68,6 +68,40 @@ public sealed class HandedSocketsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_suspended_socket_frees_its_port_and_listens_again_afterwards()
+    {
+        using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        reserved.Bind(new IPEndPoint(IPAddress.Any, 0));
+        var any = (IPEndPoint)reserved.LocalEndPoint!;
+        using var held = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        held.Bind(new IPEndPoint(IPAddress.Loopback, any.Port));
+        held.Listen();
+        var sockets = Handed(Environment.ProcessId, held);
+        Assert.Throws<SocketException>(() => reserved.Listen());
+
+        sockets.Suspend(any);
+        using (var own = new TcpListener(any)) own.Start();
+        sockets.Resume(any);
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, any.Port);
+        Assert.Empty(sockets.Unused);
+    }
+
+    [Fact]
+    public async Task The_socket_of_the_same_address_or_of_another_port_is_not_suspended()
+    {
+        var sockets = Handed(Environment.ProcessId);
+
+        sockets.Suspend(new IPEndPoint(IPAddress.Any, Port));
+        sockets.Suspend(new IPEndPoint(IPAddress.Loopback, Port ^ 1));
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, Port);
+        Assert.Single(sockets.Unused);
+    }
+
+    [Fact]
     public void Sockets_of_another_process_are_not_taken()
     {
         var sockets = Handed(1);
@@ -76,7 +110,7 @@ public sealed class HandedSocketsTests : IDisposable
         Assert.Empty(sockets.Unused);
     }
 
-    private HandedSockets Handed(int process) => new(
+    private HandedSockets Handed(int process, Socket? socket = null) => new(
         name => (name == "LISTEN_PID" ? process : 1).ToString(CultureInfo.InvariantCulture),
-        (int)_held.SafeHandle.DangerousGetHandle());
+        (int)(socket ?? _held).SafeHandle.DangerousGetHandle());
 }

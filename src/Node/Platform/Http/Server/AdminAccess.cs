@@ -88,6 +88,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     /// <summary>False in trials.</summary>
     internal bool HasListener { get; set; }
 
+    /// <summary>The addresses that the listener has bound.</summary>
+    internal IReadOnlyList<IPEndPoint> Listeners { get; set; } = [];
+
     public void Apply(HttpBlockOptions options) => _options = options;
 
     /// <summary>Reads the token's file again.</summary>

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 
 namespace Weir.Node.Platform.Http.Server;
@@ -27,11 +28,16 @@ public sealed class AdminServer : IAsyncDisposable
 
     private readonly WebApplication _application;
     private readonly AdminAccess _access;
+    private readonly IPEndPoint _address;
 
     /// <param name="lineMax">Bytes of a request's first line.</param>
     public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
     {
         access.HasListener = true;
+        _address = address;
+        HandedSockets.OfProcess.Suspend(address);
+        // weir.socket holds the default address whatever the flags say. Commands and the packaged configuration use it.
+        var addresses = HandedSockets.OfProcess.Unused.Where(ListenEndpoint.Default.Equals).Prepend(address).Distinct();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
@@ -39,11 +45,14 @@ public sealed class AdminServer : IAsyncDisposable
             kestrel.Limits.MaxRequestBodySize = BodyMax;
             kestrel.Limits.MaxRequestLineSize = lineMax;
             kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
-            kestrel.Listen(address, listen =>
+            foreach (var one in addresses)
             {
-                listen.Protocols = HttpProtocols.Http1;
-                if (access.UsesTls) listen.UseHttps(access.Tls());
-            });
+                kestrel.Listen(one, listen =>
+                {
+                    listen.Protocols = HttpProtocols.Http1;
+                    if (access.UsesTls) listen.UseHttps(access.Tls());
+                });
+            }
         });
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRoutingCore();
@@ -71,6 +80,7 @@ public sealed class AdminServer : IAsyncDisposable
         try
         {
             await _application.StartAsync(cancel);
+            _access.Listeners = [.. _application.Urls.Select(url => IPEndPoint.Parse(url.Split('/')[2]))];
         }
         catch (IOException taken) when (taken.InnerException is AddressInUseException)
         {
@@ -85,6 +95,7 @@ public sealed class AdminServer : IAsyncDisposable
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await _application.StopAsync(deadline.Token);
         await _application.DisposeAsync();
+        HandedSockets.OfProcess.Resume(_address);
     }
 
     /// <summary>Otherwise an operator would see a bare 500.</summary>

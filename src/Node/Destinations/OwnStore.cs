@@ -1,0 +1,42 @@
+using System.Net;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Configuration.Http;
+
+namespace Weir.Node.Destinations;
+
+/// <summary>Authenticates the requests of <c>loki.write</c> to the store of the same process, so that setting an admin
+/// token does not lock the node out of its own store.</summary>
+internal static class OwnStore
+{
+    private const string ApiPath = "/loki/api/v1/";
+    private const string Header = "Authorization";
+
+    /// <param name="listeners">The addresses on which this process's admin endpoint listens.</param>
+    /// <param name="token">The process's own token; null if the admin endpoint needs none.</param>
+    /// <returns>The options with the token, if no other process can receive it. Configured credentials override
+    /// it.</returns>
+    public static LokiServerOptions Authorize(
+        LokiServerOptions server, ProxyOptions proxy, IEnumerable<IPEndPoint> listeners, string? token)
+    {
+        var url = server.Url;
+        // localhost could also resolve to ::1, where the same port can belong to another process.
+        var host = url.Host == "localhost" && url.Scheme == Uri.UriSchemeHttp ? "127.0.0.1" : url.Host;
+        if (token is null || proxy.Url.Length > 0 || !url.AbsolutePath.StartsWith(ApiPath, StringComparison.Ordinal)
+            || server.Headers.Keys.Contains(Header, StringComparer.OrdinalIgnoreCase)
+            || !IPAddress.TryParse(host, out var address) || !IPAddress.IsLoopback(address)
+            || !listeners.Any(listener => listener.Port == url.Port && Covers(listener.Address, address)))
+        {
+            return server;
+        }
+
+        return server with
+        {
+            Url = new UriBuilder(url) { Host = host }.Uri,
+            Headers = new Dictionary<string, string>(server.Headers) { [Header] = $"Bearer {token}" },
+        };
+    }
+
+    private static bool Covers(IPAddress listener, IPAddress address) =>
+        listener.Equals(address) || listener.Equals(IPAddress.IPv6Any)
+        || (listener.Equals(IPAddress.Any) && address.AddressFamily == listener.AddressFamily);
+}
