@@ -2,6 +2,7 @@
 # Builds weir_VERSION-1_ARCH.deb and weir-VERSION-linux-ARCH.tar.gz: one tree with all that it needs, .NET included.
 # Likewise weir-writer, which the writers of a fleet need beside it. A portable weir can be a writer by itself.
 #   deploy/package/build.sh [--output DIR] [--portable] [amd64|arm64]      --portable: see publish.sh
+# For tests, WEIR_BUILD and WEIR_WRITER_BUILD name existing builds to pack instead, as uncompressed debs only.
 # The same commit gives the same bytes: rebuild.sh checks it. Needs the .NET SDK, binutils and dpkg-deb.
 set -euo pipefail
 umask 022 # the top folder of the tarball has its mode, whoever builds
@@ -23,6 +24,8 @@ export SOURCE_DATE_EPOCH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$output"
+compression=xz
+[ -z "${WEIR_BUILD:-}" ] || compression=none
 
 # pack NAME DIR LIBRARIES: makes the tarball and the package of $work/NAME. DIR has its control file and its scripts.
 pack() {
@@ -34,13 +37,15 @@ pack() {
     "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n > "$documents/changelog.Debian.gz"
   install -D -m 644 "$files/lintian-overrides" "$root/usr/share/lintian/overrides/$name"
 
-  if [ "$arch" = "$host" ]; then strip --strip-unneeded "$root/usr/lib/$name"/lib{e_sqlite3,rdkafka}.so; fi
+  if [[ $arch = "$host" && -z ${WEIR_BUILD:-} ]]; then strip --strip-unneeded "$root/usr/lib/$name"/lib{e_sqlite3,rdkafka}.so; fi
   chmod -R u=rwX,go=rX "$root/usr" "$root/lib"
   find "$root/usr/lib/$name" -type f ! -name weir -exec chmod 644 {} +
   find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 
-  tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$root" -cf - . \
-    | gzip -9n > "$output/$name-$version-linux-$arch.tar.gz"
+  if [ -z "${WEIR_BUILD:-}" ]; then
+    tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$root" -cf - . \
+      | gzip -9n > "$output/$name-$version-linux-$arch.tar.gz"
+  fi
 
   # In KiB, and 1 for a folder or a link: what `du` says depends on the file system that builds.
   size=$(find "$root" -printf '%y %s\n' | awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }')
@@ -52,12 +57,17 @@ pack() {
     if [ -e "$files/$script" ]; then install -m 755 "$files/$script" "$root/DEBIAN"; fi
   done
   find "$root/DEBIAN" "$root" -maxdepth 0 -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
-  dpkg-deb --root-owner-group -Zxz --build "$root" "$output/${name}_${version}-1_$arch.deb" > /dev/null
-  (cd "$output" && ls -l "${name}_${version}-1_$arch.deb" "$name-$version-linux-$arch.tar.gz")
+  dpkg-deb --root-owner-group "-Z$compression" --build "$root" "$output/${name}_${version}-1_$arch.deb" > /dev/null
+  (cd "$output" && ls -l "$name"[-_]"$version"-*"$arch".*)
+}
+
+# publish EXISTING DIR ARGUMENT…: copies an existing build, or makes one.
+publish() {
+  if [ -n "$1" ]; then mkdir -p "$2" && cp -r "$1/." "$2"; else "$here/publish.sh" "${@:2}"; fi
 }
 
 root=$work/weir
-"$here/publish.sh" "$root/usr/lib/weir" "${build[@]}" "$arch"
+publish "${WEIR_BUILD:-}" "$root/usr/lib/weir" "${build[@]}" "$arch"
 
 weir=$root/usr/lib/weir/weir
 install -d "$root/usr/bin" "$root/usr/share/man/man1" "$root/usr/share/doc/weir" "$root/lib/systemd/system"
@@ -71,6 +81,7 @@ if [ "$arch" = "$host" ]; then
   "$weir" completion fish > "$root/usr/share/fish/vendor_completions.d/weir.fish"
 fi
 install -m 644 "$source"/deploy/systemd/weir.{service,socket} "$root/lib/systemd/system"
+install -D -m 644 -t "$root/usr/share/weir/systemd" "$source"/deploy/systemd/opt-in/*.conf
 cp -r "$source/docs/reference" "$root/usr/share/doc/weir/reference"
 rm "$root/usr/share/doc/weir/reference/generate.sh" # it needs the source tree
 install -d "$root/etc/weir"
@@ -78,13 +89,13 @@ install -m 644 "$here/config.alloy" "$root/etc/weir/config.alloy"
 install -m 600 "$here/environment" "$root/etc/weir/environment"
 
 of_portable="libc6 (>= 2.31), libgcc-s1, libstdc++6"
-if [ -e "$root/usr/lib/weir/libclrjit.so" ]; then
+if [ -e "$root/usr/lib/weir/weir.dll" ]; then
   sed -i '/^MemoryDenyWriteExecute/d' "$root/lib/systemd/system/weir.service" # it compiles while it runs
   pack weir "$here" "$of_portable"
   exit
 fi
 pack weir "$here" "libc6 (>= 2.34)"
 
-"$here/publish.sh" "$work/weir-writer/usr/lib/weir-writer" --portable "$arch"
+publish "${WEIR_WRITER_BUILD:-}" "$work/weir-writer/usr/lib/weir-writer" --portable "$arch"
 install -D -m 644 "$source/deploy/systemd/writer.conf" "$work/weir-writer/lib/systemd/system/weir.service.d/writer.conf"
 pack weir-writer "$here/writer" "$of_portable"

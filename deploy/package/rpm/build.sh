@@ -23,10 +23,17 @@ export SOURCE_DATE_EPOCH
 mv "$tree/lib/systemd" "$tree/usr/lib"
 rm -r "${tree:?}/lib" "$tree/usr/share/lintian" "$tree/usr/share/doc/$name/changelog.Debian.gz"
 if [ -d "$tree/usr/share/zsh" ]; then mv "$tree"/usr/share/zsh/{vendor-completions,site-functions}; fi
+# SELinux labels /usr/lib as lib_t, and a service started from there stays in init_t, which cannot connect to Loki.
+# /usr/libexec is bin_t. The former path remains as a link: the drop-ins of `weir takeover` name it.
+install -d "$tree/usr/libexec"
+mv "$tree/usr/lib/$name" "$tree/usr/libexec"
+install -d "$tree/usr/lib/$name"
+ln -s "../../libexec/$name/weir" "$tree/usr/lib/$name/weir"
+if [ "$name" = weir ]; then ln -sf ../libexec/weir/weir "$tree/usr/bin/weir"; fi
 # RPM finds the dependencies of executable files only.
-find "$tree/usr/lib/$name" -name '*.so' -exec chmod 755 {} +
+find "$tree/usr/libexec/$name" -name '*.so' -exec chmod 755 {} +
 # The manual page and shell completions. A cross-compiled build has none.
-find "$tree/usr/share" -name doc -prune -o -type f -printf '/usr/share/%P\n' > "$work/shell-files"
+find "$tree/usr/share" \( -name doc -o -path "$tree/usr/share/weir" \) -prune -o -type f -printf '/usr/share/%P\n' > "$work/shell-files"
 
 rpmbuild -bb --quiet --target "$arch-linux" "$here/$name.spec" --define "_sourcedir $here" --define "_topdir $work" \
   --define "weir_date $(LC_ALL=C date -u -d "@$SOURCE_DATE_EPOCH" '+%a %b %d %Y')" \

@@ -29,6 +29,7 @@ fi
 
 %files
 /usr/lib/weir-writer
+/usr/libexec/weir-writer
 /usr/lib/systemd/system/weir.service.d
 %doc /usr/share/doc/weir-writer
 

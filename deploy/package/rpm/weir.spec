@@ -11,6 +11,8 @@ Packager: The Weir developers
 # .NET loads OpenSSL at run time, so the dependency generator does not see it.
 Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
 Requires(pre): /usr/sbin/useradd, /usr/sbin/usermod
+# Earlier writers are in /usr/lib, where this binary does not look for them.
+Conflicts: weir-writer < %{version}
 Recommends: ca-certificates, tzdata
 
 %description
@@ -57,6 +59,8 @@ if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 %files -f %{weir_shell_files}
 /usr/bin/weir
 /usr/lib/weir
+/usr/libexec/weir
+/usr/share/weir
 /usr/lib/systemd/system/weir.service
 /usr/lib/systemd/system/weir.socket
 %doc /usr/share/doc/weir
