@@ -1,9 +1,10 @@
 """The service as a writer of a fleet, and then as a host: runs as root on a host that may be changed. See ../test.sh."""
+import json
 import os
 import re
 import subprocess
 
-from trial import census, check, end, run, wait
+from trial import census, check, end, lines, problems, run, wait
 
 SERVICE = "http://127.0.0.1:12345"
 OTHER = "127.0.0.1:23345"
@@ -55,14 +56,18 @@ host.terminate()
 host.wait()
 run("weir", "cluster", "leave", "--force")
 run("cp", "-r", "/usr/lib/weir-writer", "/root/elsewhere")  # the writer of another machine
-run("dpkg", "--purge", "weir-writer")
+run("dpkg", "--purge", "weir-writer", "weir")  # with any backlog for the cluster that it has left
+run("dpkg", "-i", "/root/weir.deb")
 
 writer = start("writer", "create", weir="/root/elsewhere/weir")
 asking = ["weir", "cluster", "token", "--storage.path=/root/writer"]
 wait(lambda: subprocess.run(asking, capture_output=True).returncode == 0)
-configure("/etc/weir/config.alloy", "from-service")
 run("weir", "cluster", "join", run(*asking).strip())
 check("the service is a host", program() == "/usr/lib/weir/weir")
+check("the packaged configuration sends to the writer", wait(lambda: lines(f"http://{OTHER}", "journal")) is not None)
+check("its endpoint is no problem on a host", wait(lambda: "loki.write" not in json.dumps(problems())) is not None)
+configure("/etc/weir/config.alloy", "from-service")
+run("systemctl", "reload", "weir")
 census("the service sends to a writer", LINES, f"http://{OTHER}", "from-service")
 writer.terminate()
 writer.wait()

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import threading
 
-from trial import census, check, end, lines, run, wait
+from trial import census, check, end, lines, run, wait, write
 
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 LOKI = "http://127.0.0.1:3100"
@@ -30,12 +30,6 @@ UNITS = {
     "comment": START + " \\\n# -log.level=debug \\\n  -file-watch.min_poll_frequency=100ms",
     "quotes": "Environment=A=b\n" + START + ' "-client.external-labels=a=${A} c,host=%H"',
 }
-
-
-def write(path, text):
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "w") as file:
-        file.write(text)
 
 
 class Service:

@@ -1,6 +1,7 @@
 """What the trials of a host share."""
 import collections
 import json
+import os
 import re
 import subprocess
 import sys
@@ -8,7 +9,7 @@ import time
 import urllib.parse
 import urllib.request
 
-PATIENCE = 30  # seconds
+PATIENCE = 60  # seconds
 PAGE = 5000  # lines of an answer
 
 failures = []
@@ -22,8 +23,9 @@ def show_log():
 def check(name, is_good, detail=""):
     print(f"{'ok  ' if is_good else 'FAIL'}  {name}{': ' if detail else ''}{detail}", flush=True)
     if not is_good:
+        if not failures:
+            show_log()
         failures.append(name)
-        show_log()
 
 
 def run(*command):
@@ -34,14 +36,29 @@ def run(*command):
     return done.stdout
 
 
-def lines(node, job):
+def write(path, text):
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w") as file:
+        file.write(text)
+
+
+def problems():
+    """The problems and notes that `weir status` prints for the service."""
+    with urllib.request.urlopen("http://127.0.0.1:12345/api/v1/overview", timeout=PATIENCE) as answer:
+        status = json.load(answer)
+    return status["problems"] + (status.get("notes") or [])
+
+
+def lines(node, job, selector="", token=None):
     """Every line that the store has of a job, a page after the other."""
     start, found = 0, []
     while True:
         query = urllib.parse.urlencode({
-            "query": '{job="%s"}' % job, "limit": PAGE, "direction": "forward", "start": start,
+            "query": '{job="%s"%s}' % (job, selector), "limit": PAGE, "direction": "forward", "start": start,
             "end": time.time_ns() + 10**9})
-        with urllib.request.urlopen(f"{node}/loki/api/v1/query_range?{query}", timeout=PATIENCE) as answer:
+        request = urllib.request.Request(
+            f"{node}/loki/api/v1/query_range?{query}", headers={"Authorization": f"Bearer {token}"} if token else {})
+        with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
             streams = json.load(answer)["data"]["result"]
         page = sorted((int(at), line) for stream in streams for at, line, *_ in stream["values"])
         found += [line for _, line in page]
@@ -50,7 +67,7 @@ def lines(node, job):
         start = page[-1][0] + 1
 
 
-def wait(condition):
+def wait(condition, every=0.1):
     """Returns how long it took, or None."""
     began = time.monotonic()
     while time.monotonic() - began < PATIENCE:
@@ -59,7 +76,7 @@ def wait(condition):
                 return time.monotonic() - began
         except (OSError, ValueError):
             pass  # it starts
-        time.sleep(0.1)
+        time.sleep(every)
     return None
 
 

@@ -1,0 +1,52 @@
+"""Upgrades the package of the last release, with an unchanged and a changed configuration. See ../test.sh."""
+from trial import census, check, end, lines, run, wait, write
+
+NODE = "http://127.0.0.1:12345"
+CONFIGURATION = "/etc/weir/config.alloy"
+LINES = 1000
+
+FILE = """
+loki.source.file "load" {
+  targets    = [{__path__ = "/var/log/upgrade.log", job = "files"}]
+  forward_to = [loki.write.default.receiver]
+}
+"""
+
+
+def print_numbers(name, first):
+    """Writes numbered lines to the journal, and appends them to the file."""
+    write("/root/numbers", "".join(f"{name} number={number}\n" for number in range(first, first + LINES)))
+    run("systemd-run", "--wait", "cat", "/root/numbers")
+    run("sh", "-c", "cat /root/numbers >> /var/log/upgrade.log")
+
+
+def journal(name):
+    return [line for line in lines(NODE, "journal") if line.startswith(f"{name} number=")]
+
+
+run("dpkg-deb", "--extract", "/root/weir.deb", "/root/new")
+packaged = open(f"/root/new{CONFIGURATION}").read()
+for name, added in [("unchanged", ""), ("changed", FILE)]:
+    write("/var/log/upgrade.log", "")
+    run("dpkg", "-i", "/root/weir-former.deb")
+    former = open(CONFIGURATION).read() + added
+    if added:
+        write(CONFIGURATION, former)
+        run("systemctl", "reload", "weir")
+    print_numbers(name, 0)
+    check(f"{name}: the last release delivers", wait(lambda: len(journal(name)) >= LINES) is not None)
+
+    before = run("systemctl", "show", "-p", "MainPID", "weir")
+    run("dpkg", *(["--force-confold"] if added else []), "-i", "/root/weir.deb")
+    check(f"{name}: the service has restarted", run("systemctl", "show", "-p", "MainPID", "weir") != before)
+    check(f"{name}: the configuration is {'kept' if added else 'replaced'}",
+          open(CONFIGURATION).read() == (former if added else packaged))
+    print_numbers(name, LINES)
+    wait(lambda: len(set(journal(name))) == 2 * LINES)
+    found = journal(name)
+    check(f"{name}: each line of the journal arrives once", len(found) == len(set(found)) == 2 * LINES, f"{len(found)} lines")
+    if added:
+        census(f"{name}: each line of the file arrives once", 2 * LINES, NODE, "files")
+    run("dpkg", "--purge", "weir")
+run("rm", "-r", "/root/new", "/var/log/upgrade.log")
+end()
