@@ -136,6 +136,20 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
             new("error", lost.Fault));
     }
 
+    internal void HeldLinesLost(int entries, string file)
+    {
+        _lostEntries.Add((long)entries);
+        log.Write(LogSeverity.Error, Part, "the disk has lost lines that a stage held: check the disk",
+            new("entries", entries), new("file", file));
+    }
+
+    internal void HeldLinesUnindexed() =>
+        log.Write(LogSeverity.Error, Part, "lines that a stage held were lost with the index: check the disk");
+
+    internal void ErasureFailed(string fault) =>
+        log.Write(LogSeverity.Warn, Part, "cannot erase released lines; retrying at the next commit",
+            new LogField("error", fault));
+
     public void Upgraded(string what, long before, int now) =>
         log.Write(LogSeverity.Info, Part, "migrated to this version's layout: older versions cannot open it",
             new("what", what), new("layout_before", before), new("layout", now));

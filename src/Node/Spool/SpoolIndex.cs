@@ -64,7 +64,8 @@ internal sealed class SpoolIndex
     /// checkpoint makes it durable.</param>
     /// <exception cref="DatabaseException">Nothing changed.</exception>
     public SpoolChange Write(
-        SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved, bool durable, DateTimeOffset now)
+        SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved, HeldFile held, bool durable,
+        DateTimeOffset now)
     {
         if (_routes.Count >= _routesMax) ForgetIdle();
         return Run(durable, change =>
@@ -75,6 +76,7 @@ internal sealed class SpoolIndex
             foreach (var source in transaction.Forgotten)
                 _deletePosition.Bind(1, source.Component).Bind(2, source.Key).Run();
             foreach (var position in transaction.Positions) Set(position);
+            held.WriteRows();
             foreach (var acknowledgement in transaction.Acknowledged) _rows.Acknowledge(acknowledgement, change);
             foreach (var letter in transaction.DeadLetters) _letters.Add(letter, change);
             var isResent = transaction.Fragments.Count > 0;

@@ -7,7 +7,7 @@ namespace Weir.Node.Spool;
 internal sealed record SpoolParts(
     FileStream Lock, SqliteDatabase Database, SegmentStore Segments, SpoolIndex Index, SegmentHoles Holes,
     SpoolReader Reader, LedgerReader Ledger, SendMarks Marks, IReadOnlyList<SourcePosition> Positions,
-    SpoolBudget Budget, DatabaseReserve Reserve);
+    SpoolBudget Budget, DatabaseReserve Reserve, HeldFile Held);
 
 /// <summary>Opens a spool's directory and repairs what a crash or the disk damaged. Damage
 /// never prevents a start.</summary>
@@ -76,10 +76,13 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments));
             var budget = new SpoolBudget(options, events);
             budget.Measure(segments.Bytes);
-            var positions = reader.ReadPositions();
+            if (isNew && HeldFile.HasContent(options.Directory)) events.HeldLinesUnindexed();
+            // After the barrier of FreeSpace: a release must be durable before its lines are erased.
+            var lines = Hold(new HeldFile(options.Directory, database, events));
+            var positions = reader.ReadPositions().Select(lines.AddTo).ToList();
             return new SpoolParts(
                 gate, database, segments, index, holes, reader, new LedgerReader(_databasePath), marks, positions,
-                budget, reserve);
+                budget, reserve, lines);
         }
     }
 

@@ -169,11 +169,13 @@ public sealed class SqliteSpool : ISpool
 
     private void Write(SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved)
     {
+        _parts.Held.Write(transaction);
         Place(transaction.Fragments);
         // When an acknowledgement is lost together with its dead letter, nothing is lost: the endpoint is asked again.
         var durable = transaction.Fragments.Count + lettersRemoved.Count > 0
             || transaction.Positions.Count + transaction.Forgotten.Count > 0;
         var change = WriteIndex(transaction, lettersRemoved, durable);
+        _parts.Held.Committed();
         if (change.DiscardedLetters > 0)
             _events.DeadLettersDiscarded(
                     change.DiscardedLetters, change.DiscardedEntries,
@@ -236,7 +238,7 @@ public sealed class SqliteSpool : ISpool
         var placed = transaction.Fragments;
         try
         {
-            var change = _parts.Index.Write(transaction, lettersRemoved, durable, _time.GetUtcNow());
+            var change = _parts.Index.Write(transaction, lettersRemoved, _parts.Held, durable, _time.GetUtcNow());
             _events.Committed(placed.Sum(fragment => (long)SegmentFormat.LengthOf(fragment)), transaction.Notes);
             return change;
         }
@@ -386,6 +388,7 @@ public sealed class SqliteSpool : ISpool
             _parts.Reader.Dispose();
             _parts.Segments.Dispose();
             _parts.Marks.Dispose();
+            _parts.Held.Dispose();
             _parts.Database.Dispose(); // the last connection copies SQLite's log into the database
             _parts.Lock.Dispose();
         }

@@ -4,6 +4,7 @@ using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Wiring;
 
@@ -14,9 +15,13 @@ internal sealed record BuiltNode(
     ProcessLog Log, IFleet Fleet, ClusterLinks Links, NodeDelivery Delivery, ClusterPart Cluster, OwnLogSource OwnLog,
     ComponentFactory Factory, Graph Graph, Supervisor Host, Func<IReadOnlyList<ComponentState>> Running)
 {
+    public required OrphanedLines Orphans { get; init; }
+
     /// <summary>Runs the components and the node's own log until the stop.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(
         WatchAsync("components", Graph.Supervisor.RunAsync(Graph.RunAsync, RestartPolicy.Forever, stop)),
+        WatchAsync("held lines", Host.CreateChild("held lines", "loop")
+            .RunAsync(Orphans.RunAsync, RestartPolicy.Forever, stop)),
         WatchAsync("own log", Host.CreateChild("own log", "loop")
             .RunAsync(OwnLog.RunAsync, RestartPolicy.Forever, stop)));
 

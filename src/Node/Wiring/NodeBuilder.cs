@@ -14,6 +14,7 @@ using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Wiring;
 
@@ -77,7 +78,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
         var cluster = new ClusterPart(
-            identity, links, running, delivery, spool, Events, time, Address, Ties.Stop, FeatureList.Create(Ties),
+            identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(Ties),
             searches);
         var ties = ServedPath is null ? Ties : Ties with
         {
@@ -99,7 +100,16 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         host.Adopt(graph.Supervisor);
         host.Adopt(delivery.Supervisor);
         host.Adopt(cluster.Participation.Supervisor);
-        return await use(new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running));
+        return await use(new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running)
+        {
+            Orphans = new OrphanedLines(graph, delivery.Positions, Labels, Events, time),
+        });
+    }
+
+    private void Drain()
+    {
+        Events.IsLeaving = true;
+        Ties.Stop();
     }
 
     /// <summary>The same in a folder that goes with the node: no position is kept.</summary>

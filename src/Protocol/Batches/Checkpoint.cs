@@ -11,7 +11,19 @@ public readonly record struct SourceKey(string Component, string Key);
 /// <param name="Offset">In the unit of the source: bytes of a file, nanoseconds of a container log.</param>
 /// <param name="Context">More that the source needs to find the place, in a format of its own; "" when it needs
 /// nothing.</param>
-public sealed record SourcePosition(SourceKey Source, long Offset, string Context);
+public sealed record SourcePosition(SourceKey Source, long Offset, string Context)
+{
+    /// <summary>Encoded entries that stages held at this position, for a source that cannot read them again. Null if
+    /// there are none. The arrays never change.</summary>
+    internal IReadOnlyList<byte[]>? Held { get; init; }
+}
+
+/// <summary>Stores the lines that stages hold with the positions of their source.</summary>
+internal interface IHeldLines
+{
+    /// <summary>A checkpoint of the source was abandoned. Called from any thread.</summary>
+    void NoteAbandoned();
+}
 
 /// <summary>Creates checkpoints, and is told when they complete.</summary>
 public interface ICheckpointLedger
@@ -78,6 +90,12 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     /// <summary>A stage keeps lines from before its end.</summary>
     public bool IsHeldBack => Volatile.Read(ref _offset) < position.Offset;
 
+    /// <summary>Null if the source reads held lines again after a restart: see <see cref="HeldBackTo"/>.</summary>
+    internal IHeldLines? HeldLines { get; set; }
+
+    /// <summary>Its commit stores or erases held lines.</summary>
+    internal bool ChangesHeld { get; private set; }
+
     /// <summary>Notes for the ledger. They are committed with the position. Complete when the checkpoint is.</summary>
     public IReadOnlyList<LedgerNote> Notes => _notes ?? [];
 
@@ -93,6 +111,13 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     {
         var notes = LazyInitializer.EnsureInitialized(ref _notes, static () => []);
         lock (notes) notes.EnsureCapacity(notes.Count + count);
+    }
+
+    /// <summary>Sets the lines that are stored with the position. The caller must hold the checkpoint.</summary>
+    internal void ReplaceHeld(IReadOnlyList<byte[]>? held)
+    {
+        position = position with { Held = held };
+        ChangesHeld = true;
     }
 
     public void MarkSent() => Volatile.Write(ref _sent, 1);
@@ -117,6 +142,7 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     public void Abandon()
     {
         ledger.Abandon(this);
+        HeldLines?.NoteAbandoned();
         Earlier?.Abandon();
     }
 

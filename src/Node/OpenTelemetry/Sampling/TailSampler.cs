@@ -140,10 +140,14 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
     }
 
     /// <summary>Takes note of spans and stores them. Logs and metrics go on.</summary>
-    private sealed class Inlet(TailSampler owner) : ITelemetryInlet
+    private sealed class Inlet(TailSampler owner) : IInlet<TelemetryBatch>
     {
         private readonly IInlet<TelemetryBatch> _store = owner._delivery.TelemetryReceiverOf(owner._store).Open();
         private readonly TelemetryFanOut _others = new(() => owner._options.Output);
+
+        public bool HoldsLines => _others.HoldsLines;
+
+        public ValueTask ReleaseAsync(bool ending, CancellationToken cancel) => _others.ReleaseAsync(ending, cancel);
 
         public async ValueTask SendAsync(TelemetryBatch batch, CancellationToken cancel)
         {

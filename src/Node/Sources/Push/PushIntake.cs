@@ -1,24 +1,35 @@
+using System.Diagnostics.CodeAnalysis;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
 
 namespace Weir.Node.Sources.Push;
 
 /// <summary>Brings pushes to the pipeline, one after the other, and tells when the spool has them.</summary>
-/// <remarks>Each batch has a position, its number; once that is committed, so are its lines.</remarks>
+/// <remarks>Each batch has a position, its number; once that is committed, so are its lines, including those
+/// that stages still hold.</remarks>
 /// <param name="open">Opens the way to what follows.</param>
 /// <param name="hasOwnTimes">What is pushed has the sender's times: the same bytes are the same records, also after a
 /// kill.</param>
+[SuppressMessage("Design", "CA1001", Justification = "Each run disposes the held lines when it ends.")]
 internal sealed class PushIntake(
     IComponentHost host, ISourcePositions positions, Func<IPushTarget> open, bool hasOwnTimes = false)
 {
     /// <summary>Pushes that wait for the pipeline; further ones are put off.</summary>
     private const int PushesMax = 1024;
 
-    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
+    private const string PositionKey = "pushes";
 
-    private readonly SourceKey _key = new(host.Id, "pushes");
+    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly SourceKey _key = new(host.Id, PositionKey);
+
+    private readonly HeldLines _held =
+        new(new SourceKey(host.Id, PositionKey), positions, host.ListConfigured, host.Labels, host.Events);
+
     private readonly Lock _gate = new();
     private readonly LinkedList<ReceivedPush> _queued = new();
     private readonly Queue<ReceivedPush> _unconfirmed = new();
@@ -108,6 +119,7 @@ internal sealed class PushIntake(
     {
         var last = await positions.ResumeAsync(_key, cancel);
         _sequence = last?.Offset ?? 0;
+        _held.Resume(last);
         _unanswered = new UnansweredPushes(last, host.Time);
         positions.Notify(_key, _committed.Set);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -122,6 +134,7 @@ internal sealed class PushIntake(
         finally
         {
             if (_isNoted) NotePutOff();
+            _held.Dispose();
             GiveUp();
             lock (_gate)
             {
@@ -134,14 +147,86 @@ internal sealed class PushIntake(
     private async Task FeedAsync(CancellationToken cancel)
     {
         using var inlet = open();
-        while (true)
+        try
         {
-            if (Take() is { } push) await SendAsync(push, inlet, cancel);
-            else if (!inlet.HoldsLines && !_isNoted) await _coming.WaitAsync(cancel);
-            else if (await _coming.WaitAsync(ReleaseInterval, host.Time, cancel)) continue;
-            else if (inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);
-            else await ForgetAnsweredAsync(cancel);
+            await FeedAsync(inlet, cancel);
         }
+        catch (OperationCanceledException) when (_held.Position.Held is { } held)
+        {
+            using var late = new CancellationTokenSource(EndTimeout, host.Time);
+            if (IsLeaving) await ReleaseAsync(inlet, ending: true, late.Token);
+            else
+            {
+                host.Events.Log.Write(LogSeverity.Warn, host.Id,
+                    "stopped while stages hold lines: keep the storage folder, and the next start sends them",
+                    new LogField("lines", held.Count));
+            }
+
+            throw;
+        }
+    }
+
+    private async Task FeedAsync(IPushTarget inlet, CancellationToken cancel)
+    {
+        for (long? releasedAt = null; ;)
+        {
+            // Also between pushes, which may never reach the stage that holds lines.
+            var isHolding = _held.IsActive;
+            if (isHolding && (releasedAt is not { } at || host.Time.GetElapsedTime(at) >= ReleaseInterval))
+            {
+                releasedAt = host.Time.GetTimestamp();
+                await ReleaseAsync(inlet, ending: false, cancel);
+            }
+
+            if (Take() is { } push) await SendAsync(push, inlet, cancel);
+            else if (!isHolding && !_isNoted) await _coming.WaitAsync(cancel);
+            else if (!await _coming.WaitAsync(ReleaseInterval, host.Time, cancel))
+            {
+                releasedAt = null;
+                if (_isNoted) await ForgetAnsweredAsync(cancel);
+            }
+        }
+    }
+
+    /// <summary>No later start continues its lines: the node is leaving, or a reload has removed it.</summary>
+    private bool IsLeaving =>
+        host.Events.IsLeaving || host.ListConfigured()?.All(component => component.Id != host.Id) == true;
+
+    private async ValueTask ReleaseAsync(IPushTarget inlet, bool ending, CancellationToken cancel)
+    {
+        if (_held.IsInDoubt) await NoteAsync(cancel);
+        try
+        {
+            await _held.ReleaseAsync(ending, cancel);
+            await inlet.ReleaseAsync(ending, cancel);
+            await EndStepAsync(inlet, cancel);
+        }
+        finally
+        {
+            _held.AbandonStep();
+        }
+    }
+
+    /// <returns>Whether the held lines have changed.</returns>
+    private async ValueTask<bool> EndStepAsync(IPushTarget inlet, CancellationToken cancel)
+    {
+        if (_held.IsOverLimit)
+        {
+            host.Events.Log.Write(LogSeverity.Warn, host.Id,
+                "stages hold too many lines of this source, so all are released and some entries may be split",
+                new LogField("bytes_max", HeldLines.BytesMax));
+            await _held.ReleaseAsync(ending: true, cancel);
+            await inlet.ReleaseAsync(ending: true, cancel);
+        }
+
+        return _held.EndStep();
+    }
+
+    /// <summary>Stores a position that has no batch and names no push.</summary>
+    private async ValueTask NoteAsync(CancellationToken cancel)
+    {
+        (await BeginAsync(null, cancel)).Release();
+        _held.EndStep();
     }
 
     /// <summary>Once all have their answer, whoever pushes the same bytes again means another push.</summary>
@@ -149,7 +234,7 @@ internal sealed class PushIntake(
     {
         lock (_gate)
             if (_unconfirmed.Count > 0) return;
-        (await BeginAsync(null, cancel)).Release();
+        await NoteAsync(cancel);
         _isNoted = false;
     }
 
@@ -163,7 +248,7 @@ internal sealed class PushIntake(
             var context = _putOff.Digests.Any() ? _unanswered.Write(_sequence, _putOff.Digests) : "";
             try
             {
-                positions.Begin(new SourcePosition(_key, _sequence, context)).Release();
+                positions.Begin(_held.Position with { Offset = _sequence, Context = context }).Release();
             }
             catch (PositionLostException)
             {
@@ -195,7 +280,7 @@ internal sealed class PushIntake(
 
     private async ValueTask SendAsync(ReceivedPush push, IPushTarget inlet, CancellationToken cancel)
     {
-        var (owned, isSent, isHeld) = (0, false, false);
+        var (owned, isSent, isStored) = (0, false, false);
         try
         {
             while (owned < push.Batches.Count)
@@ -206,7 +291,8 @@ internal sealed class PushIntake(
                 checkpoint.IsAwaited = true;
                 owned++;
                 await inlet.SendAsync(batch, _sequence, cancel);
-                isHeld |= checkpoint.IsSent || !checkpoint.IsComplete;
+                // Completion first: a builder marks a checkpoint as sent before it releases it.
+                isStored |= await EndStepAsync(inlet, cancel) || !checkpoint.IsComplete || checkpoint.IsSent;
             }
 
             isSent = true;
@@ -214,7 +300,7 @@ internal sealed class PushIntake(
             push.Share.Dispose();
             lock (_gate)
             {
-                if (isHeld) _unconfirmed.Enqueue(push);
+                if (isStored) _unconfirmed.Enqueue(push);
                 else Finish(push, PushState.Durable); // all of it was dropped: nothing has to be stored
             }
 
@@ -224,6 +310,7 @@ internal sealed class PushIntake(
         {
             if (!isSent)
             {
+                _held.AbandonStep();
                 lock (_gate) End(push, owned);
             }
         }
@@ -237,12 +324,12 @@ internal sealed class PushIntake(
             try
             {
                 _sequence++;
-                return positions.Begin(new SourcePosition(_key, _sequence, ContextOf(push)));
+                return _held.BeginStep(_sequence, ContextOf(push));
             }
             catch (PositionLostException)
             {
                 // Lines of pushes before were given up behind the pipeline: their senders push them again.
-                await positions.ResumeAsync(_key, cancel);
+                _held.Resume(await positions.ResumeAsync(_key, cancel));
                 GiveUp();
             }
         }

@@ -28,12 +28,12 @@ internal sealed class Committer : ISourcePositions
     private readonly PendingAcknowledgements _acknowledged = new();
     private readonly List<SourceKey> _forgotten = [];
     private long _submittedBytes;
-    private bool _isAwaited; // somebody waits for the submitted fragments
+    private bool _isAwaited; // somebody waits for the submitted fragments, or for held lines
     private bool _isStopping;
 
     /// <param name="committed">Positions that are durable already.</param>
     public Committer(IReadOnlyList<SourcePosition> committed) =>
-        Positions = new PositionLedger(committed, Work.Set);
+        Positions = new PositionLedger(committed, Work.Set) { Awaited = Hurry };
 
     /// <summary>Set when there is something to commit.</summary>
     public Signal Work { get; } = new();
@@ -197,6 +197,12 @@ internal sealed class Committer : ISourcePositions
     /// <summary>Read it under the lock.</summary>
     private bool IsUrgent =>
         _isAwaited || _submittedBytes >= GroupBytes || _flushes.Count + _steps.Count > 0 || _isStopping;
+
+    private void Hurry()
+    {
+        lock (_gate) _isAwaited = true;
+        Urgent.Set();
+    }
 
     private void WakeNow()
     {

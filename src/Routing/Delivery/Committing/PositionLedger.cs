@@ -16,6 +16,10 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
     private readonly List<Checkpoint> _noted = [];
     private long _sequence;
 
+    /// <summary>Called from any thread when a sender may wait for a position that no fragment brings to a commit.
+    /// </summary>
+    public Action? Awaited { get; init; }
+
     /// <exception cref="PositionLostException">Earlier lines of the source were given up.</exception>
     public Checkpoint Begin(SourcePosition position)
     {
@@ -39,6 +43,7 @@ internal sealed class PositionLedger(IReadOnlyList<SourcePosition> durable, Acti
             _changed.Add(progress);
         }
 
+        if (checkpoint.ChangesHeld) Awaited?.Invoke();
         ready();
     }
 

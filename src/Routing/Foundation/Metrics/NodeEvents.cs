@@ -42,6 +42,10 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
     /// <summary>Samples the lines of sources for <c>weir config plan</c>.</summary>
     internal SourceSampler Sampler { get; } = new();
 
+    /// <summary>The node is being drained, or its spool will not outlast the process. Sources then release their held
+    /// lines when they stop, instead of leaving them in the spool.</summary>
+    internal bool IsLeaving { get; set; }
+
     /// <summary>The budget from which sources reserve memory before they read.</summary>
     internal SourceMemory Memory { get; set; } = new();
 

@@ -63,6 +63,10 @@ public interface IComponentHost
     Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) =>
         Task.FromResult<IReadOnlySet<string>?>(null);
 
+    /// <summary>The components of the configuration in force, in order of evaluation. Never waits.</summary>
+    /// <returns>Null if the host has no graph.</returns>
+    internal IReadOnlyList<ConfiguredComponent>? ListConfigured() => null;
+
     /// <summary>Reports the state of the component. The message of an unhealthy one says what to do.</summary>
     void Report(HealthState state, string message);
 }

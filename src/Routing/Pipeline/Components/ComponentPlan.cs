@@ -37,6 +37,10 @@ public delegate GraphPlan PlanGraph(Func<string, object?> exportsOf);
 /// <param name="Errors">Rendered diagnostics, one an element.</param>
 public sealed record PlanResult(object? Options, IReadOnlyList<string> Errors);
 
+/// <summary>A component of the configuration in force.</summary>
+/// <param name="Component">Null while it waits for the exports of another.</param>
+internal sealed record ConfiguredComponent(string Id, IComponent? Component, object? Options);
+
 /// <summary>A component as the admin endpoint shows it.</summary>
 /// <param name="Options">The arguments in force; secrets are types of their own that never render.</param>
 public sealed record ComponentState(

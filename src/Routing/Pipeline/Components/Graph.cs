@@ -38,6 +38,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     /// the first exports of another are last.</summary>
     public IReadOnlyList<ComponentState> Components => [.. _nodes.Select(node => node.State), .. _delayed];
 
+    /// <summary>Set after each change of the configuration.</summary>
+    internal Signal Loaded { get; } = new();
+
     /// <summary>Takes over a configuration.</summary>
     /// <param name="plans">In evaluation order.</param>
     /// <returns>Errors, one an element; when there is any, the graph is as it was.</returns>
@@ -117,6 +120,26 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _gate.Dispose();
     }
 
+    internal IReadOnlyList<ConfiguredComponent> ListConfigured() =>
+    [
+        .. _nodes.Select(node => node.Configured),
+        .. _delayed.Select(late => new ConfiguredComponent(late.Id, null, null)),
+    ];
+
+    /// <summary>No component starts or stops until <paramref name="run"/> has ended.</summary>
+    internal async Task RunBetweenLoadsAsync(Func<Task> run, CancellationToken cancel)
+    {
+        await _gate.WaitAsync(cancel);
+        try
+        {
+            await run();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
     private async Task<IReadOnlySet<string>?> ListIdsAsync(CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -187,6 +210,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             if (change.Errors.Count > 0 || isTrial) return change.Errors;
             isComplete = true;
             await SwitchAsync(change, plan);
+            Loaded.Set();
             return [];
         }
         finally
@@ -219,7 +243,10 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
 
         var made = new GraphNode(plan, labels, Supervisor, time, events,
-            id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync) { ListGraph = ListIdsAsync };
+            id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync)
+        {
+            ListGraph = ListIdsAsync, ListConfigured = ListConfigured,
+        };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
         change.Next.Add(plan.Id, isMade ? made : null);

@@ -42,6 +42,10 @@ internal sealed class GraphNode(
 
     public required Func<CancellationToken, Task<IReadOnlySet<string>?>> ListGraph { get; init; }
 
+    public Func<IReadOnlyList<ConfiguredComponent>>? ListConfigured { get; init; }
+
+    public ConfiguredComponent Configured => new(Id, _component, Options);
+
     public object? Options { get; private set; }
 
     public object? Exports => Volatile.Read(ref _exports);
@@ -65,6 +69,8 @@ internal sealed class GraphNode(
         reshape(this, exports, cancel);
 
     public Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) => ListGraph(cancel);
+
+    IReadOnlyList<ConfiguredComponent>? IComponentHost.ListConfigured() => ListConfigured?.Invoke();
 
     /// <summary>Changes the exports without a word to those who use them.</summary>
     /// <returns>The former ones.</returns>

@@ -26,7 +26,10 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     internal Func<Random> CreateRandom { get; init; } = () => new Random();
 
     public ILogsInlet Open() => new ProcessInlet(
-        () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time);
+        () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time)
+    {
+        Host = Host,
+    };
 
     /// <summary>What an entry is after each stage. It goes nowhere, and nothing is counted.</summary>
     /// <param name="stages">Null: its own.</param>

@@ -7,11 +7,13 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <remarks>Disposing it takes its metrics off what the node shows; lines may go through it still.</remarks>
 public sealed class CompiledPipeline : IDisposable
 {
+    private readonly IReadOnlyList<IStageOptions> _options;
     private readonly StageChain _stages;
     private readonly StageCompiler _compiler;
 
-    private CompiledPipeline(StageChain stages, StageCompiler compiler)
+    private CompiledPipeline(IReadOnlyList<IStageOptions> options, StageChain stages, StageCompiler compiler)
     {
+        _options = options;
         _stages = stages;
         _compiler = compiler;
     }
@@ -22,7 +24,7 @@ public sealed class CompiledPipeline : IDisposable
         var isCompiled = false;
         try
         {
-            var pipeline = new CompiledPipeline(compiler.Compile(stages), compiler);
+            var pipeline = new CompiledPipeline(stages, compiler.Compile(stages), compiler);
             isCompiled = true;
             return pipeline;
         }
@@ -33,7 +35,7 @@ public sealed class CompiledPipeline : IDisposable
     }
 
     /// <summary>The pipeline as one source uses it, with state of its own.</summary>
-    public PipelineInstance Instantiate() => new(_stages.Instantiate(), _compiler);
+    public PipelineInstance Instantiate() => new(_options, _stages.Instantiate(), _compiler);
 
     public void Dispose() => _compiler.RemoveMetrics();
 }
@@ -41,12 +43,15 @@ public sealed class CompiledPipeline : IDisposable
 /// <summary>One source's pass through the stages. For that source's loop only.</summary>
 public sealed class PipelineInstance
 {
+    private readonly IReadOnlyList<IStageOptions> _options;
     private readonly StageChain _stages;
     private readonly StageCompiler _compiler;
     private readonly StageBatch _batch;
+    private HeldEntry[]? _prepended;
 
-    internal PipelineInstance(StageChain stages, StageCompiler compiler)
+    internal PipelineInstance(IReadOnlyList<IStageOptions> options, StageChain stages, StageCompiler compiler)
     {
+        _options = options;
         _stages = stages;
         _compiler = compiler;
         _batch = new StageBatch(compiler.Slots);
@@ -65,6 +70,13 @@ public sealed class PipelineInstance
         set => _batch.IdleTime = value;
     }
 
+    internal SlotTable Slots => _compiler.Slots;
+
+    internal List<HoldingPlace> ListHoldingPlaces() => HoldingPlace.ListIn(_options, _stages);
+
+    /// <summary>Takes over entries that pass all stages ahead of the next batch, with their extracted values.</summary>
+    internal void Prepend(HeldEntry[] entries) => _prepended = entries;
+
     /// <summary>Runs the stages over the batch, in place.</summary>
     /// <param name="now">Nanoseconds since the epoch.</param>
     /// <param name="elapsed">Nanoseconds of a clock that nobody sets.</param>
@@ -72,8 +84,9 @@ public sealed class PipelineInstance
     /// <returns>How long the batch must wait before it goes on: usually zero.</returns>
     public TimeSpan Run(LogBatch lines, long now, long elapsed, bool ending)
     {
-        if (_stages.Count == 0) return TimeSpan.Zero;
+        if (_stages.Count == 0 && _prepended is null) return TimeSpan.Zero;
         _batch.Begin(lines, now, elapsed, ending);
+        if (_prepended is { } prepended) EmitFirst(prepended);
         _stages.Apply(_batch);
         var delay = _batch.Delay;
         _batch.End();
@@ -85,5 +98,14 @@ public sealed class PipelineInstance
     public void NoteDropped(LogBatch lines)
     {
         foreach (var (reason, count) in _batch.Dropped) _compiler.NoteDropped(lines, reason, count);
+    }
+
+    private void EmitFirst(HeldEntry[] entries)
+    {
+        _prepended = null;
+        _batch.StartOutput();
+        foreach (var entry in entries) _batch.Emit(entry.Restore(_batch, StageBatch.OrderFirst));
+        foreach (var entry in _batch.Live) _batch.Emit(entry);
+        _batch.FinishOutput();
     }
 }

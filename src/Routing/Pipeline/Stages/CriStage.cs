@@ -44,7 +44,7 @@ internal sealed record CriPlan(
 /// The line becomes its content; parts marked P are joined with what follows in the same stream up to F, and take its
 /// time. Lines of another form pass unchanged.
 /// </summary>
-internal sealed class CriStage(CriPlan plan) : Stage
+internal sealed class CriStage(CriPlan plan) : HoldingStage
 {
     /// <summary>A joined line that reaches this goes out unfinished, as no fragment could hold more.</summary>
     public const int JoinedBytesMax = 1024 * 1024;
@@ -93,6 +93,10 @@ internal sealed class CriStage(CriPlan plan) : Stage
         batch.FinishOutput();
         if (malformed > 0) plan.Failed.Add(malformed);
     }
+
+    public override void ListHeld(List<HeldEntry> entries) => entries.AddRange(_partial.Values);
+
+    public override bool TryResume(HeldEntry entry, long elapsed) => _partial.TryAdd(entry.Labels, entry);
 
     /// <summary>Takes the line apart and changes the entry; none of it when it has another form.</summary>
     private CriFlag Parse(StageBatch batch, int entry)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Stages;
 
@@ -18,16 +19,87 @@ internal sealed class HeldEntry
     private ExtractedValue[] _values = [];
     private HeldName[] _names = [];
     private int _restLength;
+    private byte[]? _record; // its stored form, until it changes
 
     public int LineLength { get; private set; }
 
     public long Resume => _entry.Resume;
+
+    public long Timestamp => _entry.Timestamp;
+
+    public LabelSet Labels => _entry.Labels;
+
+    /// <summary>Lines that <c>stage.multiline</c> has joined in it. It changes only together with the line.</summary>
+    public int Lines { get; set; }
+
+    /// <param name="record">From <see cref="Encode"/>.</param>
+    public static HeldEntry Decode(ReadOnlySpan<byte> record, LabelSets sets)
+    {
+        var (held, labels, origin) = (new HeldEntry(), new List<Label>(), new List<Label>());
+        var names = new List<HeldName>();
+        for (var fields = new FieldReader(record); fields.TryRead();)
+        {
+            switch (fields.Field)
+            {
+                case HeldRecord.Timestamp: held._entry.Timestamp = (long)fields.Number; break;
+                case HeldRecord.Labels: labels.Add(HeldRecord.ReadLabel(fields.Bytes)); break;
+                case HeldRecord.Origin: origin.Add(HeldRecord.ReadLabel(fields.Bytes)); break;
+                case HeldRecord.Lines: held.Lines = (int)fields.Number; break;
+                case HeldRecord.Line: held.AppendLine(fields.Bytes); break;
+                case HeldRecord.Metadata:
+                    held._entry.MetadataStart = held.Keep(fields.Bytes);
+                    held._entry.MetadataLength = fields.Bytes.Length;
+                    break;
+                case HeldRecord.Value:
+                    var kind = HeldRecord.ReadPair(fields.Bytes, out var name, out var text);
+                    names.Add(new(held.Keep(name), name.Length, new(kind, held.Keep(text), text.Length)));
+                    break;
+            }
+        }
+
+        (held._entry.Labels, held._origin) = (sets.Of(labels.ToArray()), sets.Of(origin.ToArray()));
+        held._names = [.. names];
+        return held;
+    }
+
+    /// <summary>Its stored form: the same array until the entry changes. Values are stored by name, because another
+    /// pipeline has other slots.</summary>
+    /// <param name="record">Scratch space.</param>
+    /// <param name="pair">Scratch space.</param>
+    public byte[] Encode(in HeldHeader header, SlotTable slots, FieldBuffer record, FieldBuffer pair)
+    {
+        if (_record is not null) return _record;
+        record.Clear();
+        HeldRecord.WriteHeader(record, header);
+        record.Fixed64(HeldRecord.Timestamp, (ulong)_entry.Timestamp);
+        HeldRecord.WriteLabels(record, pair, HeldRecord.Labels, _entry.Labels);
+        HeldRecord.WriteLabels(record, pair, HeldRecord.Origin, _origin!);
+        record.Bytes(HeldRecord.Metadata, Metadata);
+        record.Number(HeldRecord.Lines, (ulong)Lines);
+        for (var slot = 0; slot < _values.Length; slot++)
+            HeldRecord.WriteValue(record, pair, slots.Utf8Of(slot), _values[slot].Kind, GetText(_values[slot]));
+        foreach (var (start, length, value) in _names)
+            HeldRecord.WriteValue(record, pair, _rest.AsSpan(start, length), value.Kind, GetText(value));
+        record.Bytes(HeldRecord.Line, Line);
+        return _record = record.Written.ToArray();
+    }
+
+    /// <summary>Adds the entry, without its extracted values, to a batch that has not entered a pipeline; gives the
+    /// memory back.</summary>
+    public void MoveTo(LogBatch batch)
+    {
+        var metadata = batch.Append(Metadata);
+        ref var entry = ref batch.Add(_entry.Timestamp, _entry.Labels, Line, resume: 0);
+        (entry.MetadataStart, entry.MetadataLength) = (metadata, _entry.MetadataLength);
+        Return();
+    }
 
     /// <summary>Takes over an entry, with its line or with none of it.</summary>
     public void Take(StageBatch batch, int entry)
     {
         _entry = batch.Lines[entry];
         _origin = batch.OriginOf(entry);
+        _record = null;
         LineLength = 0;
         _restLength = 0;
         _entry.MetadataStart = Keep(batch.Lines.Metadata(_entry));
@@ -43,11 +115,12 @@ internal sealed class HeldEntry
     {
         Append(ref _line, LineLength, text);
         LineLength += text.Length;
+        _record = null;
     }
 
     public ReadOnlySpan<byte> Line => _line.AsSpan(0, LineLength);
 
-    public void TruncateLine(int length) => LineLength = length;
+    public void TruncateLine(int length) => (LineLength, _record) = (length, null);
 
     /// <summary>Adds the entry to a batch, line and values in its arena; gives the memory back.</summary>
     /// <returns>Its index there; it is not emitted yet.</returns>
@@ -63,7 +136,7 @@ internal sealed class HeldEntry
     public int RestoreLine(StageBatch batch, int order)
     {
         var index = Copy(batch, order);
-        LineLength = 0;
+        TruncateLine(0);
         if (_line.Length <= SpareBytesMax) return index;
         ArrayPool<byte>.Shared.Return(_line);
         _line = [];
@@ -77,8 +150,13 @@ internal sealed class HeldEntry
         _line = _rest = [];
         _names = [];
         _origin = null;
-        LineLength = 0;
+        TruncateLine(0);
     }
+
+    private ReadOnlySpan<byte> Metadata => _rest.AsSpan(_entry.MetadataStart, _entry.MetadataLength);
+
+    private ReadOnlySpan<byte> GetText(ExtractedValue value) =>
+        value.HasText ? _rest.AsSpan(value.Start, value.Length) : [];
 
     private int Copy(StageBatch batch, int order)
     {
@@ -90,8 +168,13 @@ internal sealed class HeldEntry
         var index = batch.Add(entry, _origin!, order);
         for (var slot = 0; slot < _values.Length; slot++)
             batch.Set(index, slot, _values[slot] with { Start = _values[slot].Start + rest });
-        foreach (var name in _names)
-            batch.SetNamed(index, name.Start + rest, name.Length, name.Value with { Start = name.Value.Start + rest });
+        foreach (var (start, length, value) in _names)
+        {
+            // A decoded entry also names absent values, which only a slot can express.
+            if (value.Exists || batch.Slots.TryFind(_rest.AsSpan(start, length), out _))
+                batch.SetNamed(index, start + rest, length, value with { Start = value.Start + rest });
+        }
+
         return index;
     }
 

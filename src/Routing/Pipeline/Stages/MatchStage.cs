@@ -97,6 +97,8 @@ internal sealed class MatchDropStage(EntryMatcher matcher, DropCounter dropped) 
 /// <summary>Runs nested stages over the entries that match; then all stand in the order in which they came.</summary>
 internal sealed class MatchStage(EntryMatcher matcher, StageChain stages) : Stage
 {
+    public StageChain Stages => stages;
+
     public override bool HoldsLines => stages.HoldsLines;
 
     public override long EarliestHeld => stages.EarliestHeld;

@@ -45,7 +45,7 @@ public sealed record MultilineOptions : IStageOptions, IValidated
 /// under the same head.
 /// </summary>
 /// <param name="waitMax">Nanoseconds.</param>
-internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitMax, bool trims) : Stage
+internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitMax, bool trims) : HoldingStage
 {
     /// <summary>Streams with a block at a time; one more and the blocks of all go out first.</summary>
     public const int StreamsMax = 1000;
@@ -86,6 +86,20 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
         batch.FinishOutput();
     }
 
+    public override void ListHeld(List<HeldEntry> entries)
+    {
+        foreach (var block in _blocks.Values)
+            if (block.Lines > 0) entries.Add(block.Head);
+    }
+
+    public override bool TryResume(HeldEntry entry, long elapsed)
+    {
+        if (!_blocks.TryAdd(entry.Labels, new Block(entry.Labels, entry) { LastAt = elapsed })) return false;
+        _open++;
+        _heldBytes += entry.LineLength;
+        return true;
+    }
+
     private void Take(StageBatch batch, int entry)
     {
         var labels = batch.Lines[entry].Labels;
@@ -101,8 +115,8 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
                 return;
             }
 
-            if (_blocks.Count == StreamsMax) Forget(batch, batch.OrderOf(entry));
-            _blocks.Add(labels, block = new Block(labels));
+            if (_blocks.Count >= StreamsMax) Forget(batch, batch.OrderOf(entry));
+            _blocks.Add(labels, block = new Block(labels, new HeldEntry()));
         }
 
         _last = block;
@@ -169,13 +183,17 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
     }
 
     /// <summary>A stream's block, or between two its last head.</summary>
-    private sealed class Block(LabelSet labels)
+    private sealed class Block(LabelSet labels, HeldEntry head)
     {
         public LabelSet Labels { get; } = labels;
 
-        public HeldEntry Head { get; } = new();
+        public HeldEntry Head { get; } = head;
 
-        public int Lines { get; set; }
+        public int Lines
+        {
+            get => Head.Lines;
+            set => Head.Lines = value;
+        }
 
         /// <summary>When its last line came, nanoseconds.</summary>
         public long LastAt { get; set; }

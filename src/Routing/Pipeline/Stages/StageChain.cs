@@ -9,6 +9,8 @@ public sealed class StageChain
 
     public int Count => _stages.Length;
 
+    internal Stage this[int index] => _stages[index];
+
     public bool HoldsLines
     {
         get
