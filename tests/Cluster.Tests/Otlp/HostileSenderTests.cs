@@ -19,10 +19,8 @@ public sealed class HostileSenderTests : OtlpTrial
 
     private static readonly byte[] Truncated = [0x0a, 9, 1];
 
-    private static readonly byte[] NoText = new LogsRequest
-    {
-        ResourceLogs = { new ResourceLogs { SchemaUrl = "?" } },
-    }.ToByteArray().Select(one => one == '?' ? (byte)0xff : one).ToArray();
+    /// <summary>A log record whose trace ID has three bytes.</summary>
+    private static readonly byte[] ShortId = [0x0a, 9, 0x12, 7, 0x12, 5, 0x4a, 3, 1, 2, 3];
 
     private readonly HttpClient _client = new();
 
@@ -39,14 +37,14 @@ public sealed class HostileSenderTests : OtlpTrial
         await weir.ListenerAsync("otelcol.receiver.otlp.in");
 
         await GrpcAsync(InvalidArgument, Truncated);
-        await GrpcAsync(InvalidArgument, NoText);
+        await GrpcAsync(InvalidArgument, ShortId);
         await GrpcAsync(InvalidArgument, Deep(200));
         await GrpcAsync(InvalidArgument, Pack(new byte[100])[..20], isCompressed: true);
         await GrpcAsync(InvalidArgument, new byte[10], claimed: 1000);
         await GrpcAsync(ResourceExhausted, new byte[GrpcBytesMax + 1]);
         await GrpcAsync(ResourceExhausted, Pack(new byte[64 * 1024 * 1024]), isCompressed: true);
         await HttpAsync(400, Truncated);
-        await HttpAsync(400, NoText);
+        await HttpAsync(400, ShortId);
         await HttpAsync(400, Deep(200));
         await HttpAsync(400, Pack(new byte[64 * 1024 * 1024]), encoding: "gzip");
         await HttpAsync(400, "{"u8.ToArray(), type: "application/json");
