@@ -22,6 +22,7 @@ internal sealed class ScrapeLoop(
     private static readonly TimeSpan Idle = TimeSpan.FromDays(1);
 
     private readonly ScrapeMetrics _metrics = new(host.Events.Metrics, host.Id, host.Events.Ledger);
+    private readonly SeriesHandover _handover = new();
     private readonly WakeSignal _wake = new(host.Time);
     private readonly PriorityQueue<TargetScraper, TimeSpan> _due = new();
     private readonly ConcurrentQueue<PageClient> _retired = new();
@@ -127,7 +128,7 @@ internal sealed class ScrapeLoop(
                 known.Remove((scraper.Job.Name, scraper.Target));
                 _due.Remove(scraper, out _, out _);
             }
-            else scraper = new TargetScraper(host, _metrics, receivers, ReportHealth);
+            else scraper = new TargetScraper(host, _metrics, _handover, receivers, ReportHealth);
             (scraper.Job, scraper.Target) = (job, target);
             _due.Enqueue(scraper, Now + FirstWait(job, target));
             kept.Add(scraper);
@@ -161,7 +162,7 @@ internal sealed class ScrapeLoop(
             if (!scraper.Running.IsCompleted) scraper.Skip();
             else if (scraper.IsEnded && scraper.IsGone) Remove(scraper);
             else if (!IsOurs(scraper)) Leave(scraper);
-            else await scraper.StartAsync(TimeOf(due), cancel);
+            else await scraper.StartAsync(TimeOf(due), scraper.Job.Options.IsClustered && sharing() is not null, cancel);
         }
 
         return Idle;

@@ -17,8 +17,8 @@ public sealed record TargetStatus(
 /// <summary>Scrapes one target: its series, its state, and its way into what follows.</summary>
 /// <remarks>One scrape at a time; the component's loop starts them.</remarks>
 internal sealed class TargetScraper(
-    IComponentHost host, ScrapeMetrics metrics, Func<IReadOnlyList<ISamplesReceiver>> receivers, Action changed)
-    : IDisposable
+    IComponentHost host, ScrapeMetrics metrics, SeriesHandover handover,
+    Func<IReadOnlyList<ISamplesReceiver>> receivers, Action changed) : IDisposable
 {
     private readonly SamplesFanOut _inlet = new(receivers);
     private readonly PageReader _reader = new();
@@ -29,6 +29,8 @@ internal sealed class TargetScraper(
     private volatile bool _hasSkipped;
     private long _skipped;
     private int _pageBytes;
+    private List<LabelSet> _offered = [];
+    private int _turnsGone; // how often it was due since discovery removed it
 
     public ScrapeJob Job { get; set; } = null!;
 
@@ -38,7 +40,7 @@ internal sealed class TargetScraper(
     public bool IsGone { get; set; }
 
     /// <summary>Its series were marked stale, and nothing was scraped since.</summary>
-    public bool IsEnded { get; private set; }
+    public bool IsEnded => _turnsGone > 0 && _offered.Count == 0;
 
     /// <summary>Another node of the cluster scrapes it.</summary>
     public bool IsElsewhere { get; private set; }
@@ -71,16 +73,18 @@ internal sealed class TargetScraper(
 
     /// <summary>Begins a scrape, or the end of a target that is gone. Nothing may be running.</summary>
     /// <param name="at">The time of its samples.</param>
+    /// <param name="isShared">Other nodes scrape targets of the same job.</param>
     /// <exception cref="Exception">The scrape before failed for a reason that no target can give.</exception>
-    public async ValueTask StartAsync(DateTimeOffset at, CancellationToken cancel)
+    public async ValueTask StartAsync(DateTimeOffset at, bool isShared, CancellationToken cancel)
     {
         var (before, job, target) = (Running, Job, Target);
         Running = Task.CompletedTask;
         await before;
         _hasSkipped = false;
         IsElsewhere = false;
-        IsEnded = IsGone;
-        Running = Task.Run(() => IsEnded ? EndAsync(at, cancel) : ScrapeAsync(job, target, at, cancel), cancel);
+        var turns = _turnsGone = IsGone ? _turnsGone + 1 : 0;
+        Running = Task.Run(
+            () => turns > 0 ? RetireAsync(turns, at, isShared, cancel) : ScrapeAsync(job, target, at, cancel), cancel);
     }
 
     /// <summary>Forgets its series without an end: another node goes on with them. Nothing may be running.</summary>
@@ -90,7 +94,8 @@ internal sealed class TargetScraper(
         var wasHere = _samples is not null;
         (_samples, _madeFor, _last) = (null, default, new Outcome("", "", null, default, 0));
         IsElsewhere = true;
-        IsEnded = IsGone;
+        _turnsGone = IsGone ? 1 : 0;
+        _ = WithdrawOffer();
         return wasHere;
     }
 
@@ -124,6 +129,8 @@ internal sealed class TargetScraper(
         samples.Begin(at.ToUnixTimeMilliseconds());
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
+        if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
+        if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // it came back
         var outcome = new Outcome(
             answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept);
         Report(samples, counts, outcome.Took, answer.Failure);
@@ -142,6 +149,33 @@ internal sealed class TargetScraper(
             FailureLog.Write(job.Options.ScrapeFailureLogFile, at, target, answer.Problem, host);
         Note(answer.Failure, counts, outcome);
         await SendAsync(samples, cancel);
+    }
+
+    /// <summary>Ends the series of a removed target. Those that another address can continue wait for it first.
+    /// </summary>
+    private async Task RetireAsync(int turn, DateTimeOffset at, bool isShared, CancellationToken cancel)
+    {
+        if (_samples is null) return;
+        if (turn == 1)
+        {
+            // The successor may be scraped on another node, where this one cannot see it: then no marker is safe.
+            var portable = _samples.ReleasePortableSeries();
+            if (!isShared) handover.Offer(_offered = portable);
+            await EndAsync(at, cancel);
+        }
+        else if (turn > SeriesHandover.IntervalsMax)
+        {
+            _samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds());
+            await SendAsync(_samples, cancel);
+        }
+    }
+
+    /// <returns>The offered series that no target has continued.</returns>
+    private List<LabelSet> WithdrawOffer()
+    {
+        var unclaimed = handover.Withdraw(_offered);
+        _offered = [];
+        return unclaimed;
     }
 
     /// <summary>Marks all series stale.</summary>

@@ -176,6 +176,37 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         return batches;
     }
 
+    /// <summary>Stops tracking the live series that do not have this target's <c>instance</c>, because of
+    /// <c>honor_labels</c> or a relabeling rule. The same series can come from another address.</summary>
+    internal List<LabelSet> ReleasePortableSeries()
+    {
+        var portable = new List<LabelSet>();
+        _ = target.TryGet("instance", out var own);
+        foreach (ref var known in _table.All)
+        {
+            if (!known.IsLive || (known.Labels!.TryGet("instance", out var instance) && instance == own)) continue;
+            known.IsLive = false;
+            portable.Add(known.Labels);
+        }
+
+        _live -= portable.Count;
+        return portable;
+    }
+
+    /// <summary>Claims the series of the last page, so that no removed target marks them stale.</summary>
+    internal void Claim(SeriesHandover handover)
+    {
+        if (handover.IsEmpty) return;
+        foreach (ref readonly var known in _table.All)
+            if (known.Scrape == _scrape && known.Labels is { } labels) handover.Claim(labels);
+    }
+
+    /// <summary>Adds staleness markers for series from <see cref="ReleasePortableSeries"/>.</summary>
+    internal void MarkStale(List<LabelSet> series, long now)
+    {
+        foreach (var labels in series) BatchWithRoom().Add(labels, now, SampleNumber.Stale);
+    }
+
     private bool TryAddSeries(int at, in ExposedSample sample)
     {
         if (_places is null)

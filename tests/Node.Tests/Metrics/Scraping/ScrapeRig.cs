@@ -3,6 +3,7 @@ using Weir.Node.Metrics.Exporters;
 using Weir.Node.Metrics.Scraping;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Scraping;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Scraping;
@@ -109,6 +110,24 @@ internal sealed class ScrapeRig : IAsyncDisposable
         }
 
         return [.. Samples.Samples.Skip(before)];
+    }
+
+    /// <summary>Lets time pass, and finishes each scrape that is due within it.</summary>
+    public async Task PassAsync(TimeSpan time)
+    {
+        var end = Time.GetUtcNow() + time;
+        using var patience = new CancellationTokenSource(Signals.Patience);
+        while (true)
+        {
+            // The loop arms its timer after it has started what is due. The other timers are scrape timeouts.
+            while (Time.NextDue is not { } next || next == Time.GetUtcNow() + TargetDefaults.TimeoutMax)
+                await Task.Delay(1, patience.Token);
+            await IdleAsync();
+            if (Time.NextDue > end) break;
+            Time.AdvanceToNext();
+        }
+
+        Time.Advance(end - Time.GetUtcNow());
     }
 
     public Task ScrapedAsync(int times) =>

@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using Weir.Protocol.Batches;
+
+namespace Weir.Routing.Pipeline.Scraping;
+
+/// <summary>Series of removed targets that another target of the same component may continue. A series that nobody
+/// claims gets its staleness marker later. Thread-safe.</summary>
+/// <remarks>Prometheus sends such markers late and lets its storage reject them as out of order. Over remote write,
+/// every rejected marker would be a dead letter, so Weir leaves them out itself.</remarks>
+internal sealed class SeriesHandover
+{
+    /// <summary>Scrape intervals that a series waits: one until a new target is due, and one for its scrape.</summary>
+    public const int IntervalsMax = 2;
+
+    private readonly ConcurrentDictionary<LabelSet, IReadOnlyList<LabelSet>> _offers = new();
+
+    public bool IsEmpty => _offers.IsEmpty;
+
+    /// <summary>Offers the series of one target. The latest offer of a series replaces earlier ones.</summary>
+    public void Offer(IReadOnlyList<LabelSet> offer)
+    {
+        foreach (var series in offer) _offers[series] = offer;
+    }
+
+    /// <summary>Notes that a target has just sent a sample of the series.</summary>
+    public void Claim(LabelSet series)
+    {
+        if (_offers.ContainsKey(series)) _offers.TryRemove(series, out _); // the lookup takes no lock
+    }
+
+    /// <returns>The series of the offer that no target has claimed.</returns>
+    public List<LabelSet> Withdraw(IReadOnlyList<LabelSet> offer) =>
+        [.. offer.Where(series => _offers.TryRemove(KeyValuePair.Create(series, offer)))];
+}
