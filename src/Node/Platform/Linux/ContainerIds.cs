@@ -10,6 +10,19 @@ internal static class ContainerIds
 
     private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789abcdef"u8);
 
+    /// <summary>Finds the container whose own cgroup this is. As in cAdvisor, only the last part of the path counts: a
+    /// cgroup includes the usage of the cgroups below it.</summary>
+    /// <returns>"" for any other cgroup, including the mounts and the <c>conmon</c> monitor of a container.</returns>
+    public static string FindOwner(string cgroup)
+    {
+        var name = cgroup[Math.Max(cgroup.LastIndexOf('/'), 0)..];
+        return name.EndsWith(".mount", StringComparison.Ordinal) || name.Contains("-conmon-", StringComparison.Ordinal)
+            ? "" : Find(Encoding.UTF8.GetBytes(name));
+    }
+
+    /// <summary>Whether a cgroup is below the cgroup of a container.</summary>
+    public static bool IsNested(string cgroup) => cgroup.Split('/')[..^1].Any(name => FindOwner("/" + name).Length > 0);
+
     /// <param name="text">A path, or the text of <c>/proc/PID/cgroup</c>: <c>0::/system.slice/docker-ID.scope</c>,
     /// <c>4:memory:/docker/ID</c>.</param>
     /// <returns>The first id; "" when there is none.</returns>

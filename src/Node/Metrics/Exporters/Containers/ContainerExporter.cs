@@ -1,4 +1,3 @@
-using System.Text;
 using Weir.Node.Docker;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Prometheus;
@@ -58,7 +57,9 @@ internal sealed class ContainerExporter : IMetricsExporter
         var samples = new ContainerSamples(_families, _kinds, devices.NameOf);
         foreach (var path in _cgroups.List())
         {
-            var id = ContainerIds.Find(Encoding.UTF8.GetBytes(path));
+            var id = ContainerIds.FindOwner(path);
+            // The containers of an engine that itself runs in a container are part of that container.
+            if (id.Length > 0 && !containers.ContainsKey(id) && ContainerIds.IsNested(path)) id = "";
             if (!IsCounted(path, id)) continue;
             if (_cgroups.Read(path, _kinds) is not { } usage) continue;
             Add(path, containers.GetValueOrDefault(id), usage, samples);
@@ -99,7 +100,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     private IEnumerable<(string Name, string Value)> LabelsOf(EngineContainer container)
     {
         yield return ("name", container.Details.Name.TrimStart('/'));
-        yield return ("image", container.Summary.Image);
+        yield return ("image", container.Image);
         foreach (var (name, value) in container.Summary.Labels ?? new Dictionary<string, string>())
         {
             if (_options.StoreLabels || _options.AllowedLabels.Contains(name))

@@ -1,3 +1,4 @@
+using System.Text;
 using Docker.DotNet.Models;
 using Weir.Node.Docker;
 using Weir.Node.Platform.Linux;
@@ -14,6 +15,10 @@ internal sealed record EngineContainer(ContainerListResponse Summary, ContainerI
         : Summary.Status.Contains("(unhealthy)", StringComparison.Ordinal)
             || Summary.Status.Contains("(health: starting)", StringComparison.Ordinal) ? 0
         : -1;
+
+    /// <summary>The name it was started with. The summary has a digest instead, once the tag names a newer image.
+    /// </summary>
+    public string Image => Details.Config?.Image is { Length: > 0 } name ? name : Summary.Image;
 
     /// <summary>Containers that share the network of another are not counted twice.</summary>
     public bool HasNetwork => !ContainerTargets.SharesNetwork(Summary);
@@ -62,6 +67,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
     private bool IsOf(KernelFolder process, string id)
     {
         using (process)
-            return process.TryRead("cgroup"u8, ref _text, out var cgroups) && ContainerIds.Find(cgroups) == id;
+            return process.TryRead("cgroup"u8, ref _text, out var cgroups)
+                && cgroups.IndexOf(Encoding.ASCII.GetBytes(id)) >= 0;
     }
 }

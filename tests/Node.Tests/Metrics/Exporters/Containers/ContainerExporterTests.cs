@@ -199,6 +199,45 @@ public sealed class ContainerExporterTests : IDisposable
         Assert.Equal(expected, string.Join(' ', paths));
     }
 
+    [Theory]
+    [InlineData("/system.slice/docker-ID.scope", "/system.slice/docker-ID.scope/system.slice/app.service")]
+    [InlineData("/machine.slice/libpod-ID.scope", "/machine.slice/libpod-ID.scope/container")]
+    [InlineData("/machine.slice/libpod-ID.scope", "/machine.slice/libpod-conmon-ID.scope")]
+    [InlineData("/docker/ID", "/docker/ID/docker/INNER")]
+    public async Task Only_the_own_cgroup_of_a_container_has_its_name(string own, string other)
+    {
+        own = own.Replace("ID", Id, StringComparison.Ordinal);
+        other = other.Replace("ID", Id, StringComparison.Ordinal)
+            .Replace("INNER", new string('f', 64), StringComparison.Ordinal);
+        WriteVersion2(own);
+        WriteVersion2(other);
+        await using var engine = await FakeEngine.StartAsync();
+        Describe(engine.Put(Id));
+
+        var all = await ReadAsync(new ContainerExporterOptions(), engine.Host);
+        var containers = await ReadAsync(Options("docker_only = true\ndisable_root_cgroup_stats = true"), engine.Host);
+
+        const string Usage = "container_memory_usage_bytes{";
+        var named = $"{Usage}id=\"{own}\",name=\"shop-1\",image=\"shop:2\"}} 5000";
+        AssertHas(all, [named, $"{Usage}id=\"{other}\"}} 5000"]);
+        Assert.Equal([named], containers.Split('\n').Where(line => line.StartsWith(Usage, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_image_keeps_its_name_after_its_tag_is_pulled_again()
+    {
+        WriteVersion2("/docker/" + Id);
+        await using var engine = await FakeEngine.StartAsync();
+        var container = engine.Put(Id);
+        Describe(container);
+        container["Inspected"]!["Config"]!["Image"] = "shop:2";
+        container["Image"] = "sha256:" + new string('c', 64);
+
+        var page = await ReadAsync(new ContainerExporterOptions(), engine.Host);
+
+        AssertHas(page, [$"container_health_state{{{Labels},name=\"shop-1\",image=\"shop:2\"}} 1"]);
+    }
+
     [Fact]
     public async Task Options_choose_the_kinds_of_metrics()
     {
