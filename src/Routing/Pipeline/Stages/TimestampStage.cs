@@ -63,24 +63,32 @@ public sealed record TimestampOptions : IStageOptions, IValidated
         if (Source.Length == 0) problems.Add("source", "is empty", "specify the extracted value that holds the time");
         if (Format.Length == 0) problems.Add("format", "is empty", "specify a name such as RFC3339, or a layout");
         if (!GoTimeLayout.TryCompile("RFC3339", Location, out _, out var error)) problems.Add("location", error);
-        else if (Format.Length > 0 && !GoTimeLayout.TryCompile(Format, Location, out _, out error))
-            problems.Add("format", error);
-        foreach (var format in FallbackFormats)
-            if (!GoTimeLayout.TryCompile(format, "", out _, out error)) problems.Add("fallback_formats", error);
+        if (Format.Length > 0) CheckFormat("format", Format, problems);
+        foreach (var format in FallbackFormats) CheckFormat("fallback_formats", format, problems);
     }
 
     public Stage Compile(StageCompiler compiler) => new TimestampStage(new TimestampPlan(
         compiler.Slots.Add(Source),
         Format is "RFC3339" or "RFC3339Nano",
-        [.. FallbackFormats.Prepend(Format).Select(format => CompileLayout(format, compiler))],
+        [.. FallbackFormats.Prepend(Format).Select(format => CompileLayout(format, compiler)).OfType<GoTimeLayout>()],
         ActionOnFailure == TimestampFailureAction.Fudge,
         ActionOnDuplicate == TimestampDuplicateAction.Fudge,
         compiler.Failed("timestamp", "no_source"),
         compiler.Failed("timestamp", "not_a_time")));
 
-    private GoTimeLayout CompileLayout(string format, StageCompiler compiler)
+    /// <summary>Only warns, because Promtail and Alloy start with any format.</summary>
+    private static void CheckFormat(string argument, string format, OptionProblems problems)
     {
-        var layout = GoTimeLayout.Compile(format, Location);
+        if (ForeignTimeFormats.Translate(format) is { } layout)
+            problems.Warn(argument, $"\"{format}\" is not a Go layout, so it matches no timestamp", $"use \"{layout}\"");
+        else if (!GoTimeLayout.TryCompile(format, "", out _, out var error))
+            problems.Warn(argument, error);
+    }
+
+    /// <returns>Null if the format can match no timestamp.</returns>
+    private GoTimeLayout? CompileLayout(string format, StageCompiler compiler)
+    {
+        if (!GoTimeLayout.TryCompile(format, Location, out var layout, out _)) return null;
         return Location == GoTimeLayout.Local ? layout.MoveTo(compiler.LocalZone) : layout;
     }
 }

@@ -117,7 +117,6 @@ public sealed class TimestampStageTests
     [Theory]
     [InlineData("", "RFC3339", "", "source")]
     [InlineData("t", "", "", "format")]
-    [InlineData("t", "yyyy", "", "format")]
     [InlineData("t", "RFC3339", "Nowhere/City", "location")]
     public void Arguments_that_cannot_work_are_refused(string source, string format, string location, string argument)
     {
@@ -126,6 +125,49 @@ public sealed class TimestampStageTests
         new TimestampOptions { Source = source, Format = format, Location = location }.Validate(problems);
 
         Assert.Equal(argument, Assert.Single(problems.Items).Name);
+    }
+
+    [Theory]
+    [InlineData("yyyy-MM-dd HH:mm:ss,SSS", "2006-01-02 15:04:05,000")]
+    [InlineData("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", "2006-01-02T15:04:05.000Z07:00")]
+    [InlineData("YYYY-MM-DDTHH:mm:ss.000", "2006-01-02T15:04:05.000")]
+    [InlineData("EEE, d MMM yy hh:mm a z", "Mon, 2 Jan 06 03:04 PM MST")]
+    [InlineData("%d/%b/%Y:%H:%M:%S %z", "02/Jan/2006:15:04:05 -0700")]
+    [InlineData("epoch", null)]
+    public void A_format_in_another_notation_loads_with_a_warning_that_gives_the_layout(string format, string? layout)
+    {
+        var problems = new OptionProblems();
+
+        new TimestampOptions { Source = "t", Format = format, FallbackFormats = [format] }.Validate(problems);
+
+        Assert.Empty(problems.Items);
+        Assert.Equal(["format", "fallback_formats"], problems.Warnings.Select(warning => warning.Name));
+        Assert.Equal(layout is null ? null : $"use \"{layout}\"", problems.Warnings[0].Hint);
+    }
+
+    [Theory]
+    [InlineData("2006-01-02T15:04:05Z")]
+    [InlineData("15h04m05s")]
+    [InlineData("Jan _2 15:04:05 address")]
+    [InlineData("2006-01-02%2015:04")]
+    [InlineData("UnixMs")]
+    public void Go_layouts_and_names_get_no_warning(string format)
+    {
+        var problems = new OptionProblems();
+
+        new TimestampOptions { Source = "t", Format = format }.Validate(problems);
+
+        Assert.Empty(problems.Warnings);
+    }
+
+    [Fact]
+    public void A_format_that_matches_nothing_leaves_the_fallbacks_in_use()
+    {
+        var rig = new StageRig(
+            new RegexOptions { Expression = "(?P<t>.*)" },
+            new TimestampOptions { Source = "t", Format = "yyyy", FallbackFormats = ["UnixNs"] });
+
+        Assert.Equal(5, rig.One("5").Timestamp);
     }
 
     [Fact]
