@@ -32,6 +32,33 @@ public sealed class TenantChangeTests
         Assert.Equal(["POST a Bearer of-a", "POST b Bearer of-b"], rig.Requests);
     }
 
+    [Theory]
+    [InlineData("send")]
+    [InlineData("hold")]
+    [InlineData("skip")]
+    public async Task A_tenant_whose_secret_is_missing_waits_alone_until_the_file_is_fixed(string others)
+    {
+        await using var rig = await TenantRig.StartAsync();
+        rig.Graph.Write("t.yaml", "- {id: a, bearer_token: of-a}\n- id: b\n  bearer_token: !of-b");
+        await rig.LoadAsync($$"""
+            tenant_label = "team"
+            endpoint {
+              url           = "ADDRESS"
+              bearer_token  = "of-endpoint"
+              tenants_file  = "FOLDER/t.yaml"
+              other_tenants = "{{others}}"
+            }
+            """);
+        rig.Write("a", "b");
+        await rig.AwaitSentAsync(1);
+        await rig.AwaitErrorAsync("b", "line 3");
+
+        rig.Graph.Write("t.yaml", "- {id: a, bearer_token: of-a}\n- id: b\n  bearer_token: '!of-b'");
+        await rig.AwaitSentAsync(2);
+
+        Assert.Equal(["POST a Bearer of-a", "POST b Bearer !of-b"], rig.Requests);
+    }
+
     [Fact]
     public async Task All_tenants_wait_for_a_first_valid_file_which_then_outlives_a_broken_one()
     {

@@ -9,6 +9,9 @@ namespace Weir.Node.Checking.Trials;
 /// warning.</summary>
 internal static class TenantsFileTrial
 {
+    /// <summary>Most findings for one file: a template that lacks its variables repeats one mistake.</summary>
+    private const int FindingsMax = 20;
+
     public static async Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel)
     {
         foreach (var plan in read.Plans?.Where(one => one.Name is "loki.write" or "prometheus.remote_write") ?? [])
@@ -17,20 +20,30 @@ internal static class TenantsFileTrial
             {
                 var file = new TenantsFile(path, new SettingFiles(watches: null), TimeProvider.System);
                 await file.ReadAsync(cancel);
-                if (file.Problem.Length == 0 || !read.Places.TryGetValue(plan.Id, out var place)) continue;
-                var finding = new Diagnostic(
-                    DiagnosticSeverity.Warning, place, $"tenants_file {file.Problem}",
-                    "fix the file: after a start, its tenants wait until it is valid") { Code = "tenants-file" };
-                read = read with
+                if (!read.Places.TryGetValue(plan.Id, out var place)) continue;
+                foreach (var (message, hint) in Describe(file, path).Take(FindingsMax))
                 {
-                    Findings = [.. read.Findings, finding],
-                    Warnings = [.. read.Warnings, DiagnosticRenderer.Render(finding).TrimEnd()],
-                };
+                    var finding = new Diagnostic(DiagnosticSeverity.Warning, place, $"tenants_file {message}", hint)
+                    {
+                        Code = "tenants-file",
+                    };
+                    read = read with
+                    {
+                        Findings = [.. read.Findings, finding],
+                        Warnings = [.. read.Warnings, DiagnosticRenderer.Render(finding).TrimEnd()],
+                    };
+                }
             }
         }
 
         return read;
     }
+
+    private static IEnumerable<(string Message, string Hint)> Describe(TenantsFile file, string path) =>
+        file.Problem.Length > 0
+            ? [(file.Problem, "fix the file: after a start, its tenants wait until it is valid")]
+            : file.Held.Select(held =>
+                ($"{path}: {held.Value}", $"the data of tenant \"{held.Key}\" stays in the spool until this is fixed"));
 
     private static IEnumerable<string> GetPaths(object? options) => options switch
     {

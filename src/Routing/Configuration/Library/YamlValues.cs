@@ -12,14 +12,17 @@ internal static class YamlValues
     /// <exception cref="FunctionException">It is no YAML; the message tells the position, not the content.</exception>
     /// <param name="asText">Numbers and truth values stay the text that was written, and merge keys are
     /// followed.</param>
-    public static Value Parse(string text, bool asText = false) => Parse(text, asText, isStrict: false);
+    public static Value Parse(string text, bool asText = false) => Parse(text, asText, gaps: null);
 
     /// <summary>Reads scalars as text, so that <c>007</c> keeps its zeros. Rejects duplicate keys and further
     /// documents, which would otherwise be ignored.</summary>
+    /// <param name="gaps">The scalars that may lack their text, by reference.</param>
     /// <exception cref="FunctionException">The message tells the position, not the content.</exception>
-    public static Value ParseStrictly(string text) => Parse(text, asText: true, isStrict: true);
+    public static Value ParseStrictly(string text, out Dictionary<Value, (YamlGap Gap, long Line)> gaps) =>
+        Parse(text, asText: true, gaps = new(ReferenceEqualityComparer.Instance));
 
-    private static Value Parse(string text, bool asText, bool isStrict)
+    /// <param name="gaps">Null unless the text is read strictly.</param>
+    private static Value Parse(string text, bool asText, Dictionary<Value, (YamlGap Gap, long Line)>? gaps)
     {
         try
         {
@@ -27,8 +30,8 @@ internal static class YamlValues
             events.Consume<StreamStart>();
             if (events.Accept<StreamEnd>(out _)) return NullValue.Instance;
             events.Consume<DocumentStart>();
-            var root = new Reader(events, asText, isStrict).Read(0);
-            if (!isStrict) return root;
+            var root = new Reader(events, asText, gaps).Read(0);
+            if (gaps is null) return root;
             events.Consume<DocumentEnd>();
             return events.Accept<DocumentStart>(out var next)
                 ? throw new FunctionException(0, $"the YAML has a second document (line {next.Start.Line})") : root;
@@ -47,26 +50,51 @@ internal static class YamlValues
         }
     }
 
-    private sealed class Reader(IParser events, bool asText, bool isStrict)
+    private sealed class Reader(IParser events, bool asText, Dictionary<Value, (YamlGap Gap, long Line)>? gaps)
     {
-        private readonly Dictionary<AnchorName, Value> _anchors = [];
+        private readonly YamlAnchors<Value> _anchors = new(Syntax.Parser.NestingMax);
 
         public Value Read(int depth)
         {
-            if (depth > Syntax.Parser.NestingMax)
-                throw new FunctionException(0,
-                    $"the YAML is nested more than {Syntax.Parser.NestingMax} levels deep");
-            if (events.TryConsume<AnchorAlias>(out var alias))
-                return _anchors.TryGetValue(alias.Value, out var known)
-                    ? known : throw new FunctionException(0, "the YAML refers to an anchor that does not exist");
-            if (events.TryConsume<Scalar>(out var scalar)) return Remember(scalar, OfScalar(scalar));
-            if (events.TryConsume<SequenceStart>(out var sequence)) return Remember(sequence, ReadSequence(depth));
-            return Remember(events.Consume<MappingStart>(), ReadMapping(depth));
+            if (depth > Syntax.Parser.NestingMax) throw TooDeep();
+            if (events.TryConsume<AnchorAlias>(out var alias)) return Follow(alias, depth);
+            var start = _anchors.Begin(depth);
+            var node = events.Consume<NodeEvent>();
+            var value = node switch
+            {
+                Scalar scalar => ReadScalar(scalar),
+                SequenceStart => ReadSequence(depth),
+                _ => ReadMapping(depth),
+            };
+            _anchors.End(start, node.Anchor, value);
+            return value;
         }
 
-        private Value Remember(NodeEvent node, Value value)
+        private static FunctionException TooDeep() =>
+            new(0, $"the YAML is nested more than {Syntax.Parser.NestingMax} levels deep");
+
+        private Value Follow(AnchorAlias alias, int depth) => _anchors.Follow(alias.Value, depth, out var known) switch
         {
-            if (!node.Anchor.IsEmpty) _anchors[node.Anchor] = value;
+            AliasOutcome.Followed => known,
+            AliasOutcome.TooDeep => throw TooDeep(),
+            AliasOutcome.TooLarge => throw new FunctionException(
+                0, $"the YAML's {_anchors.TooLarge} (line {alias.Start.Line}): use fewer or smaller aliases"),
+            _ when gaps is not null => AddGap(NullValue.Instance, YamlGap.Alias, alias),
+            _ => throw new FunctionException(
+                0, $"the YAML refers to an anchor that does not exist (line {alias.Start.Line})"),
+        };
+
+        private Value ReadScalar(Scalar scalar)
+        {
+            _anchors.AddText(scalar.Value);
+            return AddGap(OfScalar(scalar), YamlSecrets.FindGap(scalar), scalar);
+        }
+
+        private Value AddGap(Value value, YamlGap gap, ParsingEvent node)
+        {
+            if (gaps is null || gap == YamlGap.None) return value;
+            if (value is NullValue) value = new NullValue(); // its own, to find its line
+            gaps[value] = (gap, node.Start.Line);
             return value;
         }
 
@@ -80,13 +108,14 @@ internal static class YamlValues
         private ObjectValue ReadMapping(int depth)
         {
             var fields = new List<KeyValuePair<string, Value>>();
-            var keys = isStrict ? new HashSet<string>(StringComparer.Ordinal) : null;
+            var keys = gaps is null ? null : new HashSet<string>(StringComparer.Ordinal);
             while (!events.TryConsume<MappingEnd>(out _))
             {
                 var key = events.TryConsume<Scalar>(out var scalar)
                     ? scalar.Value : throw new FunctionException(0, "the YAML has a key that is not a string");
                 if (keys?.Add(key) == false)
                     throw new FunctionException(0, $"the YAML has a duplicate key (line {scalar.Start.Line})");
+                _anchors.AddText(key);
                 var value = Read(depth + 1);
                 if (asText && key == "<<" && Merged(value) is { } merged) fields.InsertRange(0, merged);
                 else fields.Add(KeyValuePair.Create(key, value));

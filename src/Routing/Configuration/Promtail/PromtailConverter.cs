@@ -67,6 +67,7 @@ public static class PromtailConverter
         }
 
         if (!expands) UnexpandedVariables.Report(map, found);
+        MissingSecrets.Report(map, "", found);
         var section = new Section(flags.ApplyTo(map), "", map.Place, found);
         var converter = new FileConverter(section, file, found);
         var (alloy, address, positions) = converter.Convert();

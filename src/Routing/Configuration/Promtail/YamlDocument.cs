@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
 using YamlDotNet.Core;
@@ -25,7 +26,7 @@ internal sealed class YamlDocument
     private readonly ExpandedText _text;
     private readonly DiagnosticBag _diagnostics;
     private readonly IParser _events;
-    private readonly Dictionary<AnchorName, (YamlNode Node, int Count)> _anchors = [];
+    private readonly YamlAnchors<(YamlNode Node, int Count)> _anchors = new(DepthMax);
     private int _nodes;
 
     private YamlDocument(ExpandedText text, DiagnosticBag diagnostics)
@@ -79,10 +80,10 @@ internal sealed class YamlDocument
     {
         var next = _events.Current ?? throw new YamlException("unexpected end of the document");
         var place = PlaceOf(next);
-        if (depth > DepthMax) throw new LimitException(place, $"the file is nested more than {DepthMax} levels deep");
+        if (depth > DepthMax) throw TooDeep(place);
         Count(1, place);
-        if (_events.TryConsume<AnchorAlias>(out var alias)) return Follow(alias, place);
-        var before = _nodes;
+        if (_events.TryConsume<AnchorAlias>(out var alias)) return Follow(alias, place, depth);
+        var (before, start) = (_nodes, _anchors.Begin(depth));
         var (anchor, node) = next switch
         {
             Scalar => (((NodeEvent)next).Anchor, ReadScalar(place)),
@@ -90,23 +91,33 @@ internal sealed class YamlDocument
             MappingStart => (((NodeEvent)next).Anchor, ReadMap(place, depth)),
             _ => throw new YamlException(next.Start, next.End, "expected a value"),
         };
-        if (!anchor.IsEmpty) _anchors[anchor] = (node, _nodes - before);
+        _anchors.End(start, anchor, (node, _nodes - before));
         return node;
     }
 
-    private YamlNode Follow(AnchorAlias alias, SourcePlace place)
+    private static LimitException TooDeep(SourcePlace place) =>
+        new(place, $"the file is nested more than {DepthMax} levels deep");
+
+    private YamlNode Follow(AnchorAlias alias, SourcePlace place, int depth)
     {
-        if (!_anchors.TryGetValue(alias.Value, out var known))
-            throw new YamlException(alias.Start, alias.End, $"there is no anchor &{alias.Value} before this alias");
+        var outcome = _anchors.Follow(alias.Value, depth, out var known);
         Count(known.Count, place);
-        return known.Node;
+        return outcome switch
+        {
+            AliasOutcome.Followed => known.Node,
+            AliasOutcome.TooDeep => throw TooDeep(place),
+            AliasOutcome.TooLarge => throw new LimitException(place, $"the file's {_anchors.TooLarge}"),
+            // The name is not quoted: it may be a password that begins with *.
+            _ => throw new YamlException(alias.Start, alias.End, "there is no anchor for this alias"),
+        };
     }
 
     private YamlNode ReadScalar(SourcePlace place)
     {
         var scalar = _events.Consume<Scalar>();
         var isPlain = scalar.Style == ScalarStyle.Plain && (scalar.Tag.IsEmpty || scalar.Tag.IsNonSpecific);
-        return new YamlScalar(place, scalar.Value, isPlain);
+        _anchors.AddText(scalar.Value);
+        return new YamlScalar(place, scalar.Value, isPlain) { Gap = YamlSecrets.FindGap(scalar) };
     }
 
     private YamlNode ReadList(SourcePlace place, int depth)

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
 
 namespace Weir.Routing.Configuration.Promtail;
@@ -13,6 +14,8 @@ internal abstract record YamlNode(SourcePlace Place);
 /// <param name="IsPlain">Not quoted, so that <c>null</c> or nothing at all means that there is no value.</param>
 internal sealed record YamlScalar(SourcePlace Place, string Text, bool IsPlain) : YamlNode(Place)
 {
+    public YamlGap Gap { get; init; }
+
     public bool IsNull => IsPlain && Text is "" or "~" or "null" or "Null" or "NULL";
 }
 

@@ -54,10 +54,10 @@ public abstract class Value
 /// <summary><c>null</c></summary>
 public sealed class NullValue : Value
 {
-    /// <summary>The only one.</summary>
+    /// <summary>The shared instance. Test for null by type, not by reference.</summary>
     public static readonly NullValue Instance = new();
 
-    private NullValue()
+    internal NullValue()
     {
     }
 

@@ -25,7 +25,12 @@ internal sealed class EndpointTenants(
         var before = _known;
         _known = [];
         foreach (var tenant in Options.Entries) Add(tenant, "tenant block");
-        foreach (var tenant in file?.Tenants ?? []) Add(tenant, Options.File);
+        var held = new Dictionary<string, string>();
+        foreach (var tenant in file?.Tenants ?? [])
+        {
+            if (!file!.Held.TryGetValue(tenant.Id, out var mistake)) Add(tenant, Options.File);
+            else if (!_known.ContainsKey(tenant.Id)) held[tenant.Id] = $"{Options.File}: {mistake}";
+        }
 
         // Until the file is loaded, any tenant may be in it: none is skipped or sent with the endpoint's credentials.
         var problem = file is { Tenants: null } ? file.Problem : "";
@@ -35,10 +40,11 @@ internal sealed class EndpointTenants(
             ("", OtherTenants.Skip) => TenantRule.Skip,
             _ => TenantRule.Hold,
         };
-        Endpoint.Tenants!.Replace(new(_known.ToDictionary(one => one.Key, one => one.Value.Entry), others, problem));
-        var listed = _known.Keys.ToHashSet();
-        if (listed.Contains(Endpoint.TenantId)) listed.Add("");
-        return new TenantRouting(listed, others);
+        var entries = _known.ToDictionary(one => one.Key, one => one.Value.Entry);
+        Endpoint.Tenants!.Replace(new(entries, others, problem) { Held = held });
+        // Hosts learn only the listed tenants and the rule for the others, and must not skip a held one.
+        var listed = ToLaneTenants(others == TenantRule.Skip ? _known.Keys.Concat(held.Keys) : _known.Keys);
+        return new TenantRouting(listed, others) { Held = ToLaneTenants(held.Keys) };
 
         void Add(TenantOptions tenant, string origin) => _known.TryAdd(tenant.Id,
             before.TryGetValue(tenant.Id, out var known) && known.Origin == origin
@@ -51,6 +57,14 @@ internal sealed class EndpointTenants(
         Client = new TenantPushClient(table, plain.Client),
         Lookup = plain.Lookup?.Fork(new TenantQueryClient(table, plain.Lookup.Query)),
     };
+
+    /// <summary>Adds "" for data without a tenant, if the endpoint's own <c>tenant_id</c> is among the ids.</summary>
+    private HashSet<string> ToLaneTenants(IEnumerable<string> ids)
+    {
+        var tenants = ids.ToHashSet();
+        if (tenants.Contains(Endpoint.TenantId)) tenants.Add("");
+        return tenants;
+    }
 
     private TenantEntry Create(TenantOptions tenant, string origin)
     {

@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>How an endpoint treats the data of a tenant.</summary>
@@ -20,5 +22,9 @@ internal sealed record TenantRouting(IReadOnlySet<string> Listed, TenantRule Oth
 {
     public static TenantRouting SendAll { get; } = new(new HashSet<string>(), TenantRule.Send);
 
-    public TenantRule GetRule(string tenant) => Listed.Contains(tenant) ? TenantRule.Send : Others;
+    /// <summary>Tenants whose entry cannot be used, as lanes name them.</summary>
+    public IReadOnlySet<string> Held { get; init; } = FrozenSet<string>.Empty;
+
+    public TenantRule GetRule(string tenant) =>
+        Held.Contains(tenant) ? TenantRule.Hold : Listed.Contains(tenant) ? TenantRule.Send : Others;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -22,13 +23,19 @@ internal sealed record TenantList(
     /// <summary>Begins the error of a lane that waits for a tenant entry.</summary>
     public const string NoEntry = "no tenant entry";
 
-    public TenantRule GetRule(string tenant) => Entries.ContainsKey(tenant) ? TenantRule.Send : Others;
+    /// <summary>Tenants whose credentials in <c>tenants_file</c> cannot be used, each with the place and the fix.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Held { get; init; } = FrozenDictionary<string, string>.Empty;
+
+    public TenantRule GetRule(string tenant) =>
+        Entries.ContainsKey(tenant) ? TenantRule.Send : Held.ContainsKey(tenant) ? TenantRule.Hold : Others;
 
     /// <param name="tenant">Its rule is not <see cref="TenantRule.Send"/>.</param>
     /// <returns>The cause and, after a semicolon, the remedy.</returns>
     public string DescribeHold(string tenant, string laneId)
     {
         if (FileProblem.Length > 0) return $"{NoEntry} is loaded from tenants_file; fix the file: {FileProblem}";
+        if (Held.TryGetValue(tenant, out var mistake)) return $"{NoEntry} for \"{tenant}\" can be used: {mistake}";
         var others = $"run `weir lanes move {laneId} ENDPOINT` or `weir lanes discard {laneId} --force`";
         return tenant.Length == 0
             ? $"{NoEntry} for data without a tenant; give the endpoint a tenant_id that has an entry, or {others}"

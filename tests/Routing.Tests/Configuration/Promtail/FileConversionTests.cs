@@ -277,7 +277,7 @@ public sealed class FileConversionTests
         + "(remove the others, and the --- before them)")]
     [InlineData(Client + Job + "a: {<<: b}",
         "3:9: error: << can only merge maps (use an anchor that refers to a map)")]
-    [InlineData("a: *b", "1:4: error: the file is not valid YAML: there is no anchor &b before this alias")]
+    [InlineData("a: *b", "1:4: error: the file is not valid YAML: there is no anchor for this alias")]
     [InlineData("{[a]: b}", "1:2: error: a list or map cannot be the name of a field")]
     [InlineData("server:\n\tlog_level: warn",
         "2:1: error: the file is not valid YAML: a tab is used for indentation (indent with spaces)")]

@@ -17,6 +17,22 @@ public sealed class FileSizeTests
     }
 
     [Fact]
+    public void Aliases_of_a_long_text_are_limited()
+    {
+        var yaml = $"a: &a {new string('x', 100_000)}\nb: [{string.Join(", ", Enumerable.Repeat("*a", 1000))}]";
+
+        Assert.Contains("aliases expand to more", Assert.Single(Converting.Problems(yaml)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Aliases_count_towards_the_depth()
+    {
+        var yaml = "a0: &a0 x\n" + string.Concat(Enumerable.Range(1, 70).Select(n => $"a{n}: &a{n} [*a{n - 1}]\n"));
+
+        Assert.Contains("nested more than 64", Assert.Single(Converting.Problems(yaml)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Lists_nested_without_end_are_refused()
     {
         var problem = Assert.Single(Converting.Problems("a: " + new string('[', 100_000)));

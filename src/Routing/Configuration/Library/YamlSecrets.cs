@@ -1,0 +1,73 @@
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace Weir.Routing.Configuration.Library;
+
+/// <summary>Why a YAML scalar may not have the value that its author meant.</summary>
+internal enum YamlGap : byte
+{
+    None,
+
+    /// <summary>Nothing, <c>null</c>, or only a comment.</summary>
+    Empty,
+
+    /// <summary>Unquoted text that begins with <c>!</c>.</summary>
+    Tag,
+
+    /// <summary>Unquoted text that begins with <c>&amp;</c>, and no value after it.</summary>
+    Anchor,
+
+    /// <summary>Unquoted text that begins with <c>*</c>, and names no anchor.</summary>
+    Alias,
+}
+
+/// <summary>Finds credentials that valid YAML silently leaves out. No message quotes a value.</summary>
+internal static class YamlSecrets
+{
+    private const string StandardTags = "tag:yaml.org,2002:";
+
+    /// <summary>Keys of the same map that replace each other: one of them may be empty if another is set.</summary>
+    private static readonly string[][] Credentials =
+    [
+        ["bearer_token", "bearer_token_file", "basic_auth", "authorization", "oauth2"],
+        ["password", "password_file"], ["credentials", "credentials_file"], ["client_secret", "client_secret_file"],
+        ["sasl_password"], ["api_token"],
+    ];
+
+    public static YamlGap FindGap(Scalar scalar)
+    {
+        var isPlain = scalar.Style == ScalarStyle.Plain;
+        var hasNoText = isPlain && scalar.Value.Length == 0;
+        if (!scalar.Tag.IsEmpty)
+        {
+            var isKnown = scalar.Tag.IsNonSpecific
+                || scalar.Tag.Value.StartsWith(StandardTags, StringComparison.Ordinal);
+            return isKnown && !hasNoText ? YamlGap.None : YamlGap.Tag;
+        }
+
+        if (hasNoText) return scalar.Anchor.IsEmpty ? YamlGap.Empty : YamlGap.Anchor;
+        return isPlain && scalar.Value is "~" or "null" or "Null" or "NULL" ? YamlGap.Empty : YamlGap.None;
+    }
+
+    /// <param name="parent">The key of the map that has <paramref name="key"/>.</param>
+    /// <param name="isSet">Whether another key of the same map has a value.</param>
+    /// <returns>Null if the value is as its author meant it.</returns>
+    public static (string Message, string Hint)? FindMistake(
+        string parent, string key, YamlGap gap, Func<string, bool> isSet)
+    {
+        if (gap == YamlGap.None) return null;
+        var choices = Array.Find(Credentials, keys => keys.Contains(key));
+        // Other keys are not quoted: a misplaced comma or colon turns a password into a key.
+        var name = choices is not null ? key : parent == "headers" ? "a header" : "a value";
+        const string Quote = "put the value in single quotes";
+        return gap switch
+        {
+            YamlGap.Tag => ($"{name} begins with !, which YAML reads as a tag", Quote),
+            YamlGap.Anchor => ($"{name} begins with &, which YAML reads as an anchor", Quote),
+            YamlGap.Alias => ($"{name} begins with *, which YAML reads as an alias", Quote),
+            _ when parent == "headers" || (choices is not null && !choices.Any(isSet)) =>
+                ($"{name} is empty", "set it, in single quotes if it begins with #, or remove the key"),
+            _ => null,
+        };
+    }
+}
