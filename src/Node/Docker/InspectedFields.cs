@@ -10,7 +10,7 @@ internal static class InspectedFields
 {
     private static readonly HashSet<string> Used = new(StringComparer.OrdinalIgnoreCase)
     {
-        "Id", "Name", "Created", "RestartCount", "Config", "Config.Tty", "Config.Env",
+        "Id", "Name", "Created", "RestartCount", "Config", "Config.Tty", "Config.Env", "Config.Image",
         "State", "State.Status", "State.Running", "State.Pid", "State.StartedAt", "State.FinishedAt",
         "HostConfig", "HostConfig.LogConfig", "HostConfig.LogConfig.Type",
     };

@@ -74,7 +74,7 @@ public sealed class TenantsFileTests
     [InlineData("bearer_token: &shared hunter2\n- {id: b, bearer_token: *shared}")]
     [InlineData("bearer_token:\n  basic_auth: {username: u, password: , password_file: /etc/password}")]
     [InlineData("basic_auth: {username: key, password: ''}")]
-    [InlineData("tenant_limits:")]
+    [InlineData("tls_config:")]
     public void A_credential_that_is_as_written_holds_nothing(string credential)
     {
         TenantsFile.Parse($"- id: a\n  {credential}", out var held, out var problem);

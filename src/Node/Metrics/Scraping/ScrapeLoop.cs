@@ -162,11 +162,13 @@ internal sealed class ScrapeLoop(
             if (!scraper.Running.IsCompleted) scraper.Skip();
             else if (scraper.IsEnded && scraper.IsGone) Remove(scraper);
             else if (!IsOurs(scraper)) Leave(scraper);
-            else await scraper.StartAsync(TimeOf(due), scraper.Job.Options.IsClustered && sharing() is not null, cancel);
+            else await scraper.StartAsync(TimeOf(due), IsShared(scraper), cancel);
         }
 
         return Idle;
     }
+
+    private bool IsShared(TargetScraper scraper) => scraper.Job.Options.IsClustered && sharing() is not null;
 
     private bool IsOurs(TargetScraper scraper) => !scraper.Job.Options.IsClustered
         || sharing() is not { } nodes || nodes.IsOurs(host.Id, scraper.Target.Labels.Hash);

@@ -80,7 +80,7 @@ public sealed record TimestampOptions : IStageOptions, IValidated
     private static void CheckFormat(string argument, string format, OptionProblems problems)
     {
         if (ForeignTimeFormats.Translate(format) is { } layout)
-            problems.Warn(argument, $"\"{format}\" is not a Go layout, so it matches no timestamp", $"use \"{layout}\"");
+            problems.Warn(argument, $"\"{format}\" is not a Go layout, so it matches nothing", $"use \"{layout}\"");
         else if (!GoTimeLayout.TryCompile(format, "", out _, out var error))
             problems.Warn(argument, error);
     }

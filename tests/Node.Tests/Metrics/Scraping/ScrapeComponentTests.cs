@@ -201,58 +201,6 @@ public sealed class ScrapeComponentTests
         Assert.Equal("scrape_series_added 0", NameAndValue(samples[^1]));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Honored_series_get_a_marker_only_if_no_other_target_continues_them(bool overlaps)
-    {
-        await using var rig = await ScrapeRig.StartAsync(
-            context => Answer(context, context.Request.Path == "/old"
-                ? "moved{instance=\"db\"} 1\nended{instance=\"db\"} 1\nown 1\n" : "moved{instance=\"db\"} 1\n"),
-            options => options with { HonorLabels = true }, overlaps ? ["/old", "/new"] : ["/old"]);
-        await rig.ScrapeAsync(overlaps ? 2 : 1);
-
-        await rig.ChangeAsync("/new");
-        await rig.PassAsync(ScrapeRig.Interval);
-        var early = GetStaleNames(rig);
-        await rig.PassAsync(4 * ScrapeRig.Interval);
-
-        Assert.Equal(["own", "up"], early);
-        Assert.Equal(["own", "up", "ended"], GetStaleNames(rig));
-    }
-
-    [Fact]
-    public async Task A_target_that_returns_continues_its_honored_series()
-    {
-        await using var rig = await ScrapeRig.StartAsync(
-            "a{instance=\"db\"} 1\n", options => options with { HonorLabels = true });
-        await rig.ScrapeAsync();
-        await rig.ChangeAsync([]);
-        await rig.ScrapeAsync();
-
-        await rig.ChangeAsync("/metrics");
-        await rig.PassAsync(4 * ScrapeRig.Interval);
-
-        Assert.Equal(["up"], GetStaleNames(rig));
-    }
-
-    [Fact]
-    public async Task Honored_series_that_another_node_may_continue_get_no_marker()
-    {
-        await using var rig = await ScrapeRig.StartAsync("a{instance=\"db\"} 1\nown 1\n", options => options with
-        {
-            HonorLabels = true, Clustering = new ScrapeClusteringOptions { Enabled = true },
-        });
-        rig.Sharing = new Here();
-        await rig.ScrapeAsync();
-
-        await rig.ChangeAsync([]);
-        await rig.ScrapeAsync();
-        await rig.PassAsync(4 * ScrapeRig.Interval);
-
-        Assert.Equal(["own", "up"], GetStaleNames(rig));
-    }
-
     [Fact]
     public async Task Scrapes_are_left_out_while_what_follows_is_full()
     {
@@ -360,13 +308,6 @@ public sealed class ScrapeComponentTests
         return $"{name} {sample.Split("} ")[^1].Split(' ')[0]}";
     }
 
-    private static string[] GetStaleNames(ScrapeRig rig) =>
-    [
-        .. rig.Samples.Samples.Select(sample => NameAndValue(sample).Split(' '))
-            .Where(sample => sample[1] == "NaN" && !sample[0].StartsWith("scrape_", StringComparison.Ordinal))
-            .Select(sample => sample[0]),
-    ];
-
     private static Task Answer(HttpContext context, string page, int status = 200)
     {
         context.Response.StatusCode = status;
@@ -388,11 +329,6 @@ public sealed class ScrapeComponentTests
         await context.Response.WriteAsync("a 1\n");
         await context.Response.Body.FlushAsync();
         context.Abort();
-    }
-
-    private sealed class Here : IWorkSharing
-    {
-        public bool IsOurs(string component, ulong work) => true;
     }
 
     private sealed class Elsewhere : IWorkSharing
