@@ -65,6 +65,7 @@ public sealed record ProcessLabelsOptions
 public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     : PolledDiscovery<ProcessTargetsOptions>(host)
 {
+    private const string IdLabel = "__process_pid__";
     private const string ContainerLabel = "__container_id__";
 
     private readonly UserNames _users = new();
@@ -81,6 +82,7 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
             throw new ComponentException($"cannot list processes: {proc} cannot be opened");
         _users.Refresh();
         var found = new List<Dictionary<string, string>>();
+        var denied = 0;
         using (processes)
         {
             foreach (var name in processes.ReadNames(_entries))
@@ -88,16 +90,40 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
                 if (!KernelFields.TryParse(name, out var id) || !processes.TryOpen((int)id, out var process)) continue;
                 var target = new Dictionary<string, string>(StringComparer.Ordinal)
                 {
-                    ["__process_pid__"] = id.ToString(CultureInfo.InvariantCulture),
+                    [IdLabel] = id.ToString(CultureInfo.InvariantCulture),
                 };
                 using (process)
+                {
                     if (TryDescribe(process, options.Labels, target)) found.Add(target);
+                    else if (AccessErrors.WasDenied) denied++;
+                }
             }
         }
 
         Publish(new DiscoveredTargets(Join(found, options.Join)));
-        Host.Report(HealthState.Healthy, $"found {found.Count} processes");
+        Report(found, denied);
         return ValueTask.CompletedTask;
+    }
+
+    /// <param name="denied">Processes that are left out for lack of a permission.</param>
+    private void Report(List<Dictionary<string, string>> found, int denied)
+    {
+        var own = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+        if (found.Exists(target => target[IdLabel] != own))
+        {
+            Host.Report(HealthState.Healthy,
+                $"found {found.Count} processes" + (denied > 0 ? "; those of other users cannot be read" : ""));
+        }
+        else if (denied > 0)
+        {
+            Host.Report(HealthState.Degraded,
+                $"reading other users' processes needs CAP_SYS_PTRACE; {DropIns.Describe("processes")}");
+        }
+        else
+        {
+            Host.Report(HealthState.Degraded, $"{proc} shows no process but Weir; in a container, use the host's "
+                + "PID namespace, and elsewhere remove hidepid or ProtectProc");
+        }
     }
 
     /// <summary>Gives processes the labels of their containers; containers are targets of their own, too.</summary>

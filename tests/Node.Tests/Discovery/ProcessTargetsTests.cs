@@ -1,6 +1,7 @@
 using Weir.Node.Discovery;
 using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Metrics.Exporters;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Discovery;
@@ -52,12 +53,36 @@ public sealed class ProcessTargetsTests : IDisposable
     [InlineData("refresh_interval = \"8760h\"", 24 * 86_400)] // timers take no more
     public async Task Processes_are_listed_at_each_interval(string argument, int secondsMax)
     {
+        Run(10, "/bin/sh", "0::/\n");
         var time = new ManualTime();
         var host = new RecordingHost("discovery.process.p", time);
         await using var running = await RunningComponent.StartAsync(
             new ProcessTargets(host, _proc.Folder), Options(argument));
 
         Assert.InRange((await RunningComponent.RestOfPollAsync(host, time)).TotalSeconds, 1, secondsMax);
+    }
+
+    [Theory]
+    [InlineData(false, "PID namespace")]
+    [InlineData(true, "/usr/share/weir/systemd/processes.conf")]
+    public async Task Finding_only_Weir_is_reported_with_its_cause(bool isDenied, string remedy)
+    {
+        Run(Environment.ProcessId, "/bin/weir", "0::/\n");
+        if (isDenied)
+        {
+            Run(Environment.ProcessId + 1, "/bin/db", "0::/\n");
+            File.SetUnixFileMode($"{_proc.Folder}/{Environment.ProcessId + 1}/cmdline", UnixFileMode.None);
+        }
+
+        // With the wake-up of the arguments pending, the first look happens on this thread.
+        await using var discovery = new ProcessTargets(_host, _proc.Folder);
+        using var stop = new CancellationTokenSource();
+        await discovery.ApplyAsync(new ProcessTargetsOptions(), stop.Token);
+        var run = OrdinaryUser.Run(() => discovery.RunAsync(stop.Token));
+
+        await _host.ReportedAsync(HealthState.Degraded, remedy);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }
 
     [Fact]

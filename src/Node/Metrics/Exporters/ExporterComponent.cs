@@ -26,6 +26,9 @@ internal abstract class ExporterComponent<TOptions>(IComponentHost host, Exporte
     /// <exception cref="ComponentException">They cannot work.</exception>
     protected abstract IMetricsExporter Create(TOptions options);
 
+    /// <summary>Reports the health of the exporter that <see cref="Create"/> made last.</summary>
+    protected virtual void Report() => Host.Report(HealthState.Healthy, "");
+
     /// <inheritdoc/>
     protected override ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
     {
@@ -35,7 +38,7 @@ internal abstract class ExporterComponent<TOptions>(IComponentHost host, Exporte
         var target = ExporterPages.TargetOf(Id, job);
         target["instance"] = Instance;
         Host.Export(new DiscoveredTargets([target]));
-        Host.Report(HealthState.Healthy, "");
+        Report();
         return ValueTask.CompletedTask;
     }
 }

@@ -229,13 +229,23 @@ internal sealed class ScrapeLoop(
                 report(HealthState.Degraded, $"{Count(_unusable.Count)} cannot be used: {unusable}");
             else if (first is not null)
                 report(HealthState.Degraded,
-                    $"{Which(failing, all)} be scraped: {first.Target.Url}: {first.Problem}");
+                    $"{Which(failing, all)} be scraped: {first.Target.Url}: {first.Problem}; {GetRemedy(first)}");
             else if (doubtful is not null)
                 report(HealthState.Degraded, $"{doubtful.Target.Url}: {doubtful.Warning}");
             else
                 report(HealthState.Healthy, Count(all));
         }
     }
+
+    private static string GetRemedy(TargetScraper scraper) => scraper.Failure switch
+    {
+        ScrapeFailure.Timeout => "check the target's load and the network, or raise scrape_timeout",
+        ScrapeFailure.Status => "check metrics_path, the credentials and the target's log",
+        ScrapeFailure.Page => "check that this URL serves valid metrics within the label limits",
+        ScrapeFailure.BodySizeLimit or ScrapeFailure.SampleLimit => "raise the limit, or expose fewer series",
+        ScrapeFailure.TargetLimit => "raise target_limit, or drop targets with discovery.relabel",
+        _ => "check that the target is running and reachable; `weir nodes NODE` lists all targets",
+    };
 
     /// <summary>Without numbers: each new text is logged, and many targets often fail together.</summary>
     private static string Which(int failing, int all) =>

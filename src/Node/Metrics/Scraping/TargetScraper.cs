@@ -54,6 +54,9 @@ internal sealed class TargetScraper(
     /// <summary>Why the last scrape failed; "" where it did not.</summary>
     public string Problem => _last.Problem;
 
+    /// <summary>The kind of <see cref="Problem"/>.</summary>
+    public ScrapeFailure Failure => _last.Failure;
+
     /// <summary>Why samples of the last page were left out; "" where none were.</summary>
     public string Warning => _last.Warning;
 
@@ -132,7 +135,7 @@ internal sealed class TargetScraper(
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
         if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // it came back
         var outcome = new Outcome(
-            answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept);
+            answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept, answer.Failure);
         Report(samples, counts, outcome.Took, answer.Failure);
         if (job.Options.ExtraMetrics)
         {
@@ -266,5 +269,6 @@ internal sealed class TargetScraper(
     }
 
     private sealed record Outcome(
-        string Problem, string Warning, DateTimeOffset? At, TimeSpan Took, int Samples);
+        string Problem, string Warning, DateTimeOffset? At, TimeSpan Took, int Samples,
+        ScrapeFailure Failure = ScrapeFailure.None);
 }

@@ -20,6 +20,10 @@ internal sealed partial class HostFiles
 
     internal byte[] PathBuffer { get; } = new byte[PathBytesMax];
 
+    /// <summary>The first file that could not be opened for lack of a permission, since this was set to null.
+    /// </summary>
+    public string? DeniedPath { get; set; }
+
     /// <summary>Reads a file whole.</summary>
     /// <returns>False when there is none, or it cannot be read now.</returns>
     /// <exception cref="InvalidDataException">It does not end.</exception>
@@ -30,7 +34,12 @@ internal sealed partial class HostFiles
         var terminated = path.Terminated;
         if (terminated.IsEmpty) return false;
         var file = Open(in terminated[0], OpenReadOnlyAndCloseOnExec);
-        if (file < 0) return false;
+        if (file < 0)
+        {
+            if (AccessErrors.WasDenied) DeniedPath ??= ToText(terminated[..^1]);
+            return false;
+        }
+
         try
         {
             var length = ReadAll(file);

@@ -125,13 +125,13 @@ internal readonly unsafe partial struct KernelFolder : IDisposable
         fixed (byte* start = path) return OpenAt(folder, start, ReadOnly | NonBlocking | CloseOnExec);
     }
 
-    [LibraryImport("libc", EntryPoint = "openat")]
+    [LibraryImport("libc", EntryPoint = "openat", SetLastError = true)]
     private static partial int OpenAt(int folder, byte* path, int flags);
 
-    [LibraryImport("libc", EntryPoint = "read")]
+    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     private static partial nint Read(int descriptor, byte* buffer, nuint length);
 
-    [LibraryImport("libc", EntryPoint = "readlinkat")]
+    [LibraryImport("libc", EntryPoint = "readlinkat", SetLastError = true)]
     private static partial nint ReadLink(int folder, byte* path, byte* buffer, nuint length);
 
     [LibraryImport("libc", EntryPoint = "getdents64")]

@@ -1,13 +1,20 @@
+using System.Net.Sockets;
 using Weir.Node.Discovery;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
 /// <summary><c>prometheus.exporter.blackbox</c>: asks servers from outside, over HTTP, TCP, ICMP and DNS. Each scrape
 /// of a target is a probe.</summary>
-internal sealed class BlackboxComponent(IComponentHost host, ExporterPages pages)
-    : Component<BlackboxOptions>(host)
+/// <param name="createSocket">Null: the system call.</param>
+internal sealed class BlackboxComponent(
+    IComponentHost host, ExporterPages pages,
+    Func<AddressFamily, SocketType, ProtocolType, Socket>? createSocket = null) : Component<BlackboxOptions>(host)
 {
+    private readonly Lock _reporting = new();
+    private IcmpSockets? _icmp;
+    private int _targets;
     private BlackboxProber? _prober;
     private IDisposable? _page;
 
@@ -30,12 +37,25 @@ internal sealed class BlackboxComponent(IComponentHost host, ExporterPages pages
         if (targets.Find(target => target.Name.Length == 0 || target.Address.Length == 0) is { } half)
             throw new ComponentException($"a target has no {(half.Name.Length == 0 ? "name" : "address")}");
         var addresses = targets.Select(target => target.Address).ToHashSet(StringComparer.Ordinal);
-        _prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, Time);
+        var icmp = new IcmpSockets(createSocket ?? ((family, type, protocol) => new(family, type, protocol)), Report);
+        lock (_reporting) (_icmp, _targets) = (icmp, targets.Count);
+        _prober = new BlackboxProber(modules, addresses, options.TimeoutMargin, icmp, Time);
         var before = _page;
         _page = pages.Add(Id, _prober);
         before?.Dispose();
         Host.Export(new DiscoveredTargets([.. targets.Select(LabelsOf)]));
-        Host.Report(HealthState.Healthy, targets.Count == 1 ? "1 target" : $"{targets.Count} targets");
+        Report();
+    }
+
+    /// <summary>A target that fails its probe is a result, not a fault of this component.</summary>
+    private void Report()
+    {
+        lock (_reporting)
+        {
+            if (_icmp!.IsDenied)
+                Host.Report(HealthState.Degraded, $"ICMP probes fail without CAP_NET_RAW; {DropIns.Describe("icmp")}");
+            else Host.Report(HealthState.Healthy, _targets == 1 ? "1 target" : $"{_targets} targets");
+        }
     }
 
     private static async ValueTask<string> TextOf(BlackboxOptions options, CancellationToken cancel)

@@ -14,8 +14,8 @@ public sealed record ProbeStatus(string Target, string Module, string? Problem, 
 /// <param name="known">Targets of the configuration: others are asked for this process alone.</param>
 /// <param name="margin">A probe ends this long before the scrape that wants it.</param>
 internal sealed class BlackboxProber(
-    IReadOnlyDictionary<string, ProbeModule> modules, IReadOnlySet<string> known, TimeSpan margin, TimeProvider time)
-    : IProber
+    IReadOnlyDictionary<string, ProbeModule> modules, IReadOnlySet<string> known, TimeSpan margin, IcmpSockets icmp,
+    TimeProvider time) : IProber
 {
     private const string DefaultModule = "http_2xx";
 
@@ -71,12 +71,12 @@ internal sealed class BlackboxProber(
         return "";
     }
 
-    private static Task<bool> RunAsync(ProbeModule module, Probe probe, CancellationToken cancel) =>
+    private Task<bool> RunAsync(ProbeModule module, Probe probe, CancellationToken cancel) =>
         module.Prober switch
         {
             ProbeKind.Tcp => new TcpProbe(module.Tcp, probe).RunAsync(cancel),
             ProbeKind.Dns => new DnsProbe(module.Dns, probe).RunAsync(cancel),
-            ProbeKind.Icmp => new IcmpProbe(module.Icmp, probe).RunAsync(cancel),
+            ProbeKind.Icmp => new IcmpProbe(module.Icmp, probe, icmp).RunAsync(cancel),
             _ => new HttpProbe(module.Http, probe).RunAsync(cancel),
         };
 }

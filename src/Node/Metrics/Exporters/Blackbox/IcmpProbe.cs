@@ -5,9 +5,7 @@ using System.Net.Sockets;
 namespace Weir.Node.Metrics.Exporters.Blackbox;
 
 /// <summary>Prober <c>icmp</c>: an echo, as ping sends it.</summary>
-/// <remarks>Linux lets any program send echoes whose group <c>net.ipv4.ping_group_range</c> has; others need
-/// CAP_NET_RAW.</remarks>
-internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe)
+internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe, IcmpSockets sockets)
 {
     private const int HeaderBytes = 8;
     private const int PayloadBytes = 28;
@@ -53,21 +51,10 @@ internal sealed class IcmpProbe(IcmpProbeOptions options, Probe probe)
     /// <param name="isRaw">Its answers may be meant for others, and those of IPv4 come with their header.</param>
     private Socket Open(IPAddress address, out bool isRaw)
     {
-        var protocol = address.AddressFamily == AddressFamily.InterNetwork ? ProtocolType.Icmp : ProtocolType.IcmpV6;
-        Socket socket;
-        try
-        {
-            socket = new Socket(address.AddressFamily, SocketType.Raw, protocol);
-            isRaw = true;
-        }
-        catch (SocketException)
-        {
-            socket = new Socket(address.AddressFamily, SocketType.Dgram, protocol);
-            isRaw = false;
-        }
-
+        var socket = sockets.Open(address.AddressFamily);
+        isRaw = socket.SocketType == SocketType.Raw;
         if (options.HopsMax > 0) socket.Ttl = (short)options.HopsMax;
-        if (options.DontFragment && protocol == ProtocolType.Icmp) socket.DontFragment = true;
+        if (options.DontFragment && address.AddressFamily == AddressFamily.InterNetwork) socket.DontFragment = true;
         if (IPAddress.TryParse(options.Route.Source, out var source)) socket.Bind(new IPEndPoint(source, 0));
         return socket;
     }

@@ -4,7 +4,9 @@ using static Weir.Node.Metrics.Exporters.Family;
 namespace Weir.Node.Metrics.Exporters.Processes;
 
 /// <summary>The metrics of process-exporter, <c>namedprocess_namegroup_*</c>.</summary>
-internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOptions options) : IMetricsExporter
+/// <param name="scanned">Called after each scan.</param>
+internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOptions options, Action? scanned = null)
+    : IMetricsExporter
 {
     private const string Prefix = "namedprocess_namegroup_";
 
@@ -54,13 +56,15 @@ internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOpt
     public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
     {
         tracker.Scan();
+        scanned?.Invoke();
         foreach (var group in tracker.Groups)
         {
             var label = ("groupname", group.Name);
             AddUse(group, label);
             AddState(group, label);
             if (!options.TrackThreads) continue;
-            foreach (var (name, threads) in group.Threads) AddThreads(threads, label, ("threadname", name));
+            foreach (var (name, threads) in group.Threads)
+                AddThreads(threads, Knows(group, PrivateValues.Io), label, ("threadname", name));
         }
 
         _families.Add(ScanErrors, tracker.ScanErrors);
@@ -75,8 +79,12 @@ internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOpt
     {
         _families.Add(Cpu, Seconds(group.Total.SystemTicks), label, ("mode", "system"));
         _families.Add(Cpu, Seconds(group.Total.UserTicks), label, ("mode", "user"));
-        _families.Add(Read, group.Total.ReadBytes, label);
-        _families.Add(Written, group.Total.WrittenBytes, label);
+        if (Knows(group, PrivateValues.Io))
+        {
+            _families.Add(Read, group.Total.ReadBytes, label);
+            _families.Add(Written, group.Total.WrittenBytes, label);
+        }
+
         _families.Add(MajorFaults, group.Total.MajorFaults, label);
         _families.Add(MinorFaults, group.Total.MinorFaults, label);
         _families.Add(Switches, group.Total.InvoluntarySwitches, label, ("ctxswitchtype", "nonvoluntary"));
@@ -87,13 +95,17 @@ internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOpt
     {
         _families.Add(Processes, group.ProcessCount, label);
         _families.Add(Threads, group.ThreadCount, label);
-        _families.Add(OpenFiles, group.OpenFiles, label);
-        _families.Add(FilesRatio, group.WorstFilesRatio, label);
+        if (Knows(group, PrivateValues.OpenFiles))
+        {
+            _families.Add(OpenFiles, group.OpenFiles, label);
+            _families.Add(FilesRatio, group.WorstFilesRatio, label);
+        }
+
         _families.Add(Started, StartOf(group), label);
         _families.Add(Memory, group.ResidentBytes, label, ("memtype", "resident"));
         _families.Add(Memory, group.VirtualBytes, label, ("memtype", "virtual"));
         _families.Add(Memory, group.SwappedBytes, label, ("memtype", "swapped"));
-        if (options.GatherSmaps)
+        if (options.GatherSmaps && Knows(group, PrivateValues.Shares))
         {
             _families.Add(Memory, group.ProportionalBytes, label, ("memtype", "proportionalResident"));
             _families.Add(Memory, group.ProportionalSwapBytes, label, ("memtype", "proportionalSwapped"));
@@ -104,19 +116,25 @@ internal sealed class ProcessExporter(ProcessTracker tracker, ProcessExporterOpt
         foreach (var (wait, count) in group.Waits) _families.Add(Waits, count, label, ("wchan", wait));
     }
 
-    private void AddThreads(ThreadGroup threads, (string, string) group, (string, string) name)
+    private void AddThreads(ThreadGroup threads, bool hasIo, (string, string) group, (string, string) name)
     {
         _families.Add(ThreadCount, threads.Count, group, name);
         _families.Add(ThreadCpu, Seconds(threads.Total.SystemTicks), group, name, ("mode", "system"));
         _families.Add(ThreadCpu, Seconds(threads.Total.UserTicks), group, name, ("mode", "user"));
-        _families.Add(ThreadBytes, threads.Total.ReadBytes, group, name, ("iomode", "read"));
-        _families.Add(ThreadBytes, threads.Total.WrittenBytes, group, name, ("iomode", "write"));
+        if (hasIo)
+        {
+            _families.Add(ThreadBytes, threads.Total.ReadBytes, group, name, ("iomode", "read"));
+            _families.Add(ThreadBytes, threads.Total.WrittenBytes, group, name, ("iomode", "write"));
+        }
+
         _families.Add(ThreadMajorFaults, threads.Total.MajorFaults, group, name);
         _families.Add(ThreadMinorFaults, threads.Total.MinorFaults, group, name);
         _families.Add(
             ThreadSwitches, threads.Total.InvoluntarySwitches, group, name, ("ctxswitchtype", "nonvoluntary"));
         _families.Add(ThreadSwitches, threads.Total.VoluntarySwitches, group, name, ("ctxswitchtype", "voluntary"));
     }
+
+    private static bool Knows(ProcessGroup group, PrivateValues values) => (group.Unknown & values) == 0;
 
     private static double Seconds(long ticks) => (double)ticks / ResourceCounts.TicksPerSecond;
 

@@ -8,13 +8,24 @@ internal sealed class ProcessGroup(string name)
 
     private readonly Dictionary<string, ThreadGroup> _threads = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _waits = new(StringComparer.Ordinal);
+    private PrivateValues _denied;
+    private PrivateValues _read;
 
     public string Name => name;
+
+    /// <summary>A matcher selects its processes in particular, not as part of all processes.</summary>
+    public bool IsNamed { get; set; }
 
     /// <summary>Also what ended processes have used: it never falls.</summary>
     public ResourceCounts Total;
 
     public int ProcessCount { get; private set; }
+
+    /// <summary>Processes with values that Weir may not read.</summary>
+    public int DeniedCount { get; private set; }
+
+    /// <summary>Values that Weir may read of none of the processes: their sum is unknown, not 0.</summary>
+    public PrivateValues Unknown => _denied & ~_read;
 
     public long ThreadCount { get; private set; }
 
@@ -52,6 +63,7 @@ internal sealed class ProcessGroup(string name)
         (ResidentBytes, VirtualBytes, SwappedBytes) = (0, 0, 0);
         (ProportionalBytes, ProportionalSwapBytes) = (0, 0);
         (OpenFiles, WorstFilesRatio) = (0, 0);
+        (DeniedCount, _denied, _read) = (0, PrivateValues.None, PrivateValues.None);
         Array.Clear(States);
         _waits.Clear();
         foreach (var threads in _threads.Values) threads.Count = 0;
@@ -60,6 +72,9 @@ internal sealed class ProcessGroup(string name)
     public void Add(TrackedProcess process)
     {
         ProcessCount++;
+        if (process.Denied != PrivateValues.None) DeniedCount++;
+        _denied |= process.Denied;
+        if (process.State != 'Z') _read |= ~process.Denied;
         ThreadCount += process.ThreadCount;
         ResidentBytes += process.ResidentBytes;
         VirtualBytes += process.VirtualBytes;

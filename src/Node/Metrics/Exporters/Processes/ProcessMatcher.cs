@@ -28,6 +28,10 @@ internal sealed class ProcessMatcher
         }
     }
 
+    /// <summary>It takes every process, as <c>cmdline = [".+"]</c> does.</summary>
+    public bool IsWildcard => _options is { Comm: null, Exe: null }
+        && (_options.CommandLine ?? []).All(pattern => pattern.Trim('^', '$', '(', ')') is "" or "." or ".+" or ".*");
+
     /// <param name="process">Its <see cref="ProcessIdentity.Matches"/> are filled.</param>
     /// <param name="group">The name that the process' group gets.</param>
     public bool TryName(ProcessIdentity process, TemplateSurroundings surroundings, out string group)

@@ -142,7 +142,7 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         var isWhole = true;
         if (withIo)
         {
-            isWhole = folder.TryRead("io"u8, ref _text, out var io);
+            isWhole = task.NoteRead(PrivateValues.Io, folder.TryRead("io"u8, ref _text, out var io));
             if (isWhole)
             {
                 KernelFields.TryFind(io, "read_bytes:"u8, out now.ReadBytes);
@@ -164,14 +164,15 @@ internal sealed class ProcessReader(bool gatherSmaps, bool trackThreads)
         if (folder.TryRead("limits"u8, ref _text, out var limits)
             && KernelFields.TryFind(limits, "Max open files"u8, out var most)) process.OpenFilesMax = most;
         process.OpenFiles = -1;
-        if (!folder.TryOpen("fd"u8, out var files)) return false;
+        if (!process.NoteRead(PrivateValues.OpenFiles, folder.TryOpen("fd"u8, out var files))) return false;
         using (files) process.OpenFiles = files.CountNames(_entries);
         return true;
     }
 
     private bool ReadShares(KernelFolder folder, TrackedProcess process)
     {
-        if (!folder.TryRead("smaps_rollup"u8, ref _text, out var shares)) return false;
+        var isRead = folder.TryRead("smaps_rollup"u8, ref _text, out var shares);
+        if (!process.NoteRead(PrivateValues.Shares, isRead)) return false;
         KernelFields.TryFind(shares, "Pss:"u8, out var resident);
         KernelFields.TryFind(shares, "SwapPss:"u8, out var swapped);
         process.ProportionalBytes = resident * Kilobyte;

@@ -97,7 +97,12 @@ internal sealed class ProcessTracker
             return;
         }
 
-        if (process.Group is null && TryName(folder, id, stat, out var name)) process.Group = GetGroup(name);
+        if (process.Group is null && FindMatcher(folder, id, stat, out var name) is { } matcher)
+        {
+            process.Group = GetGroup(name);
+            process.Group.IsNamed |= !matcher.IsWildcard;
+        }
+
         if (process.Group is null && !_options.TrackChildren && !_options.RecheckOnScrape)
         {
             process.IsIgnored = true;
@@ -108,17 +113,17 @@ internal sealed class ProcessTracker
         _processes[id] = process;
     }
 
-    private bool TryName(KernelFolder folder, int id, in ProcessStat stat, out string name)
+    private ProcessMatcher? FindMatcher(KernelFolder folder, int id, in ProcessStat stat, out string name)
     {
         name = "";
-        if (_matchers.Count == 0) return false;
+        if (_matchers.Count == 0) return null;
         var identity = _reader.ReadIdentity(folder, id, stat, _users, BootTime);
         var surroundings = new TemplateSurroundings(
             _time.GetUtcNow().ToUnixTimeMilliseconds() * UnixNanoseconds.PerMillisecond, TimeZoneInfo.Utc,
             Environment.GetEnvironmentVariable, new TemplateChance(Random.Shared));
         foreach (var matcher in _matchers)
-            if (matcher.TryName(identity, surroundings, out name)) return true;
-        return false;
+            if (matcher.TryName(identity, surroundings, out name)) return matcher;
+        return null;
     }
 
     private void AddUp()

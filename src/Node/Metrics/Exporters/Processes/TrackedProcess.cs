@@ -1,4 +1,16 @@
+using Weir.Node.Platform.Linux;
+
 namespace Weir.Node.Metrics.Exporters.Processes;
+
+/// <summary>Values of a process that only its own user may read.</summary>
+[Flags]
+internal enum PrivateValues : byte
+{
+    None = 0,
+    Io = 1,
+    OpenFiles = 2,
+    Shares = 4,
+}
 
 /// <summary>A process or a thread, as it was when it was read last.</summary>
 /// <param name="id">Its number, which is given again some time after it ended.</param>
@@ -24,11 +36,23 @@ internal class TrackedTask(int id, long startTicks)
     /// <summary>Nanoseconds on a CPU, and how often it got one: while they stay, nothing else changes.</summary>
     public (long Nanoseconds, long Times) Runs { get; set; }
 
+    /// <summary>The values that Weir was not permitted to read at the last attempt.</summary>
+    public PrivateValues Denied { get; private set; }
+
     /// <summary>Since it started.</summary>
     public ResourceCounts Counts;
 
     /// <summary>Since the scan before.</summary>
     public ResourceCounts Growth;
+
+    /// <summary>Records the outcome of the read that has just been made.</summary>
+    /// <returns><paramref name="isRead"/>.</returns>
+    public bool NoteRead(PrivateValues values, bool isRead)
+    {
+        // The files of a process that has exited belong to root, whoever ran it.
+        Denied = !isRead && AccessErrors.WasDenied && State != 'Z' ? Denied | values : Denied & ~values;
+        return isRead;
+    }
 }
 
 /// <summary>A process that belongs to a group, or may still.</summary>

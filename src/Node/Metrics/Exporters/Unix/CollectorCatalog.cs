@@ -90,6 +90,10 @@ internal static class CollectorCatalog
     /// <summary>Whether there is such a collector.</summary>
     public static bool IsBuilt(string name) => Defaults.ContainsKey(name) || Others.ContainsKey(name);
 
+    /// <summary>Whether the configuration asks for a collector itself, instead of getting it by default.</summary>
+    public static bool IsNamed(string name, UnixOptions options) => options.SetCollectors.Contains(name)
+        || options.EnableCollectors.Contains(name) || (name == "textfile" && options.Textfile.Directory.Length > 0);
+
     /// <summary>The collectors that the options ask for, in alphabetical order.</summary>
     public static IEnumerable<string> NamesOf(UnixOptions options)
     {

@@ -5,8 +5,8 @@ namespace Weir.Node.Metrics.Exporters.Unix;
 /// <summary>Reads one kind of facts about the host.</summary>
 internal interface ICollector
 {
-    /// <summary>What was left out last time, though the rest was read; "" for nothing.</summary>
-    string Problem => "";
+    /// <summary>What was left out last time, though the rest was read; null for nothing.</summary>
+    CollectorFailure? Failure => null;
 
     /// <summary>Does beforehand what may take long; most have nothing of the kind.</summary>
     /// <exception cref="InvalidDataException">As with <see cref="Collect"/>.</exception>

@@ -26,25 +26,41 @@ internal sealed class TextfileCollector : ICollector
     }
 
     /// <inheritdoc/>
-    public string Problem { get; private set; } = "";
+    public CollectorFailure? Failure { get; private set; }
 
     public bool Collect(HostFiles files, FamilyPage page)
     {
-        Problem = "";
+        Failure = null;
         if (_pattern is not null)
         {
             var found = GlobWalker.Find(_pattern).Files;
-            if (found.Count == 0 && !_folder.Contains('*', StringComparison.Ordinal) && !Directory.Exists(_folder))
-                Problem = $"folder {_folder} does not exist";
+            if (found.Count == 0 && !_folder.Contains('*', StringComparison.Ordinal)) Failure = ExamineFolder();
             foreach (var file in found)
             {
-                if (!TryAdd(file, files, page))
-                    Problem = $"{file} cannot be read, is not in the Prometheus text format, or has timestamps";
+                files.DeniedPath = null;
+                if (TryAdd(file, files, page)) continue;
+                Failure = files.DeniedPath is null
+                    ? new($"{file} cannot be read, is not in the Prometheus text format, or has timestamps", false)
+                    : new($"{file} cannot be read: permission denied", IsDenied: true);
             }
         }
 
-        page.Add(Error, Problem.Length > 0 ? 1 : 0);
+        page.Add(Error, Failure is null ? 0 : 1);
         return true;
+    }
+
+    /// <returns>Null if the folder can be read, and only has no files.</returns>
+    private CollectorFailure? ExamineFolder()
+    {
+        if (!KernelFolder.TryOpen(_folder, out var folder))
+        {
+            return AccessErrors.WasDenied
+                ? new($"folder {_folder} cannot be read: permission denied", IsDenied: true)
+                : new($"folder {_folder} does not exist", IsDenied: false);
+        }
+
+        folder.Dispose();
+        return null;
     }
 
     private bool TryAdd(string file, HostFiles files, FamilyPage page)

@@ -46,9 +46,15 @@ internal sealed class TimexCollector : ICollector
 
     private static readonly Family TaiOffset = Create("tai_offset_seconds", "International Atomic Time (TAI) offset.");
 
+    private static readonly CollectorFailure Forbidden = new("the system call adjtimex is not permitted", false);
+
+    /// <inheritdoc/>
+    public CollectorFailure? Failure { get; private set; }
+
     public bool Collect(HostFiles files, FamilyPage page)
     {
         var state = LinuxHost.ReadClock(out var clock);
+        Failure = state < 0 ? Forbidden : null; // by a filter of system calls: no file permission helps
         if (state < 0) return false;
         var unit = (clock.Status & CountsNanoseconds) != 0 ? Nano : Micro;
         page.Add(SyncStatus, state == NotSynchronized ? 0 : 1);

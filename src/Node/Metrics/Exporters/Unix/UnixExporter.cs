@@ -20,16 +20,23 @@ internal sealed class UnixExporter(
     private readonly HostFiles _files = new();
     private readonly FamilyPage _collected = new();
     private readonly FamilyPage _scrapes = new();
-    private readonly Dictionary<string, string> _problems = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, CollectorFailure> _failures = new(StringComparer.Ordinal);
+
+    /// <summary>Called when <see cref="Failures"/> has changed.</summary>
+    public Action? FailuresChanged { get; set; }
 
     /// <summary>Why collectors, or parts of them, were left out of the last page, by name.</summary>
-    public IReadOnlyDictionary<string, string> Problems
+    public IReadOnlyDictionary<string, CollectorFailure> Failures
     {
         get
         {
-            lock (_problems) return new SortedDictionary<string, string>(_problems, StringComparer.Ordinal);
+            lock (_failures) return new SortedDictionary<string, CollectorFailure>(_failures, StringComparer.Ordinal);
         }
     }
+
+    /// <summary>The reasons of <see cref="Failures"/>.</summary>
+    public IReadOnlyDictionary<string, string> Problems =>
+        Failures.ToDictionary(one => one.Key, one => one.Value.Reason, StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel)
@@ -54,26 +61,36 @@ internal sealed class UnixExporter(
 
     private async ValueTask<bool> TryCollectAsync(string name, ICollector collector, CancellationToken cancel)
     {
-        var problem = "";
+        CollectorFailure? failure;
         var isCollected = false;
         try
         {
             await collector.PrepareAsync(cancel);
+            _files.DeniedPath = null;
             isCollected = collector.Collect(_files, _collected);
-            problem = collector.Problem;
+            // Some collectors work without the few files that only root may read, such as serial numbers.
+            failure = collector.Failure ?? (!isCollected && _files.DeniedPath is { } path
+                ? new CollectorFailure($"{path} cannot be read: permission denied", IsDenied: true) : null);
         }
         catch (Exception unreadable) when (unreadable is IOException or InvalidDataException
             or UnauthorizedAccessException)
         {
-            problem = unreadable.Message;
+            failure = new CollectorFailure(unreadable.Message, IsDenied: unreadable is UnauthorizedAccessException);
         }
 
-        lock (_problems)
-        {
-            if (problem.Length > 0) _problems[name] = problem;
-            else _problems.Remove(name);
-        }
-
+        if (TrySetFailure(name, failure)) FailuresChanged?.Invoke();
         return isCollected;
+    }
+
+    /// <returns>False if nothing has changed.</returns>
+    private bool TrySetFailure(string name, CollectorFailure? failure)
+    {
+        lock (_failures)
+        {
+            if (failure == _failures.GetValueOrDefault(name)) return false;
+            if (failure is null) _failures.Remove(name);
+            else _failures[name] = failure;
+            return true;
+        }
     }
 }
