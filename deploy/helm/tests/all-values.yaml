@@ -12,6 +12,7 @@ loki:
   externalLabels: {cluster: test}
   extraEndpointConfig: remote_timeout = "20s"
 agents:
+  dockerRoot: /var/lib/docker
   extraStages: stage.decolorize { }
   extraConfig: logging { level = "warn" }
   extraArgs: [--store.copy=1d]
@@ -21,6 +22,8 @@ agents:
   extraRules: [{apiGroups: [""], resources: [pods], verbs: [list, watch]}]
   podAnnotations: {team: logs}
   podLabels: {team: logs}
+  podSecurityContext: {seLinuxOptions: {type: spc_t}}
+  securityContext: {capabilities: {drop: [ALL], add: [DAC_READ_SEARCH]}}
   priorityClassName: system-node-critical
 events: {persistence: {enabled: true, storageClass: fast}}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}

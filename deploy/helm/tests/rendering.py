@@ -21,6 +21,10 @@ def render(options, release='weir'):
     return {(one['kind'], one['metadata']['name']): one for one in documents if one}
 
 
+def pod_of(objects, kind):
+    return next(one for (its, _), one in objects.items() if its == kind)['spec']['template']['spec']
+
+
 class ChartTests(unittest.TestCase):
     def test_the_chart_passes_lint_and_weir_accepts_its_configurations(self):
         for options in '', ALL, f'{ALL} {FLEET}':
@@ -36,7 +40,7 @@ class ChartTests(unittest.TestCase):
         for value, name in [
             ('loki.url=', 'loki.url'), ('loki.url=loki:3100', 'url'), ('writers.replica=2', 'replica'),
             ('writers.replicas=-1', 'replicas'), ('loki.tenants.shop.username=shop', 'secretName'),
-            ('fleet.existingSecrets.writers=key', 'hosts'),
+            ('fleet.existingSecrets.writers=key', 'hosts'), ('agents.dockerRoot=docker', 'dockerRoot'),
             ('loki.tenants.shop.secretName=a,loki.tenants.shop.secretKey=b', 'loki.tenantLabel'),
         ]:
             self.assertIn(name, run(f"helm template '{CHART}' {URL} --set {value}", fails=True))
@@ -55,6 +59,33 @@ class ChartTests(unittest.TestCase):
         groups = yaml.safe_load((CHART / 'files/alerts.yaml').read_text())['groups']
         self.assertEqual('WeirNodeSilent', groups[0]['rules'].pop(0)['alert'])
         self.assertEqual(groups, render(ALL)['PrometheusRule', 'weir']['spec']['groups'])
+
+    def test_the_chart_has_no_links_and_a_current_copy_of_the_alerts(self):
+        self.assertEqual([], [path for path in CHART.rglob('*') if path.is_symlink()])  # Flux omits them
+        self.assertTrue((CHART / 'files/alerts.yaml').read_text() == (CHART / '../../prometheus/weir-alerts.yaml').read_text(),
+                        'run: cp deploy/prometheus/weir-alerts.yaml deploy/helm/weir/files/alerts.yaml')
+
+    def test_a_docker_root_is_mounted_at_its_own_path_and_selects_the_docker_format(self):
+        objects = render('--set agents.dockerRoot=/data/docker/')
+        pod, path = pod_of(objects, 'DaemonSet'), '/data/docker/containers'
+        self.assertIn({'name': 'docker-logs', 'hostPath': {'path': path, 'type': 'Directory'}}, pod['volumes'])
+        self.assertIn({'name': 'docker-logs', 'mountPath': path, 'readOnly': True}, pod['containers'][0]['volumeMounts'])
+        self.assertIn('stage.docker', str(objects))
+        self.assertNotIn('stage.cri', str(objects))
+        self.assertIn('stage.cri', str(render('')))
+        self.assertNotIn('docker', str(render('')))
+
+    def test_a_field_of_a_security_context_replaces_or_removes_only_its_default(self):
+        container = {'allowPrivilegeEscalation': False, 'readOnlyRootFilesystem': True, 'capabilities': {'drop': ['ALL']}}
+        for name, kind, user in ('agents', 'DaemonSet', 0), ('events', 'Deployment', 1654), ('writers', 'StatefulSet', 1654):
+            before = pod_of(render(FLEET), kind)
+            after = pod_of(render(f'{FLEET},{name}.securityContext.readOnlyRootFilesystem=false,'
+                                  f'{name}.podSecurityContext.runAsGroup=7,{name}.podSecurityContext.runAsUser=null'), kind)
+            self.assertEqual(container, before['containers'][0]['securityContext'])
+            self.assertEqual(user, before['securityContext'].pop('runAsUser'))
+            self.assertEqual(before['securityContext'] | {'runAsGroup': 7}, after['securityContext'])
+            for one in after['containers'] + after.get('initContainers', []):
+                self.assertEqual(container | {'readOnlyRootFilesystem': False}, one['securityContext'])
 
     def test_the_longest_release_name_fits_the_labels_of_a_stateful_set(self):
         self.assertEqual([52], [len(name) for kind, name in render(FLEET, 'x' * 53) if kind == 'StatefulSet'])

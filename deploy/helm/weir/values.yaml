@@ -27,7 +27,10 @@ loki:
 
 # The DaemonSet that collects pod logs.
 agents:
-  # Stages that run after stage.cri, in Alloy syntax.
+  # Set this where Docker is the kubelet's runtime (cri-dockerd): Docker's data root, usually /var/lib/docker.
+  # The agents then mount its folder "containers", and parse logs with stage.docker instead of stage.cri.
+  dockerRoot: ""
+  # Stages that run after stage.cri or stage.docker, in Alloy syntax.
   extraStages: ""
   # The folder on each node for read positions and the backlog. The default is /var/lib/weir-helm/NAMESPACE/RELEASE.
   hostPath: ""
@@ -45,6 +48,9 @@ agents:
   extraRules: []
   podAnnotations: {}
   podLabels: {}
+  # Each field replaces the chart's default for the pod or its containers. null removes a default.
+  podSecurityContext: {}
+  securityContext: {}
   nodeSelector: {kubernetes.io/os: linux}
   affinity: {}
   tolerations: [{operator: Exists}]

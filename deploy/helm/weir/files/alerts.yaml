@@ -1,1 +1,167 @@
-../../../prometheus/weir-alerts.yaml
+# Alerts on Weir's own metrics. docs/runbook.md has a section for each: what it means, what to look at, what to do.
+# weir-alerts-tests.yaml tries each: promtool test rules weir-alerts-tests.yaml
+groups:
+  - name: weir
+    rules:
+      - alert: WeirNodeSilent
+        expr: count by (instance) (count_over_time(weir_build_info[1h])) unless count by (instance) (weir_build_info)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has sent no metrics for ten minutes'
+          runbook: docs/runbook.md#weirnodesilent
+
+      - alert: WeirSpoolTakesNothing
+        expr: weir_spool_healthy == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The spool on {{ $labels.instance }} is not accepting writes, so its sources are paused'
+          runbook: docs/runbook.md#weirspooltakesnothing
+
+      - alert: WeirSpoolFills
+        expr: weir_spool_bytes / weir_spool_bytes_max > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The spool on {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+          runbook: docs/runbook.md#weirspoolfills
+
+      - alert: WeirEntriesLost
+        # The last part: a counter that did not exist an hour ago has no increase yet.
+        expr: |
+          increase(weir_spool_lost_entries_total[1h]) > 0
+          or increase(weir_dead_letters_dropped_entries_total[1h]) > 0
+          or weir_dead_letters_dropped_entries_total unless weir_dead_letters_dropped_entries_total offset 1h
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has lost {{ $value | humanize }} entries within the last hour'
+          runbook: docs/runbook.md#weirentrieslost
+
+      - alert: WeirLedgerDiffers
+        expr: weir_ledger_unaccounted_lines > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has {{ $labels.fate }} {{ $value }} lines or samples within 24 hours'
+          runbook: docs/runbook.md#weirledgerdiffers
+
+      - alert: WeirEndpointRefusesNode
+        expr: weir_lane_state == 4
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.endpoint }} is rejecting pushes from {{ $labels.instance }} for tenant "{{ $labels.tenant }}"'
+          runbook: docs/runbook.md#weirendpointrefusesnode
+
+      - alert: WeirDeliveryLate
+        expr: weir_lane_oldest_age_seconds > 300 unless weir_lane_state >= 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.endpoint }} is {{ $value | humanizeDuration }} behind for tenant "{{ $labels.tenant }}"'
+          runbook: docs/runbook.md#weirdeliverylate
+
+      - alert: WeirLaneOrphaned
+        expr: weir_lane_orphaned_fragments > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has {{ $value }} fragments for endpoints that are no longer configured'
+          runbook: docs/runbook.md#weirlaneorphaned
+
+      - alert: WeirEntriesRefused
+        expr: sum by (instance, component_id, endpoint, tenant) (weir_lane_refused_entries) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.endpoint }} permanently rejected {{ $value }} entries in the last 5 minutes'
+          runbook: docs/runbook.md#weirentriesrefused
+
+      - alert: WeirComponentUnhealthy
+        expr: weir_component_health{state=~"unhealthy|blocked"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.component_id }} on {{ $labels.instance }} is {{ $labels.state }}'
+          runbook: docs/runbook.md#weircomponentunhealthy
+
+      - alert: WeirConfigurationRefused
+        expr: weir_config_last_load_successful == 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} rejected its latest configuration and is still running the previous one'
+          runbook: docs/runbook.md#weirconfigurationrefused
+
+      - alert: WeirRestartsOften
+        expr: sum by (instance, actor) (increase(weir_actor_faults_total[15m])) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.actor }} on {{ $labels.instance }} is failing repeatedly'
+          runbook: docs/runbook.md#weirrestartsoften
+
+      - alert: WeirOpenFilesShort
+        expr: process_open_fds / process_max_fds > 0.8 and on (instance, job) weir_build_info
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its open file limit'
+          runbook: docs/runbook.md#weiropenfilesshort
+
+      - alert: WeirHostCutOff
+        expr: weir_fleet_linked == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is not connected to a writer and is buffering data in its spool'
+          runbook: docs/runbook.md#weirhostcutoff
+
+      - alert: WeirHostMissing
+        expr: max by (job) (weir_fleet_inventory_hosts{status="missing"}) > 0 or max by (job) (weir_fleet_stranded_bytes) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
+          runbook: docs/runbook.md#weirhostmissing
+
+      - alert: WeirWritersSplit
+        # Fewer members than writers that run. With several clusters, give each a job of its own.
+        expr: weir_fleet_members < on (job) group_left count by (job) (weir_fleet_members)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is in a cluster of {{ $value }}, but more writers are running'
+          runbook: docs/runbook.md#weirwriterssplit
+
+      - alert: WeirWriterRefusesHosts
+        expr: sum by (instance, reason) (increase(weir_fleet_refusals_total{side="writer"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} keeps rejecting a node: {{ $labels.reason }}'
+          runbook: docs/runbook.md#weirwriterrefuseshosts
+
+      - alert: WeirWriterDatabaseFails
+        expr: increase(weir_fleet_database_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot store pauses and revocations'
+          runbook: docs/runbook.md#weirwriterdatabasefails
+
+      - alert: WeirBrokerTakesNothing
+        expr: weir_broker_blocked == 1 or increase(weir_broker_connect_failures_total[5m]) > 3
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot publish to the broker and is buffering data in its spool'
+          runbook: docs/runbook.md#weirbrokertakesnothing
+
+      - alert: WeirClusterSplit
+        expr: |
+          max by (job) (weir_cluster_members and on (instance) weir_cluster_shards)
+          - min by (job) (weir_cluster_members and on (instance) weir_cluster_shards) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Nodes disagree about cluster membership'
+          runbook: docs/runbook.md#weirclustersplit

@@ -14,7 +14,7 @@ data:
 loki.process "pods" {
   forward_to = [loki.write.default.receiver]
 
-  stage.cri { }
+  stage.{{ if .Values.agents.dockerRoot }}docker{{ else }}cri{{ end }} { }
 
   // The file name changes with each restart of a container, which would start a new stream.
   stage.label_drop {

@@ -91,6 +91,10 @@ spec:
         - {name: tmp, mountPath: /tmp}
         {{- if $isAgent }}
         - {name: logs, mountPath: /var/log, readOnly: true}
+        {{- with .values.dockerRoot }}
+        {{- /* The links in /var/log/pods name the node's path, so the mount has the same one. */}}
+        - {name: docker-logs, mountPath: {{ printf "%s/containers" . | clean | quote }}, readOnly: true}
+        {{- end }}
         {{- end }}
         {{- if ne $role "standalone" }}
         - {name: tokens, mountPath: /etc/weir-tokens, readOnly: true}
@@ -129,21 +133,40 @@ spec:
     {{- /* Callers append their own volumes. */}}
 {{- end }}
 
+{{/* Takes a list of the defaults, as YAML, and the user's fields. A field replaces its default, and null removes it. */}}
+{{- define "weir.securityContext" -}}
+{{- $context := first . | fromYaml -}}
+{{- range $key, $value := last . -}}
+{{- $_ := set $context $key $value -}}
+{{- if kindIs "invalid" $value }}{{ $_ = unset $context $key }}{{ end -}}
+{{- end -}}
+securityContext: {{ toJson $context }}
+{{- end }}
+
+{{- define "weir.podSecurityDefaults" -}}
+seccompProfile: {type: RuntimeDefault}
+{{- if eq .component "agent" }}
+# Only root can read the pod logs.
+runAsUser: 0
+runAsGroup: 0
+{{- else }}
+runAsNonRoot: true
+runAsUser: 1654
+runAsGroup: 1654
+fsGroup: 1654
+# Otherwise the kubelet opens Weir's files to the group at every start.
+fsGroupChangePolicy: OnRootMismatch
+{{- end }}
+{{- end }}
+
+{{- define "weir.containerSecurityDefaults" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: {drop: [ALL]}
+{{- end }}
+
 {{- define "weir.podSettings" -}}
-securityContext:
-  seccompProfile: {type: RuntimeDefault}
-  {{- if eq .component "agent" }}
-  # Only root can read the pod logs.
-  runAsUser: 0
-  runAsGroup: 0
-  {{- else }}
-  runAsNonRoot: true
-  runAsUser: 1654
-  runAsGroup: 1654
-  fsGroup: 1654
-  # Otherwise the kubelet opens Weir's files to the group at every start.
-  fsGroupChangePolicy: OnRootMismatch
-  {{- end }}
+{{ include "weir.securityContext" (list (include "weir.podSecurityDefaults" .) .values.podSecurityContext) }}
 {{- with .root.Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
@@ -157,10 +180,7 @@ imagePullSecrets: {{ toJson . }}
 {{- define "weir.containerSettings" -}}
 {{ include "weir.image" . }}
 resources: {{ toJson .values.resources }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+{{ include "weir.securityContext" (list (include "weir.containerSecurityDefaults" .) .values.securityContext) }}
 {{- end }}
 
 {{/* The ServiceAccount of a workload, with a ClusterRole if it has rules. */}}

@@ -17,6 +17,9 @@ spec:
   template:
     {{- include "weir.pod" $agent | nindent 4 }}
         - {name: logs, hostPath: {path: /var/log}}
+        {{- with $values.dockerRoot }}
+        - {name: docker-logs, hostPath: {path: {{ printf "%s/containers" . | clean | quote }}, type: Directory}}
+        {{- end }}
         - name: state
           hostPath:
             path: {{ $values.hostPath | default (printf "/var/lib/weir-helm/%s/%s" .Release.Namespace .Release.Name) | quote }}
