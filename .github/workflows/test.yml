@@ -31,6 +31,14 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Download Loki for the contract test
+        run: |
+          curl -fsSL --retry 3 -o /tmp/loki.zip "https://github.com/grafana/loki/releases/download/v$LOKI_VERSION/loki-linux-amd64.zip"
+          unzip -d /opt/loki /tmp/loki.zip
+          chmod +x /opt/loki/loki-linux-amd64
+          echo WEIR_LOKI=/opt/loki/loki-linux-amd64 >> "$GITHUB_ENV"
+        env:
+          LOKI_VERSION: 3.7.2
       - run: .ci/run "$MODE"
         env:
           MODE: ${{ inputs.mode || 'all' }}

@@ -1,15 +1,25 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Support;
 
 /// <summary>Decides about pushes as Loki 3.7 does: the same checks in the same order, and one error hides the others.
-/// For one tenant. Without settings it takes nearly everything.</summary>
-public sealed class LokiRules(TimeProvider time)
+/// For one tenant. Without settings it takes nearly everything. <c>LokiContractTests</c> compares it with the real
+/// server.</summary>
+public sealed partial class LokiRules(TimeProvider time)
 {
     private const long Hour = 3_600_000_000_000;
     private const int ErrorsListedMax = 10;
+
+    private const string AskAdministrator = "contact your Loki administrator to see if the limit can be increased";
+
+    private static readonly string[] ServiceLabels =
+    [
+        "service_name", "service", "app", "application", "app_name", "name", "app_kubernetes_io_name", "container",
+        "container_name", "k8s_container_name", "component", "workload", "job", "k8s_job_name",
+    ];
 
     private readonly Dictionary<string, (long Highest, ReceivedEntry Last)> _streams = [];
     private double _used; // of the burst
@@ -23,7 +33,22 @@ public sealed class LokiRules(TimeProvider time)
     /// <summary>Uncompressed, between distributor and ingester.</summary>
     public int RequestBytesMax { get; init; } = 4 * 1024 * 1024;
 
+    /// <summary>Of the request that the distributor receives.</summary>
+    public (int Compressed, int Decompressed)? BodyBytesMax { get; init; }
+
     public int StreamsMax { get; init; } = int.MaxValue;
+
+    /// <summary>Of a stream: the number of labels, and the length of a name and of a value.</summary>
+    public (int Count, int Name, int Value)? LabelsMax { get; init; }
+
+    /// <summary>How far an entry may be behind and ahead of the clock.</summary>
+    public (TimeSpan Past, TimeSpan Future)? Window { get; init; }
+
+    /// <summary>Bytes of one stream's lines in a push, and the rate that the refusal states.</summary>
+    public (int Rate, int Burst)? StreamLimit { get; init; }
+
+    /// <summary>As with <c>auth_enabled</c>: a push needs one valid tenant id.</summary>
+    public bool ChecksTenant { get; init; }
 
     /// <summary>Bytes of lines a second, and at once.</summary>
     public (int Rate, int Burst)? Limit { get; init; }
@@ -44,21 +69,28 @@ public sealed class LokiRules(TimeProvider time)
 
     /// <param name="bytes">Of the request, uncompressed.</param>
     /// <param name="store">Called for each entry that is stored.</param>
-    public PushAnswer Take(IReadOnlyList<ReceivedEntry> entries, int bytes, Action<ReceivedEntry> store)
+    /// <param name="compressedBytes">Only <see cref="BodyBytesMax"/> needs it.</param>
+    public PushAnswer Take(
+        IReadOnlyList<ReceivedEntry> entries, int bytes, Action<ReceivedEntry> store, int compressedBytes = 0)
     {
+        if (ChecksTenant && CheckTenant(entries[0].Tenant) is { } unauthorized) return unauthorized;
+        if (CheckSize(compressedBytes, bytes) is { } tooLarge) return tooLarge;
         var valid = new List<ReceivedEntry>();
         var errors = new List<string>();
-        var isBlocked = false;
+        ReceivedEntry? blocked = null;
         foreach (var entry in entries)
         {
-            if (IsBlocked(entry.Stream)) isBlocked = true;
-            else if (entry.Line.Length > LineBytesMax)
+            if (CheckLabels(entry.Stream) is { } invalid)
             {
-                errors.Add($"max entry size '{LineBytesMax}' bytes exceeded for stream '{NameOf(entry.Stream)}' while "
-                    + $"adding an entry with length '{entry.Line.Length}' bytes");
+                if (!errors.Contains(invalid)) errors.Add(invalid);
             }
+            else if (IsBlocked(entry.Stream)) blocked = entry;
+            else if (CheckEntry(entry) is { } error) errors.Add(error);
             else if (BlankNameOf(entry) is { } name)
-                return Answer(500, $"normalization for label name \"{name}\" resulted in invalid name \"_\"");
+            {
+                return Answer(500, name.Length == 0 ? "label name is empty"
+                    : $"normalization for label name \"{name}\" resulted in invalid name \"_\"");
+            }
             else if (IsFatal(entry)) return Answer(500, FatalText);
             else valid.Add(entry);
         }
@@ -77,9 +109,59 @@ public sealed class LokiRules(TimeProvider time)
         if (errors.Count > 1)
             return Answer(400, string.Join("; ", errors.CountBy(text => text).Select(Grouped)));
         if (errors.Count == 1) return Answer(400, errors[0]);
-        return isBlocked
-            ? Answer(260, "ingestion blocked for user 'fake' (policy: 'p') until '2099-01-01T00:00:00Z'")
-            : ScriptedPushClient.Accepted;
+        return blocked is null ? ScriptedPushClient.Accepted : Answer(260, "ingestion blocked for user "
+            + $"'{UserOf(blocked)}' (policy: 'p') until '2099-01-01T00:00:00Z' with status code '260'");
+    }
+
+    private static PushAnswer? CheckTenant(string tenant)
+    {
+        if (tenant.Length == 0) return Answer(401, "no org id");
+        if (tenant.Contains('|', StringComparison.Ordinal)) return Answer(400, "multiple org IDs present");
+        if (UnsupportedInTenant().Match(tenant) is { Success: true } found)
+            return Answer(400, $"tenant ID '{tenant}' contains unsupported character '{found.Value}'");
+        if (tenant.Length > 150) return Answer(400, "tenant ID is too long: max 150 characters");
+        return tenant is "." or ".." ? Answer(400, "tenant ID is '.' or '..'") : null;
+    }
+
+    private PushAnswer? CheckSize(int compressedBytes, int bytes)
+    {
+        const string TooLarge = "message size too large than max"; // sic
+        if (BodyBytesMax is not var (compressed, decompressed)) return null;
+        if (compressedBytes > compressed)
+            return Answer(413, $"request body too large: {TooLarge} ({compressedBytes} vs {compressed})");
+        return bytes > decompressed ? Answer(400, $"decompressed {TooLarge} ({bytes} vs {decompressed})") : null;
+    }
+
+    private string? CheckLabels(string stream)
+    {
+        if (LabelsMax is not var (count, nameMax, valueMax)) return null;
+        var labels = LabelsOf(stream);
+        if (labels.Count - 1 > count) // service_name does not count
+            return $"entry for stream '{NameOf(stream)}' has {labels.Count - 1} label names; limit {count}";
+        foreach (var (name, value) in labels)
+        {
+            if (name.Length > nameMax) return $"stream '{NameOf(stream)}' has label name too long: '{name}'";
+            if (value.Length > valueMax) return $"stream '{NameOf(stream)}' has label value too long: '{value}'";
+        }
+
+        return null;
+    }
+
+    private string? CheckEntry(ReceivedEntry entry)
+    {
+        if (Window is var (past, future))
+        {
+            var now = Time.GetUtcNow();
+            var oldest = (now - past).ToUnixTimeMilliseconds() * 1_000_000;
+            var start = $"entry for stream '{NameOf(entry.Stream)}' has timestamp too";
+            if (entry.Timestamp < oldest)
+                return $"{start} old: {TimeOf(entry.Timestamp)}, oldest acceptable timestamp is: {TimeOf(oldest)}";
+            if (entry.Timestamp > (now + future).ToUnixTimeMilliseconds() * 1_000_000)
+                return $"{start} new: {TimeOf(entry.Timestamp)}";
+        }
+
+        return entry.Line.Length <= LineBytesMax ? null : $"max entry size '{LineBytesMax}' bytes exceeded for stream "
+            + $"'{NameOf(entry.Stream)}' while adding an entry with length '{entry.Line.Length}' bytes";
     }
 
     private PushAnswer? Throttle(List<ReceivedEntry> entries)
@@ -94,37 +176,49 @@ public sealed class LokiRules(TimeProvider time)
         }
 
         return new PushAnswer(PushOutcome.Answered, 429, RetryAfter,
-            $"ingestion rate limit exceeded for user fake (limit: {rate} bytes/sec) while attempting to ingest "
-            + $"'{entries.Count}' lines totaling '{bytes}' bytes, reduce log volume");
+            $"ingestion rate limit exceeded for user {UserOf(entries[0])} (limit: {rate} bytes/sec) while attempting "
+            + $"to ingest '{entries.Count}' lines totaling '{bytes}' bytes, reduce log volume or {AskAdministrator}\n");
     }
 
     private PushAnswer? Append(string stream, ReceivedEntry[] entries, Action<ReceivedEntry> store)
     {
+        var user = UserOf(entries[0]);
         if (!_streams.ContainsKey(stream) && _streams.Count >= StreamsMax)
         {
             return Answer(429, $"maximum active stream limit exceeded when trying to create stream {NameOf(stream)}, "
-                + "reduce the number of active streams (reduce labels or reduce label values), user: 'fake'");
+                + "reduce the number of active streams (reduce labels or reduce label values), or "
+                + $"{AskAdministrator}, user: '{user}'");
         }
 
         var ignored = new List<string>();
+        var status = 400;
+        var bytes = entries.Sum(entry => entry.Line.Length);
         foreach (var entry in entries)
         {
             var (highest, last) = _streams.GetValueOrDefault(stream);
             if (entry == last) continue;
-            if (entry.Timestamp < highest - Hour)
+            var start = $"entry with timestamp {GoTimeOf(entry.Timestamp)} ignored";
+            if (StreamLimit is var (rate, burst) && bytes > burst) // all of the stream's entries or none
             {
-                ignored.Add($"entry with timestamp {TimeOf(entry.Timestamp)} ignored, reason: 'entry too far behind, "
-                    + $"entry timestamp is: {TimeOf(entry.Timestamp)}, oldest acceptable timestamp is: "
-                    + $"{TimeOf(highest - Hour)}',\n");
-                continue;
+                status = 429;
+                ignored.Add($"{start}, reason: 'Per stream rate limit exceeded (limit: {rate}B/sec) while attempting "
+                    + $"to ingest for stream '{NameOf(stream)}' totaling {entry.Line.Length}B, consider splitting a "
+                    + $"stream via additional labels or {AskAdministrator}',\n");
             }
-
-            _streams[stream] = (Math.Max(highest, entry.Timestamp), entry);
-            store(entry);
+            else if (entry.Timestamp < highest - Hour)
+            {
+                ignored.Add($"{start}, reason: 'entry too far behind, entry timestamp is: {TimeOf(entry.Timestamp)}, "
+                    + $"oldest acceptable timestamp is: {TimeOf(highest - Hour)}',\n");
+            }
+            else
+            {
+                _streams[stream] = (Math.Max(highest, entry.Timestamp), entry);
+                store(entry);
+            }
         }
 
-        return ignored.Count == 0 ? null : Answer(400, string.Concat(ignored.Take(ErrorsListedMax))
-            + $"user 'fake', total ignored: {ignored.Count} out of {entries.Length} for stream: {NameOf(stream)}\n");
+        return ignored.Count == 0 ? null : Answer(status, string.Concat(ignored.Take(ErrorsListedMax))
+            + $"user '{user}', total ignored: {ignored.Count} out of {entries.Length} for stream: {NameOf(stream)}");
     }
 
     private static string Grouped(KeyValuePair<string, int> group) => $"{group.Value} errors like: {group.Key}";
@@ -134,10 +228,31 @@ public sealed class LokiRules(TimeProvider time)
             .FirstOrDefault(name => !name.Any(char.IsAsciiLetterOrDigit));
 
     /// <summary>With the label that Loki adds before it checks anything.</summary>
-    private static string NameOf(string stream) => $"{stream[..^1]}, service_name=\"unknown_service\"}}";
+    private static SortedDictionary<string, string> LabelsOf(string stream)
+    {
+        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (Match label in LabelPair().Matches(stream)) labels[label.Groups[1].Value] = label.Groups[2].Value;
+        labels["service_name"] = Array.Find(ServiceLabels, labels.ContainsKey) is { } name
+            ? labels[name] : "unknown_service";
+        return labels;
+    }
 
-    private static string TimeOf(long timestamp) => DateTimeOffset.FromUnixTimeSeconds(timestamp / 1_000_000_000)
-        .ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+    private static string NameOf(string stream) =>
+        $"{{{string.Join(", ", LabelsOf(stream).Select(label => $"{label.Key}=\"{label.Value}\""))}}}";
 
-    private static PushAnswer Answer(int status, string text) => ScriptedPushClient.Status(status, text);
+    private static string UserOf(ReceivedEntry entry) => entry.Tenant.Length > 0 ? entry.Tenant : "fake";
+
+    private static string TimeOf(long timestamp, string format = "yyyy-MM-ddTHH:mm:ssZ") =>
+        DateTimeOffset.FromUnixTimeSeconds(timestamp / 1_000_000_000).ToString(format, CultureInfo.InvariantCulture);
+
+    private static string GoTimeOf(long timestamp) => TimeOf(timestamp, "yyyy-MM-dd HH:mm:ss")
+        + $".{timestamp % 1_000_000_000:d9}".TrimEnd('0').TrimEnd('.') + " +0000 UTC";
+
+    private static PushAnswer Answer(int status, string text) => ScriptedPushClient.Status(status, $"{text}\n");
+
+    [GeneratedRegex(@"(\w+)=""((?:[^""\\]|\\.)*)""")]
+    private static partial Regex LabelPair();
+
+    [GeneratedRegex(@"[^a-zA-Z0-9!_.*'()-]")]
+    private static partial Regex UnsupportedInTenant();
 }

@@ -12,6 +12,7 @@ public enum Need
     JournalRemote,
     Kcat,
     Kubernetes,
+    Loki,
     Namespaces,
     NativeBuild,
     Nginx,

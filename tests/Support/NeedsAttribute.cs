@@ -38,6 +38,8 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.Kcat => Package("kcat", "kcat"),
         Need.Kubernetes => FindProgram("kube-apiserver") is not null && FindProgram("etcd") is not null
             ? null : "kube-apiserver and etcd: ./test.sh installs them where micromamba is",
+        Need.Loki => Environment.GetEnvironmentVariable("WEIR_LOKI") is { Length: > 0 }
+            ? null : "Loki: WEIR_LOKI names its binary",
         Need.Namespaces => FindLacking(Need.Root) ?? Package("iproute2", "ip") ?? Package("nftables", "nft"),
         Need.NativeBuild => Environment.GetEnvironmentVariable("WEIR_BINARY") is { Length: > 0 }
             ? null : "the native build: WEIR_BINARY names it, and ./test.sh builds it",

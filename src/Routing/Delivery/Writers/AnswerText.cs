@@ -5,8 +5,9 @@ namespace Weir.Routing.Delivery.Writers;
 /// <summary>What the text of an answer says beyond its status, on whatever wire it comes.</summary>
 internal static class AnswerText
 {
-    // gRPC between the parts of Loki or Mimir, and Mimir's own limit.
-    private static readonly string[] SizeWords = ["larger than max", "larger than the allowed limit"];
+    // gRPC between the parts of Loki or Mimir, Loki's max_decompressed_size, and Mimir's own limit.
+    private static readonly string[] SizeWords =
+        ["larger than max", "too large than max", "larger than the allowed limit"];
 
     // Loki ends the whole push at the first name of metadata that it cannot make a label name of.
     private static readonly string[] NameWords = ["normalization for label name", "label name is empty"];

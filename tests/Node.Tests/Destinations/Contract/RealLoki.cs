@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json.Nodes;
+using Weir.Node.Destinations;
+using Weir.Routing.Foundation.Ports;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Destinations.Contract;
+
+/// <summary>The Loki that WEIR_LOKI names, 3.7 or later, on loopback. It has the limits of
+/// <see cref="LokiCase.CreateRules"/>, and starts at the first push.</summary>
+public sealed class RealLoki : IDisposable
+{
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
+
+    private const string Overrides = """
+        overrides:
+          above-rate: {ingestion_rate_mb: 0.0001, ingestion_burst_size_mb: 0.0002}
+          above-burst: {ingestion_rate_mb: 1, ingestion_burst_size_mb: 0.0002}
+          stream-rate: {per_stream_rate_limit: 1B, per_stream_rate_limit_burst: 150B}
+          stream-limit: {max_global_streams_per_user: 1}
+          stream-limit-hidden: {max_global_streams_per_user: 1}
+        """;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("weir-loki-");
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
+    {
+        BaseAddress = new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"),
+    };
+
+    private readonly StringBuilder _log = new();
+    private Process? _process;
+
+    /// <summary>With 3, its only ingester is too few for a push.</summary>
+    public int ReplicationFactor { get; init; } = 1;
+
+    public async Task<PushAnswer> PushAsync(byte[] body, string tenant, string path = "loki/api/v1/push")
+    {
+        if (_process is null) await StartAsync();
+        using var client = new LokiPushClient(
+            new() { Url = new Uri(_http.BaseAddress!, path), Timeout = Signals.Patience }, new(), TimeProvider.System);
+        return await client.PushAsync([body], tenant, default);
+    }
+
+    /// <summary>All lines of a tenant.</summary>
+    public async Task<IEnumerable<string>> QueryAsync(string tenant)
+    {
+        var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        using var request = new HttpRequestMessage(HttpMethod.Get, "loki/api/v1/query_range?query="
+            + $"{Uri.EscapeDataString("{app=~\".+\"}")}&start={now - 10 * 24 * 3600}&end={now + 24 * 3600}");
+        request.Headers.Add("X-Scope-OrgID", tenant);
+        using var response = await _http.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return JsonNode.Parse(text)!["data"]!["result"]!.AsArray()
+            .SelectMany(stream => stream!["values"]!.AsArray(), (_, value) => (string)value![1]!);
+    }
+
+    public void Dispose()
+    {
+        _process?.Kill();
+        _process?.WaitForExit();
+        _process?.Dispose();
+        _http.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    private async Task StartAsync()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "overrides.yaml"), Overrides);
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "loki.yaml"), CreateConfiguration());
+        _process = Process.Start(new ProcessStartInfo(
+            Path.GetFullPath(Environment.GetEnvironmentVariable("WEIR_LOKI")!, Repository.Root),
+            ["-config.file=loki.yaml"])
+        {
+            WorkingDirectory = _folder.FullName, RedirectStandardError = true, Environment = { ["TZ"] = "UTC" },
+        })!;
+        _process.ErrorDataReceived += (_, line) =>
+        {
+            lock (_log) _log.AppendLine(line.Data);
+        };
+        _process.BeginErrorReadLine();
+        var started = TimeProvider.System.GetTimestamp();
+        while (!await IsReadyAsync())
+        {
+            if (_process.HasExited || TimeProvider.System.GetElapsedTime(started) > StartPatience)
+            {
+                lock (_log) Assert.Fail($"Loki did not become ready:\n{_log}");
+            }
+
+            await Task.Delay(100);
+        }
+    }
+
+    private async Task<bool> IsReadyAsync()
+    {
+        try
+        {
+            using var response = await _http.GetAsync(new Uri("ready", UriKind.Relative));
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false; // it does not listen yet
+        }
+    }
+
+    private string CreateConfiguration() => $$"""
+        auth_enabled: true
+        analytics: {reporting_enabled: false}
+        server:
+          http_listen_address: 127.0.0.1
+          http_listen_port: {{_http.BaseAddress!.Port}}
+          grpc_listen_address: 127.0.0.1
+          grpc_listen_port: {{LoopbackPort.Pick()}}
+          grpc_server_max_recv_msg_size: {{LokiCase.RequestBytesMax}}
+          log_level: warn
+        memberlist: {bind_addr: [127.0.0.1], bind_port: {{LoopbackPort.Pick()}}}
+        common:
+          instance_addr: 127.0.0.1
+          path_prefix: {{_folder.FullName}}
+          replication_factor: {{ReplicationFactor}}
+          ring:
+            kvstore: {store: inmemory}
+          storage:
+            filesystem: {chunks_directory: {{_folder.FullName}}/chunks, rules_directory: {{_folder.FullName}}/rules}
+        schema_config:
+          configs:
+            - from: 2020-01-01
+              store: tsdb
+              object_store: filesystem
+              schema: v13
+              index: {prefix: index_, period: 24h}
+        distributor:
+          max_recv_msg_size: {{LokiCase.CompressedBytesMax}}
+          max_decompressed_size: {{LokiCase.DecompressedBytesMax}}
+        ingester:
+          lifecycler: {min_ready_duration: 0s}
+          wal: {enabled: false}
+        query_scheduler: {use_scheduler_ring: false}
+        runtime_config: {file: overrides.yaml}
+        limits_config:
+          max_line_size: 200B
+          max_label_names_per_series: 3
+          max_label_name_length: 20
+          max_label_value_length: 30
+          split_queries_by_interval: 0s
+          block_ingestion_policy_until: {p: "2099-01-01T00:00:00Z"}
+          policy_stream_mapping:
+            p: [{selector: '{app="z"}', priority: 1}]
+        """;
+}
