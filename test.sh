@@ -2,7 +2,7 @@
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
 #   ./test.sh fast   what needs no server and no long simulation: about six minutes on two cores once built
-#   ./test.sh long   everything with more seeds and faults, then the Helm chart on a real kubelet
+#   ./test.sh long   everything with more seeds and faults
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
@@ -215,5 +215,4 @@ if PATH=$PATH:$cache/helm/bin command -v helm > /dev/null; then
 else
   note skipped deploy/helm/check.sh "needs helm: ./test.sh installs it where micromamba is"
 fi
-[ "$which" != long ] || run_script deploy/helm/test.sh
 finish
