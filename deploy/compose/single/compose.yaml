@@ -2,7 +2,8 @@
 #   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" > .env
 #   docker compose up --build
 # Grafana: http://127.0.0.1:3000 (dashboards in the folder Weir; Explore for lines); Weir: http://127.0.0.1:12345/-/ready
-# Its API answers to a token: echo "WEIR_TOKEN=$(openssl rand -hex 32)" >> .env (docs/reference/api.md).
+# Weir's web UI asks for a token. It generates one at each start: docker compose exec weir sh -c 'grep -h . /dev/shm/weir-*.token'
+# For a permanent one: echo "WEIR_TOKEN=$(openssl rand -hex 32)" >> .env (docs/reference/api.md).
 services:
   weir:
     build: ../../..

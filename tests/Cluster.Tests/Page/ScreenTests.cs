@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
+using Weir.Node.Platform.Http.Server;
 using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 
@@ -226,6 +227,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await page.GetByLabel("Token").FillAsync("a wrong one, long enough");
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("rejected this token");
+        await Expect(page.Locator(".locked")).Not.ToContainTextAsync("docker compose");
         await page.GetByLabel("Token").FillAsync(Token);
         await page.Keyboard.PressAsync("Enter");
 
@@ -235,6 +237,18 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await other.GotoAsync(address);
         await Expect(other.GetByLabel("Token")).ToBeVisibleAsync();
         File.Delete(file);
+    }
+
+    [Fact]
+    public async Task Without_a_configured_token_the_login_page_names_the_command_that_prints_one()
+    {
+        var page = await trial.Browser.OpenAsync();
+        await page.RouteAsync(
+            "**/api/v1/**", route => route.FulfillAsync(new() { Status = 401, Body = AdminAccess.ShutText }));
+
+        await page.GotoAsync((await trial.Node.AddressAsync()).ToString());
+
+        await Expect(page.Locator(".locked")).ToContainTextAsync("docker compose exec weir sh -c");
     }
 
     private async Task OpenAsync(string screen)

@@ -78,10 +78,18 @@ function Notices() {
       <button type="button" aria-label="Close" onClick=${() => setNotice(null)}>×</button></p>`}</div>`;
 }
 
+/** A node without a configured token accepts the one that it writes for local commands. */
+function GeneratedToken() {
+  return html`
+    <p>No token is configured. A node that listens on all addresses generates one at each start.
+      With Docker Compose, this command prints it:</p>
+    <p><code>docker compose exec weir sh -c 'grep -h . /dev/shm/weir-*.token'</code></p>
+    <p>For a permanent token, start the node with <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`;
+}
+
 /** @param reason what the node said */
 function Locked({ reason, unlock }) {
-  const hint = hasClusterToken() ? reason
-    : hasToken() ? 'The node rejected this token.' : /has no token/.test(reason) ? reason : null;
+  const hint = hasClusterToken() ? reason : hasToken() ? 'The node rejected this token.' : null;
   const submit = event => {
     event.preventDefault();
     keepToken(event.target.elements.token.value.trim());
@@ -91,8 +99,9 @@ function Locked({ reason, unlock }) {
     <main class="locked">
       <form onSubmit=${submit}>
         <h1>This node requires a token</h1>
-        <p>Enter the token from <code>--server.http.token-file</code>. In a fleet, an operator or reader
-          token works too. This tab forgets it when it is closed.</p>
+        ${/has no token/.test(reason) ? html`<${GeneratedToken} />`
+          : html`<p>Enter the token from <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`}
+        <p>In a fleet, an operator or reader token works too. This tab forgets the token when it is closed.</p>
         <label>Token <input name="token" type="password" autocomplete="off" required autofocus /></label>
         <button class="primary">Open</button>
         <${Failure} failure=${hint && { message: hint }} />

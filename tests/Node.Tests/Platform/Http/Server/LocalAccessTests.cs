@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -80,6 +81,23 @@ public sealed class LocalAccessTests : CommandTrial
         }
 
         Assert.Equal(1, await InvokeAsync(WeirCommand.Create(), "reload", "--addr", node.Address.Authority));
+    }
+
+    [Fact]
+    public async Task The_login_page_names_the_file_whose_token_admits_another_container_and_is_never_logged()
+    {
+        var (access, port) = (CreateAccess(isAlloy: false), LoopbackPort.Pick());
+        var page = await File.ReadAllTextAsync($"{Repository.Root}/src/Node/Operations/Page/wwwroot/app.js");
+        var glob = page.Split("sh -c 'grep -h . ")[1].Split('\'')[0];
+        using var file = LocalTokenFile.Create(new Uri($"http://0.0.0.0:{port}"), access, _log);
+        var token = await File.ReadAllTextAsync(LocalTokenFile.GetPath(port));
+        var request = CreateRequest("GET", "/api/v1/overview", "192.0.2.1");
+        request.Request.Headers.Authorization = $"Bearer {token}";
+
+        Assert.True(FileSystemName.MatchesSimpleExpression(glob, LocalTokenFile.GetPath(port)));
+        Assert.Equal(200, (await SendAsync(access, request)).Status);
+        Assert.Equal(401, (await SendAsync(access, CreateRequest("GET", "/api/v1/overview", "192.0.2.1"))).Status);
+        Assert.DoesNotContain(token, string.Concat(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
