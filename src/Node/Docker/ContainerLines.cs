@@ -159,6 +159,9 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         return complaint;
     }
 
+    /// <summary>A kubelet ends a response with its error and no newline. "": there is none.</summary>
+    internal string GetUnfinishedComplaint() => HasUnfinished ? ToComplaint(_reader!.GetUntimedRest()) : "";
+
     public void Dispose() => _reader?.Dispose();
 
     /// <summary>Changes the place, between two connections.</summary>
@@ -169,6 +172,9 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         (_stdout, _stderr) = (new Stream(place.Stdout), new Stream(place.Stderr));
     }
 
+    private static string ToComplaint(ReadOnlySpan<byte> text) =>
+        Encoding.UTF8.GetString(text[..Math.Min(text.Length, 200)]);
+
     private void Take(in DockerLine line, LogBatch batch, TailLabels labels)
     {
         SocketBytes += WriteOverhead;
@@ -176,7 +182,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         if (!isOutput || (line.Flags & DockerLineFlags.Untimed) != 0)
         {
             _counts.Unreadable++;
-            _complaint = Encoding.UTF8.GetString(line.Line[..Math.Min(line.Line.Length, 200)]);
+            _complaint = ToComplaint(line.Line);
             return;
         }
 

@@ -56,7 +56,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     /// <summary>Null while the log is read.</summary>
     public LogProblem? Problem => _problem;
 
-    /// <summary>The log could not be opened.</summary>
+    /// <summary>The log could not be opened or read.</summary>
     /// <param name="isPermanent">A retry will not help, so it is a problem at once.</param>
     public void NoteFailure(string text, bool isPermanent, HealthState state = HealthState.Unhealthy)
     {

@@ -206,9 +206,12 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         while (true)
         {
             var (isStopped, finished) = (details is not { State.Running: true }, FinishOf(details));
-            var isMore = await pump.ReadAsync(known.Config is { Tty: true }, cancel) == LogPump.Ending.More;
+            var ending = await pump.ReadAsync(known.Config is { Tty: true }, cancel);
+            var isMore = ending == LogPump.Ending.More;
             if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
             if (details is null) break;
+            if (ending == LogPump.Ending.Failed && details is { State.Running: true })
+                throw new IOException(pump.Error);
             // Only a connection that was opened after the end of the last run, and brings nothing new, has brought all.
             if (!isMore && ((isStopped && FinishOf(details) == finished) || details is { State.Running: true })) break;
         }

@@ -18,6 +18,9 @@ internal sealed class LogPump(
     /// <summary>The least time between two reads of the log of Weir's own container.</summary>
     public static readonly TimeSpan OwnPause = TimeSpan.FromSeconds(5);
 
+    /// <summary>After an error inside a response, a quiet log is healthy once it has stayed open this long.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(5);
+
     private const int ShortReadBytes = 2048;
     private const int ShortReadLines = 32;
 
@@ -29,6 +32,7 @@ internal sealed class LogPump(
     private (LinePrefix Line, long Since) _unfinished;
     private IOException? _fault;
     private long _serverAhead;
+    private bool _hasBodyFailed;
 
     /// <summary>How a connection ended.</summary>
     public enum Ending : byte
@@ -41,7 +45,13 @@ internal sealed class LogPump(
 
         /// <summary>There was none: the container is gone.</summary>
         Gone,
+
+        /// <summary>It brought nothing new, and an <see cref="Error"/> in its body.</summary>
+        Failed,
     }
+
+    /// <summary>What the server sent in place of a line in the last response; "" for nothing.</summary>
+    public string Error { get; private set; } = "";
 
     private long Now => UnixNanoseconds.Of(context.Host.Time.GetUtcNow());
 
@@ -83,15 +93,39 @@ internal sealed class LogPump(
         bool isTerminal, long since, long now, ClockGuard clock, CancellationToken cancel)
     {
         using var answer = await context.OpenLogAsync(progress.Id, since, follow: true, clock.Token);
-        progress.ClearProblem();
+        if (answer is null || !_hasBodyFailed) progress.ClearProblem();
         if (answer is null) return Ending.Gone;
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         // The header has whole seconds.
         _serverAhead = answer.Headers.Date is { } date
             ? Math.Max(0, UnixNanoseconds.Of(date) + UnixNanoseconds.PerSecond - now) : 0;
         lines.Begin(isTerminal, await context.ReadOriginAsync(progress.Id, answer, isTerminal, cancel));
-        await DrainAsync(stream, clock, cancel);
-        return lines.HasNew ? Ending.More : Ending.Nothing;
+        Error = "";
+        return await JudgeAsync(DrainAsync(stream, clock, cancel));
+    }
+
+    /// <summary>The status 200 proves nothing, because engines and kubelets send it before they open the log.</summary>
+    private async Task<Ending> JudgeAsync(Task draining)
+    {
+        if (_hasBodyFailed)
+        {
+            await draining.WaitAsync(RecoveryTime, context.Host.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!draining.IsCompleted) progress.ClearProblem();
+        }
+
+        try
+        {
+            await draining;
+            if (Error.Length == 0) Error = lines.GetUnfinishedComplaint();
+        }
+        finally
+        {
+            _hasBodyFailed = !lines.HasNew && (draining.IsFaulted || Error.Length > 0);
+            if (!_hasBodyFailed) progress.ClearProblem();
+        }
+
+        return lines.HasNew ? Ending.More : _hasBodyFailed ? Ending.Failed : Ending.Nothing;
     }
 
     /// <summary>The container has stopped: its last line may lack a line break, and its log has been read to the end.
@@ -264,6 +298,6 @@ internal sealed class LogPump(
         context.Host.Events.Log.Write(LogSeverity.Warn, source.Component,
             "received data that is not a log line",
             new("container", progress.Name), new("id", progress.Id), new("said", complaint));
-        progress.LastError = complaint;
+        progress.LastError = Error = complaint;
     }
 }

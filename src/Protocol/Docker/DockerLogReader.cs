@@ -60,6 +60,13 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return DockerPiece.ReadTimestamp(rest, out timestamp) is > 0 and var prefix ? [.. rest[prefix..]] : [];
     }
 
+    /// <summary>Text at the end of a kubelet's log that has neither a timestamp nor a newline.</summary>
+    internal ReadOnlySpan<byte> GetUntimedRest()
+    {
+        var rest = _buffer.AsSpan(_start, _end - _start);
+        return _raw.IsInside || DockerPiece.ReadTimestamp(rest, out _) > 0 ? [] : rest;
+    }
+
     /// <summary>Free memory to read into.</summary>
     /// <remarks>Voids the last line.</remarks>
     /// <param name="bytes">The least that is needed.</param>

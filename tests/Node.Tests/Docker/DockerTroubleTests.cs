@@ -33,6 +33,29 @@ public sealed class DockerTroubleTests
     }
 
     [Fact]
+    public async Task An_error_in_every_successful_response_backs_off_and_is_a_problem_until_a_quiet_log_stays_open()
+    {
+        var time = new FastTime();
+        await using var trial = await CreateAsync(time);
+        trial.Engine.Put("web");
+        var isBroken = true;
+        for (var i = 0; i < 200; i++)
+        {
+            trial.Engine.AnswerLog("web", (query, answer, closed) => Volatile.Read(ref isBroken)
+                ? answer.Body.WriteAsync((byte[])[3, 0, 0, 0, 0, 0, 0, 8, .. "corrupt\n"u8], closed).AsTask()
+                : Sends(staysOpen: true)(query, answer, closed));
+        }
+
+        await trial.StartAsync(Target("web"));
+        await trial.Host.ReportedAsync(HealthState.Unhealthy, "corrupt");
+        var requests = trial.Engine.Requests.Count(request => request.Contains("/logs", StringComparison.Ordinal));
+        Volatile.Write(ref isBroken, false);
+
+        await trial.Host.ReportedLastAsync("watching Docker events");
+        Assert.InRange(requests, 2, 30); // 120 in 30 s without a backoff
+    }
+
+    [Fact]
     public void Other_failures_are_a_problem_only_when_they_last()
     {
         var (time, changes) = (new ManualTime(), 0);
@@ -145,5 +168,16 @@ public sealed class DockerTroubleTests
         time.Advance(TimeSpan.FromSeconds(20));
 
         Assert.Equal(ends, guard.Token.IsCancellationRequested);
+    }
+
+    /// <summary>Timers and elapsed time run five times as fast.</summary>
+    private sealed class FastTime : TimeProvider
+    {
+        private const int Speed = 5;
+
+        public override long TimestampFrequency => base.TimestampFrequency / Speed;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime / Speed : dueTime, period);
     }
 }

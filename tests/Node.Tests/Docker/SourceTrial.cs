@@ -12,7 +12,8 @@ internal sealed class SourceTrial : IAsyncDisposable
     private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
 
-    private SourceTrial(FakeEngine engine) => Engine = engine;
+    private SourceTrial(FakeEngine engine, TimeProvider? time) =>
+        (Engine, Host) = (engine, new RecordingHost("loki.source.docker.test", time));
 
     public FakeEngine Engine { get; }
 
@@ -20,13 +21,14 @@ internal sealed class SourceTrial : IAsyncDisposable
 
     public CollectingReceiver Receiver { get; } = new();
 
-    public RecordingHost Host { get; } = new("loki.source.docker.test");
+    public RecordingHost Host { get; }
 
     public DockerSourceOptions Options { get; set; } = new();
 
     public IReadOnlyList<TailStatus> Tails => (IReadOnlyList<TailStatus>)_source!.Status!;
 
-    public static async Task<SourceTrial> CreateAsync() => new(await FakeEngine.StartAsync());
+    public static async Task<SourceTrial> CreateAsync(TimeProvider? time = null) =>
+        new(await FakeEngine.StartAsync(), time);
 
     public static IReadOnlyDictionary<string, string> Target(string id) => new Dictionary<string, string>
     {

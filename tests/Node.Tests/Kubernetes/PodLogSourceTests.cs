@@ -266,6 +266,39 @@ public sealed class PodLogSourceTests : IAsyncLifetime
             await File.ReadAllTextAsync($"{Repository.Root}/deploy/kubernetes/pod-logs/roles.yaml"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("\n")]
+    public async Task An_error_in_every_successful_response_is_a_problem_until_lines_come(string end)
+    {
+        PutPod("""{"running": {}}""");
+        _cluster.WritePart("web", Start, "failed to create fsnotify watcher" + end, isFirst: false);
+        _cluster.EndsLogs = true;
+        _cluster.OnAsked = _ => _clock.Skip(TimeSpan.FromSeconds(31));
+        await StartAsync(Target("web"));
+        await _host.ReportedAsync(HealthState.Unhealthy, "failed to create fsnotify watcher");
+
+        _cluster.Restart("web");
+        Write(0, 1);
+
+        Assert.Equal(["line 0"], await _receiver.LinesAsync(1));
+        await _host.ReportedLastAsync("1 container targets");
+    }
+
+    [Fact]
+    public async Task An_error_in_the_log_of_a_container_between_two_runs_is_no_problem()
+    {
+        PutPod("""{"waiting": {}}""");
+        _cluster.WritePart("web", Start, "unable to retrieve container logs", isFirst: false);
+        _cluster.EndsLogs = true;
+        _cluster.OnAsked = _ => _clock.Skip(TimeSpan.FromSeconds(31));
+
+        await StartAsync(Target("web"));
+        await _cluster.AskedAsync("/log", times: 4);
+
+        Assert.DoesNotContain("unable to retrieve", _host.LastHealth, StringComparison.Ordinal);
+    }
+
     private void PutPod(string state) => _cluster.Put(KubernetesTargetsTests.Pods, $$"""
         {
           "metadata": {"name": "p", "namespace": "shop", "uid": "uid-p"},

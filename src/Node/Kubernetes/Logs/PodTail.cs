@@ -52,6 +52,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private const string RoleRemedy = "; allow the service account to get pods and pods/log. The ClusterRole "
         + "weir-pod-logs in deploy/kubernetes/pod-logs does that: kustomize edit add component ../pod-logs";
 
+    private const string LogsRemedy = "; check `kubectl logs` for this container";
+
     /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
     private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
 
@@ -145,7 +147,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
                     if (fate != Fate.Open) break;
                 }
 
-                _progress.State = "waiting";
+                if (ending == LogPump.Ending.Failed) await NoteErrorAsync(pump.Error, cancel);
+                else _progress.State = "waiting";
             }
             catch (IOException fault)
             {
@@ -155,6 +158,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             await Task.Delay(Retries.Delay(++failures), context.Host.Time, cancel);
         }
 
+        _progress.ClearProblem();
         await pump.FinishAsync(0, cancel); // its last line may lack a line break
         HasEnded = true;
     }
@@ -168,13 +172,20 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             var ending = await pump.ReadAsync(isTerminal: true, cancel);
             return isFlushed ? LogPump.Ending.More : ending;
         }
-        catch (KubernetesException fault)
+        catch (IOException fault)
         {
-            var isDenied = fault.Status == HttpStatusCode.Forbidden;
-            _progress.NoteFailure(
-                fault.Message + (isDenied ? RoleRemedy : "; check `kubectl logs` for this container"), isDenied);
+            var isDenied = fault is KubernetesException { Status: HttpStatusCode.Forbidden };
+            _progress.NoteFailure(fault.Message + (isDenied ? RoleRemedy : LogsRemedy), isDenied);
             throw;
         }
+    }
+
+    /// <summary>Between two runs, the error is routine: the runtime may have removed the last one.</summary>
+    private async Task NoteErrorAsync(string error, CancellationToken cancel)
+    {
+        if (await IsStoppedAsync(cancel)) _progress.ClearProblem();
+        else _progress.NoteFailure(error + LogsRemedy, isPermanent: false);
+        Complain(new IOException(error));
     }
 
     /// <summary>Whether the container's last run has ended, as in a crash loop.</summary>
