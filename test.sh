@@ -215,4 +215,6 @@ if PATH=$PATH:$cache/helm/bin command -v helm > /dev/null; then
 else
   note skipped deploy/helm/check.sh "needs helm: ./test.sh installs it where micromamba is"
 fi
+# The packages under a real systemd, in containers.
+run_script deploy/package/check.sh
 finish

@@ -38,6 +38,8 @@ if [ "${1:-all}" != fast ]; then
   need promtool prometheus
   need /usr/sbin/nginx nginx
   need kcat kcat
+  need debootstrap debootstrap
+  need systemd-nspawn systemd-container
   need tmux tmux
   need faketime faketime
   need chromium chromium
