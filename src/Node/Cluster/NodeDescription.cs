@@ -126,6 +126,7 @@ internal sealed class NodeDescription(
         HoldsBack = lane.HoldsBack,
         BlockedSources = { lane.BlockedSources.Take(BlockedSourcesMax) },
         DroppedEntries = lane.DroppedEntries,
+        SetAsideStream = Cut(lane.SetAsideStream),
     };
 
     private static ShardState Describe(OwnedShard shard)

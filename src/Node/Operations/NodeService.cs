@@ -139,8 +139,10 @@ internal sealed class NodeService(
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         late.CancelAfter(DiscardMax);
-        var parked = shards?.DiscardAsync(wanted.Lane, late.Token) ?? ValueTask.FromResult(0L);
-        var discarded = await delivery.DiscardAsync(wanted.Lane, wanted.IsForced, late.Token) + await parked;
+        var parked = (wanted.OnlySetAside ? null : shards)?.DiscardAsync(wanted.Lane, late.Token)
+            ?? ValueTask.FromResult(0L);
+        var discarded =
+            await delivery.DiscardAsync(wanted.Lane, wanted.IsForced, late.Token, wanted.OnlySetAside) + await parked;
         return new LaneDiscardAnswer(discarded, HasMore: late.IsCancellationRequested);
     }
 

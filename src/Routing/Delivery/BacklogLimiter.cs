@@ -49,7 +49,8 @@ internal sealed class BacklogLimiter(
         .Select(lane => runners.GetStatus(lane) with
         {
             BlockedSources = _blocked.Get(lane.Key), DroppedEntries = lane.DroppedEntries,
-        });
+        })
+        .Where(status => !status.Lane.IsSetAside || status.BacklogFragments + status.RefusedLately > 0);
 
     /// <summary>Backlogs may have changed.</summary>
     public void Wake()
@@ -114,7 +115,7 @@ internal sealed class BacklogLimiter(
     private static bool IsBehind(LaneStatus lane, EndpointRoute route) =>
         IsStalled(lane) || lane.BacklogBytes > route.Limit.BytesMax / FlowingShare;
 
-    private bool MayDrop(EndpointRoute route, Lane lane) => route.Limit.DropsOldest
+    private bool MayDrop(EndpointRoute route, Lane lane) => route.Limit.DropsOldest && !lane.Key.IsSetAside
         && route.GetRule(lane.Key.Tenant) == TenantRule.Send && runners.Find(lane.Key) is { MayBePaused: false };
 
     /// <summary>Measures the endpoints that have a limit, and chooses the largest lane that has to shrink.</summary>

@@ -1,3 +1,4 @@
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
@@ -11,18 +12,19 @@ namespace Weir.Routing.Delivery;
 /// <param name="tenants">The rate limits of tenants.</param>
 /// <param name="random">For the seeds of the writers.</param>
 internal sealed class LaneRunners(
-    Lock gate, IReadOnlyDictionary<LaneKey, Lane> lanes, DeliveryContext context, TenantGates tenants, Random random)
+    Lock gate, IReadOnlyDictionary<LaneKey, Lane> lanes, SetAsideLanes aside, DeliveryContext context,
+    TenantGates tenants, Random random)
 {
     private readonly Dictionary<LaneKey, Running> _running = [];
 
     public LaneRunner? Find(LaneKey lane) => _running.GetValueOrDefault(lane)?.Runner;
 
-    public LaneStatus GetStatus(Lane lane) => Find(lane.Key)?.Status
+    public LaneStatus GetStatus(Lane lane) => (Find(lane.Key)?.Status
         ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan : lane.StatusAsOrphan with
         {
             State = LaneState.Misconfigured,
             LastError = "every endpoint skips this tenant; add a tenant entry for it to an endpoint",
-        });
+        })) with { SetAsideStream = aside.GetStream(lane.Key) };
 
     /// <summary>Whether a lane of the destination has something waiting and makes progress.</summary>
     public bool IsDraining(string destination) =>
@@ -82,17 +84,16 @@ internal sealed class LaneRunners(
     }
 
     /// <summary>Drops the backlog of a lane. When it is cancelled, the rest stays.</summary>
-    /// <param name="id">As in <see cref="LanePauses.IdOf(in LaneKey)"/>. Parts that have a writer are left
-    /// alone.</param>
+    /// <param name="which">Lanes that have a writer are left alone.</param>
     /// <returns>Number of entries.</returns>
-    public async ValueTask<long> DiscardAsync(string id, CancellationToken cancel)
+    public async ValueTask<long> DiscardAsync(Func<LaneKey, bool> which, CancellationToken cancel)
     {
         var discarding = new Dictionary<Lane, LaneDiscarder>();
         lock (gate)
         {
             foreach (var one in lanes.Values)
             {
-                if (one.IsEmpty || Find(one.Key) is not null || LanePauses.IdOf(one.Key) != id) continue;
+                if (one.IsEmpty || Find(one.Key) is not null || !which(one.Key)) continue;
                 Start(one, discarding[one] = new LaneDiscarder(one, context));
             }
         }
@@ -111,12 +112,15 @@ internal sealed class LaneRunners(
         var seeded = new Random(random.Next());
         if (settings.Router is not null && settings.EndpointOf(lane.Key.Endpoint) is null)
             return new LaneMover(lane, settings, context, tenants, seeded);
+        ILaneQueue queue = !lane.Key.IsUnassigned
+            && FragmentKinds.Of(lane.Key.Destination) is FragmentKind.LokiPush or FragmentKind.RemoteWrite
+            ? new SetAsideQueue(lane, aside, context.Time) : lane;
         if (context.Cluster is { } route && route.Forwards(lane.Key))
-            return route.CreateForwarder(lane, context, seeded);
+            return route.CreateForwarder(queue, context, seeded);
         // Also in a cluster: fragments from before this node joined are for the endpoints.
         return settings.EndpointOf(lane.Key.Endpoint) is { } endpoint
             ? new LaneWriter(
-                lane, endpoint, context, tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded)
+                queue, endpoint, context, tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded)
             : null;
     }
 

@@ -52,7 +52,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _gates = new TenantGates(time);
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
         _lanes = new SpoolLanes(_gate, spool, _context, _gates, GetRoutes, StartWriter);
-        _runners = new LaneRunners(_gate, _lanes.All, _context, _gates, random);
+        _runners = new LaneRunners(_gate, _lanes.All, _lanes.SetAside, _context, _gates, random);
         _router = new BacklogRouter(_gate, spool, _lanes, _runners, _context, GetRoutes, StartWriter);
         _limiter = new BacklogLimiter(_gate, spool, _lanes.All, _runners, _destinations, _router.Turn, _context);
         _context.Backlogs.FindFull = _limiter.FindFull;
@@ -246,13 +246,16 @@ public sealed class NodeDelivery : IAsyncDisposable
     public ValueTask<long> DiscardAsync(string lane, CancellationToken cancel) => DiscardAsync(lane, false, cancel);
 
     /// <param name="isForced">Also if the endpoint is configured.</param>
-    internal async ValueTask<long> DiscardAsync(string lane, bool isForced, CancellationToken cancel)
+    /// <param name="onlySetAside">Only the streams that the lane has set aside.</param>
+    internal async ValueTask<long> DiscardAsync(
+        string lane, bool isForced, CancellationToken cancel, bool onlySetAside = false)
     {
         var entries = 0L;
+        bool IsMeant(LaneKey key) => LanePauses.IdOf(key) == lane && (key.IsSetAside || !onlySetAside);
         await _router.TryFollowAsync(async () =>
         {
-            if (isForced) await _runners.StopAsync((key, _) => LanePauses.IdOf(key) == lane);
-            entries = await _runners.DiscardAsync(lane, cancel);
+            if (isForced || onlySetAside) await _runners.StopAsync((key, _) => IsMeant(key));
+            entries = await _runners.DiscardAsync(IsMeant, cancel);
         }, _stop.Token);
         return entries;
     }

@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery;
@@ -16,6 +17,8 @@ internal sealed class SpoolLanes(
     private readonly Window _noWindow = new(0); // for what waits long: its memory would be missing to other lanes
 
     public Dictionary<LaneKey, Lane> All { get; } = [];
+
+    public SetAsideLanes SetAside => field ??= new(spool, context.Committer, context.Encoders, Add);
 
     /// <summary>Chooses the lanes of a fragment that is about to be stored. If older fragments still wait for their
     /// endpoints, it waits behind them.</summary>
@@ -45,7 +48,8 @@ internal sealed class SpoolLanes(
     }
 
     /// <summary>A fragment has become durable.</summary>
-    public void Add(Fragment fragment)
+    /// <param name="isInDoubt">Its entries may have been pushed as part of another fragment.</param>
+    public void Add(Fragment fragment, bool isInDoubt = false)
     {
         var (destination, tenant, partition) = fragment.Key;
         foreach (var endpoint in fragment.Endpoints)
@@ -55,7 +59,9 @@ internal sealed class SpoolLanes(
             {
                 var key = new LaneKey(destination, endpoint, tenant, partition);
                 if (!All.TryGetValue(key, out var lane)) start(lane = Create(key));
+                if (isInDoubt) lane.NoteBegun(fragment.Id);
                 lane.Add(fragment);
+                SetAside.Track(lane);
             }
         }
     }
@@ -67,7 +73,12 @@ internal sealed class SpoolLanes(
         lock (gate)
         {
             foreach (var backlog in backlogs)
-                (All.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane)).TakeOver(backlog);
+            {
+                var lane = All.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane);
+                lane.TakeOver(backlog);
+                SetAside.Track(lane);
+            }
+
             foreach (var lane in All.Values) start(lane); // now that each finds its former lanes
         }
     }
@@ -84,7 +95,7 @@ internal sealed class SpoolLanes(
     {
         context.Events.Lanes.Add(key.Destination, key.Tenant);
         tenants.Lanes.Add(key.Destination, key.Tenant);
-        var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted ? _noWindow : _window;
+        var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted || key.IsSetAside ? _noWindow : _window;
         return All[key] = new Lane(key, spool, context.Committer, window, context.Time);
     }
 }

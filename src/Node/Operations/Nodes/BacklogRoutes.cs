@@ -47,7 +47,9 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     /// others.</summary>
     private async Task DiscardAsync(HttpContext context, ClusterView view, List<LaneView> parts)
     {
-        var used = parts.Find(lane => lane.State != Orphaned);
+        var (id, onlySetAside) = (parts[0].Id, context.Request.Query["set_aside"] == "true");
+        if (onlySetAside) parts = parts.FindAll(part => part.Key.IsSetAside);
+        var used = onlySetAside ? null : parts.Find(lane => lane.State != Orphaned);
         if (used is not null && (context.Request.Query["force"] != "true" || view.Broker is not null))
         {
             await RejectAsync(context,
@@ -59,10 +61,13 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
 
         var (done, errors) = await AskAsync<LaneDiscardAnswer>(parts, isNew: used is not null, key => new Request
         {
-            DiscardLane = new DiscardLane { Lane = LanePauses.IdOf(key), IsForced = used is not null },
+            DiscardLane = new DiscardLane
+            {
+                Lane = LanePauses.IdOf(key), IsForced = used is not null, OnlySetAside = onlySetAside,
+            },
         }, context.RequestAborted);
         await AdminServer.JsonAsync(context, new LaneDiscarded(
-            parts[0].Id, done.Sum(one => one.Entries), done.Exists(one => one.HasMore), errors));
+            id, done.Sum(one => one.Entries), done.Exists(one => one.HasMore), errors));
     }
 
     private async Task MoveAsync(HttpContext context, ClusterView view, List<LaneView> parts)

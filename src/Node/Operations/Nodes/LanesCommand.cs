@@ -60,11 +60,11 @@ internal static class LanesCommand
         {
             table.Add(
                 lane.Id, names.Of(lane.Node), lane.Destination, lane.Endpoint, lane.Tenant,
-                Readable.Count(lane.Partition), StateOf(lane),
+                lane.Partition < 0 ? "set aside" : Readable.Count(lane.Partition), StateOf(lane),
                 Readable.Count(lane.BacklogFragments), Readable.Bytes(lane.BacklogBytes),
                 Readable.Duration(lane.LagSeconds), $"{Readable.Bytes(lane.BytesPerSecond)}/s",
                 NextAttempt(lane, now), Readable.Count(lane.RefusedEntries),
-                new Cell(lane.LastError, IsTroubled(lane) ? Tone.Bad : Tone.Plain));
+                new Cell(DescribeError(lane), IsTroubled(lane) ? Tone.Bad : Tone.Plain));
         }
 
         table.Print(screen);
@@ -93,6 +93,9 @@ internal static class LanesCommand
         lane.IsPaused ? "paused" : lane.State,
         !IsTroubled(lane) ? Tone.Plain : lane.State == "misconfigured" ? Tone.Bad : Tone.Warning);
 
+    private static string DescribeError(LaneView lane) =>
+        lane.SetAsideStream is "" or null ? lane.LastError : $"{lane.SetAsideStream}: {lane.LastError}";
+
     private static string NextAttempt(LaneView lane, DateTimeOffset now) => lane.NextAttemptAt is not { } at ? "-"
         : at > now ? $"in {Readable.Duration((at - now).TotalSeconds)}" : "now";
 
@@ -101,20 +104,25 @@ internal static class LanesCommand
         var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
         var force = new Option<bool>("--force") { Description = "Discard even if the endpoint is still configured." };
+        var setAside = new Option<bool>("--set-aside")
+        {
+            Description = "Discard only the streams that are set aside because they keep getting a 500.",
+        };
         var command = new Command("discard", "Delete the backlog of a lane whose endpoint is no longer configured.")
         {
-            id, yes, force,
+            id, yes, force, setAside,
         };
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             var lane = parsed.GetValue(id)!;
-            if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, terminal, client, token))
+            var onlySetAside = parsed.GetValue(setAside);
+            if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, onlySetAside, terminal, client, token))
             {
                 client.Errors.WriteLine("weir: nothing was discarded");
                 return ExitCodes.Failed;
             }
 
-            var (entries, query) = (0L, parsed.GetValue(force) ? "?force=true" : "");
+            var (entries, query) = (0L, onlySetAside ? "?set_aside=true" : parsed.GetValue(force) ? "?force=true" : "");
             for (LaneDiscarded? done = null; done is not { HasMore: false };)
             {
                 done = await client.PostAsync<LaneDiscarded>(
@@ -134,7 +142,7 @@ internal static class LanesCommand
     }
 
     private static async Task<bool> IsMeantAsync(
-        string lane, TextReader? terminal, AdminClient client, CancellationToken cancel)
+        string lane, bool onlySetAside, TextReader? terminal, AdminClient client, CancellationToken cancel)
     {
         if (terminal is null)
             throw new AdminRefusalException(
@@ -142,6 +150,8 @@ internal static class LanesCommand
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
         if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
+        if (onlySetAside && (held = held.FindAll(one => one.Partition < 0)).Count == 0)
+            throw new AdminRefusalException($"lane {lane} has no streams that are set aside");
         return await Confirmation.AskAsync(
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
             + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? This cannot be undone.",

@@ -80,7 +80,8 @@ internal sealed class OfferAttempt(
             if (Last.Waits && _next != default && !_isPaced) uplink.Reset();
             if (!Last.Heartbeat) continue;
             offer.RenewLease(Last.Incarnation);
-            await call.SendAsync(new HostMessage { IsAlive = true });
+            var witness = Last.WantsWitness ? await forwarder.FindWitnessAsync() : null;
+            await call.SendAsync(new HostMessage { IsAlive = true, Witness = witness });
         }
         while (Last.BodyCase != wanted && !HasEnded);
     }

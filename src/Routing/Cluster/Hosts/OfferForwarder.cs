@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
@@ -70,6 +71,11 @@ internal sealed class OfferForwarder : LaneRunner
         else Progress.Troubled(state, trouble.Text, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }
 
+    /// <inheritdoc cref="ILaneQueue.FindWitnessAsync"/>
+    public async ValueTask<Witness?> FindWitnessAsync() =>
+        await _lane.FindWitnessAsync(CancellationToken.None) is { } found
+            ? new Witness { Body = ByteString.CopyFrom(found.Body.Span), Contents = found.Facts.ToContents() } : null;
+
     /// <summary>Acknowledges the fragments that an attempt has finished, and schedules the next attempt.</summary>
     public void Conclude(OfferAttempt attempt)
     {
@@ -141,6 +147,7 @@ internal sealed class OfferForwarder : LaneRunner
         var uplink = _route.Calls.Uplink;
         var proposal = _offer.CreateProposal(_offeredAs, uplink.OfferBytes);
         (proposal.WantsRelay, proposal.KeepsCall) = (_owner is not null && _owner != address, _call.IsBusy);
+        (proposal.SetAsideRoom, proposal.IsSetAside) = (_lane.SetAsideRoom, _lane.Key.IsSetAside);
         return new OfferAttempt(this, _offer, proposal, address, _call.Open(address, cancel), uplink);
     }
 
@@ -179,9 +186,21 @@ internal sealed class OfferForwarder : LaneRunner
     private TimeSpan Settle(Outcome outcome, int offered)
     {
         var finished = Math.Min(outcome.Finished.Count, offered);
-        if (finished == 0) return Pause.Delay(_attempts, _random);
-        Progress.Settled(_book.Finish(InFlight, finished, outcome));
+        if (finished > 0) Progress.Settled(_book.Finish(InFlight, finished, outcome));
+        if (outcome.FailingStreams.Count > 0 && _lane.TrySetAside(outcome.FailingStreams))
+        {
+            Progress.Settled(bytes: 0);
+            InFlight.Clear();
+        }
+        else if (finished == 0 && !outcome.IsStillFailing) return Pause.Delay(_attempts, _random);
+
         _attempts = 0;
+        if (outcome.IsStillFailing)
+        {
+            Progress.Troubled(LaneState.Retrying, "status 500", SetAsideLimits.RetryEvery);
+            return SetAsideLimits.RetryEvery;
+        }
+
         return TimeSpan.Zero;
     }
 

@@ -12,9 +12,6 @@ namespace Weir.Routing.Cluster.Hosts;
 internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresses, RefusalEvents Refusals)
     : FragmentRoute
 {
-    // A destination has at most 1,024 partitions.
-    private const int PartitionBits = 10;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string[]> _declared = []; // own endpoints, by destination
     private readonly Dictionary<string, EndpointRoute[]> _routes = []; // computed on demand
@@ -104,7 +101,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     private static LaneKey GetOfferedKey(LaneKey lane, DirectoryEntry endpoint)
     {
         var range = lane.Destination == endpoint.Destination ? 0 : (int)Fnv1a.Add(Fnv1a.Start, lane.Destination) | 1;
-        var partition = ((range << PartitionBits) & int.MaxValue) | lane.Partition;
+        var partition = ((range << LaneKey.PartitionBits) & int.MaxValue) ^ lane.Partition;
         return new LaneKey(endpoint.Destination, endpoint.Name, lane.Tenant, partition);
     }
 

@@ -169,6 +169,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             LookupsOffForSeconds = Seconds(lane.LookupsOffForMs),
             BlockedSources = lane.BlockedSources,
             DroppedEntries = lane.DroppedEntries,
+            SetAsideStream = lane.SetAsideStream,
             SpoolFullInSeconds = member.State.Spool is { FullInMs: > 0 and var left } ? Seconds(left) : null,
             Key = new LaneKey(
                 lane.Destination, lane.SpooledAs is "" ? lane.Endpoint : lane.SpooledAs, lane.Tenant, lane.Partition),

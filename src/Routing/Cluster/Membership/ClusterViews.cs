@@ -66,6 +66,9 @@ public sealed record LaneView(
     /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
     public long DroppedEntries { get; init; }
 
+    /// <summary>The stream or series of a set-aside lane; "" for an ordinary lane.</summary>
+    public string SetAsideStream { get; init; } = "";
+
     /// <summary>Estimated time until the spool of its node is full; null while the spool does not grow.</summary>
     public double? SpoolFullInSeconds { get; init; }
 

@@ -73,6 +73,14 @@ internal sealed class Offer
     /// <summary>Null while it waits for one.</summary>
     public Pusher? Pusher { get; set; }
 
+    public WitnessRequest Witness { get; } = new();
+
+    /// <summary>Streams that its host should set aside.</summary>
+    public IReadOnlyList<string> FailingStreams { get; set; } = [];
+
+    /// <summary>It is a set-aside stream, and has got a 500 again.</summary>
+    public bool IsStillFailing { get; set; }
+
     public Task<Outcome> Ended => _ended.Task;
 
     public bool IsFinished => Array.TrueForAll(_outcomes, outcome => outcome is not null);
@@ -134,7 +142,10 @@ internal sealed class Offer
     /// <summary>Gives the memory back, and tells the outcome. No push of it is under way.</summary>
     public void End()
     {
-        var outcome = new Outcome { IsRestInDoubt = HasBegun };
+        var outcome = new Outcome
+        {
+            IsRestInDoubt = HasBegun, FailingStreams = { FailingStreams }, IsStillFailing = IsStillFailing,
+        };
         lock (_memory)
         {
             if (_buffer is null) return;

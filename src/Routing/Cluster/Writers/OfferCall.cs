@@ -190,8 +190,10 @@ internal sealed class OfferCall(
     {
         if (intake.IsRevoked(_host.Id)) return Refusals.Revoked;
         _askedAt = _context.Time.GetTimestamp();
-        await SendAsync(new WriterMessage { Heartbeat = true });
-        if (!(await call.ReceiveAsync()).IsAlive) return ProposalCheck.Undemanded;
+        await SendAsync(new WriterMessage { Heartbeat = true, WantsWitness = offer.Witness.IsWanted });
+        var answer = await call.ReceiveAsync();
+        if (!answer.IsAlive) return ProposalCheck.Undemanded;
+        offer.Witness.Answer(answer.Witness);
         offer.Renew(_askedAt);
         return null;
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
@@ -16,9 +17,15 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 {
     private static readonly PushTurn Interrupted = new(TimeSpan.FromMilliseconds(1));
 
+    /// <summary>Failing streams that one push is searched for, over all its hosts. Each costs about ten requests.
+    /// </summary>
+    private const int FailingStreamsMax = 10 * SetAsideLimits.StreamsMax;
+
     private readonly Slot _slot;
+    private readonly IntakeContext _context;
     private readonly IPushGate _tenant;
     private readonly LaneWriter _writer;
+    private int _witnessTurn;
 
     // Under the slot's lock.
     private readonly List<Offer> _offers = [];
@@ -29,7 +36,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
 
     public Pusher(Slot slot, IPushGate tenant, IntakeContext context)
     {
-        (_slot, _tenant) = (slot, tenant);
+        (_slot, _tenant, _context) = (slot, tenant, context);
         Refusals = new LaneRefusals(slot.Lane, context.Time);
         _writer = new LaneWriter(this, slot.Endpoint, context, this, new Random(context.Random.Next()));
     }
@@ -53,6 +60,12 @@ internal sealed class Pusher : ILaneQueue, IPushGate
             lock (_slot.Gate) return HoldLeases() && _tenant.IsOpen;
         }
     }
+
+    public TimeSpan? SinceAccepted => _tenant.SinceAccepted;
+
+    /// <summary>Hosts of earlier releases have none.</summary>
+    public int SetAsideRoom => (int)Math.Min(
+        ListWithRoom().Sum(offer => (long)offer.Proposal.SetAsideRoom), FailingStreamsMax);
 
     /// <summary>Call it under the slot's lock.</summary>
     public void Begin(IReadOnlyList<Offer> batch)
@@ -108,8 +121,11 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     {
         lock (_slot.Gate)
         {
-            var (bytes, isInDoubt) = (0L, _offers[0].IsInDoubt);
-            foreach (var (offer, fragment) in _offers.Where(offer => offer.IsInDoubt == isInDoubt)
+            // A set-aside stream is pushed last and alone, because it would fail the push of the others.
+            var first = _offers.Find(offer => !offer.Proposal.IsSetAside) ?? _offers[0];
+            var (bytes, isInDoubt) = (0L, first.IsInDoubt);
+            foreach (var (offer, fragment) in _offers
+                .Where(offer => offer == first || (!offer.Proposal.IsSetAside && offer.IsInDoubt == isInDoubt))
                 .SelectMany(offer => offer.Unfinished.Select(fragment => (offer, fragment))))
             {
                 bytes += fragment.Facts.LineBytes;
@@ -148,6 +164,48 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
+    public async ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel)
+    {
+        var offers = ListWithRoom();
+        foreach (var offer in offers) offer.Witness.Begin();
+        await Task.Delay(WitnessRequest.AnsweredWithin, _context.Time, cancel);
+        Fragment[] found = [.. offers.Select(offer => offer.Witness.End(offer.Fragments[0].Key)).OfType<Fragment>()];
+        return found.Length == 0 ? null : found[_witnessTurn++ % found.Length];
+    }
+
+    /// <summary>Ends the offers that have such streams. Each host learns only the names of its own.</summary>
+    public bool TrySetAside(IReadOnlyCollection<string> streams)
+    {
+        var hasEnded = false;
+        foreach (var offer in ListWithRoom())
+        {
+            List<Fragment> unfinished;
+            lock (_slot.Gate) unfinished = [.. offer.Unfinished];
+            if (PushEntries.Read(FragmentKinds.Of(Key.Destination), unfinished, _context.Encoders) is not { } entries)
+                continue;
+            string[] own = [.. entries.All.Select(place => entries[place].Stream).Intersect(streams)];
+            if (own.Length == 0 || own.Length > offer.Proposal.SetAsideRoom) continue;
+            lock (_slot.Gate) offer.FailingStreams = own;
+            offer.Revoke();
+            hasEnded = true;
+        }
+
+        return hasEnded;
+    }
+
+    public bool TryReturnSetAside()
+    {
+        lock (_slot.Gate)
+        {
+            if (_taken.Values.FirstOrDefault() is not { Proposal.IsSetAside: true } offer) return false;
+            offer.IsStillFailing = true;
+            offer.Revoke();
+            return true;
+        }
+    }
+
+    public void NoteAccepted() => _tenant.NoteAccepted();
+
     public void Rewind(List<Fragment> fragments)
     {
         lock (_slot.Gate) _taken.Clear();
@@ -184,6 +242,12 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         bool isInterrupted;
         lock (_slot.Gate) (_isPushing, isInterrupted) = (false, _isInterrupted);
         if (isInterrupted) Interrupt();
+    }
+
+    /// <summary>The offers of the current push whose hosts can set streams aside.</summary>
+    private List<Offer> ListWithRoom()
+    {
+        lock (_slot.Gate) return [.. _taken.Values.Distinct().Where(offer => offer.Proposal.SetAsideRoom > 0)];
     }
 
     /// <summary>Ends the offers that are finished or have lost their lease.</summary>

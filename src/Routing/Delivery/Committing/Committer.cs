@@ -68,8 +68,13 @@ internal sealed class Committer : ISourcePositions
     public void Acknowledge(IReadOnlyList<Acknowledgement> acknowledged, IReadOnlyList<DeadLetter> letters)
     {
         lock (_gate) _acknowledged.Add(acknowledged, letters);
-        for (var i = 0; i < letters.Count; i++) DeadLettered?.Invoke(letters[i]);
+        AnnounceDeadLetters(letters);
         WakeNow();
+    }
+
+    public void AnnounceDeadLetters(IReadOnlyList<DeadLetter> letters)
+    {
+        for (var i = 0; i < letters.Count; i++) DeadLettered?.Invoke(letters[i]);
     }
 
     internal event Action<DeadLetter>? DeadLettered;

@@ -14,6 +14,9 @@ internal interface ILaneQueue
     /// <summary>Entries that the endpoint refused, counted over all writers of the lane.</summary>
     LaneRefusals Refusals { get; }
 
+    /// <summary>How many more streams of the taken fragments can be set aside.</summary>
+    int SetAsideRoom => 0;
+
     /// <summary>Waits for fragments, then takes as many as fit in a push of <paramref name="lineBytesMax"/>: at least
     /// one.</summary>
     /// <param name="taken">Empty; takes them.</param>
@@ -33,6 +36,18 @@ internal interface ILaneQueue
     void NoteBegun(long to)
     {
     }
+
+    /// <summary>Finds a witness to test whether the endpoint accepts other streams: the oldest waiting entry of a
+    /// stream that the taken fragments lack. The entry also stays in the queue.</summary>
+    ValueTask<Fragment?> FindWitnessAsync(CancellationToken cancel) => default;
+
+    /// <summary>Sets streams aside and takes all taken fragments back. They come again without these streams, in
+    /// doubt.</summary>
+    bool TrySetAside(IReadOnlyCollection<string> streams) => false;
+
+    /// <summary>Called after a 500. If the taken fragments are a set-aside stream of a host, it takes them back,
+    /// because the host schedules their retries.</summary>
+    bool TryReturnSetAside() => false;
 
     /// <summary>Gives back fragments that were taken and not acknowledged, because the writer stops or starts
     /// again.</summary>

@@ -17,4 +17,11 @@ internal interface IPushGate
 
     /// <summary>The push has ended, however it did.</summary>
     void Leave(int lineBytes);
+
+    /// <summary>Time since the endpoint accepted a push of any lane that shares this gate; null: not known.</summary>
+    TimeSpan? SinceAccepted => null;
+
+    void NoteAccepted()
+    {
+    }
 }

@@ -183,12 +183,13 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     public void Acknowledge(
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null)
     {
-        var acknowledged = fragments.ConvertAll(fragment => new Acknowledgement(fragment.Id, key.Endpoint)
-        {
-            Outcome = outcomeOf?.Invoke(fragment),
-        });
-        foreach (var letter in letters) Refuse(letter, fragments, acknowledged);
-        committer.Acknowledge(acknowledged, letters);
+        committer.Acknowledge(Acknowledgements.Create(key.Endpoint, fragments, letters, outcomeOf), letters);
+        Remove(fragments);
+    }
+
+    /// <summary>Releases taken fragments whose acknowledgements the committer or the spool has.</summary>
+    public void Remove(List<Fragment> fragments)
+    {
         lock (_gate)
         {
             foreach (var fragment in fragments)
@@ -271,22 +272,6 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             if (_fragments == 0) return (0, 0, TimeSpan.Zero);
             return (_fragments, _bytes, _ages.AgeAfter(_acknowledged));
-        }
-    }
-
-    /// <summary>Notes for the ledger that the entries of a dead letter were not delivered with the rest of their
-    /// account.</summary>
-    private static void Refuse(DeadLetter letter, List<Fragment> fragments, List<Acknowledgement> acknowledged)
-    {
-        for (var i = 0; i < fragments.Count; i++)
-        {
-            if (fragments[i].Account != letter.Account || acknowledged[i].Outcome is not null) continue;
-            acknowledged[i] = acknowledged[i] with
-            {
-                Refused = acknowledged[i].Refused + letter.Facts.Entries,
-                RefusedBytes = acknowledged[i].RefusedBytes + letter.Facts.LineBytes,
-            };
-            return;
         }
     }
 

@@ -65,4 +65,7 @@ public sealed record LaneStatus(
 
     /// <summary>Entries that <c>drop_oldest</c> has dropped since the lane was last empty.</summary>
     public long DroppedEntries { get; init; }
+
+    /// <summary>The stream or series of a set-aside lane; "" for an ordinary lane.</summary>
+    public string SetAsideStream { get; init; } = "";
 }

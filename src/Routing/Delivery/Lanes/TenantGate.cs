@@ -25,6 +25,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     private long _inFlight;
     private int _sharers = 1;
     private long? _countedAt;
+    private long? _acceptedAt;
 
     /// <summary>The tenant that the endpoint is told.</summary>
     public string PushedAs { get; set; } = "";
@@ -38,6 +39,19 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     public TenantLimits? Decided { get; set; }
 
     public bool IsOpen => true;
+
+    public TimeSpan? SinceAccepted
+    {
+        get
+        {
+            lock (_gate) return _acceptedAt is { } at ? time.GetElapsedTime(at) : null;
+        }
+    }
+
+    public void NoteAccepted()
+    {
+        lock (_gate) _acceptedAt = time.GetTimestamp();
+    }
 
     public PushTurn Enter(int lineBytes)
     {

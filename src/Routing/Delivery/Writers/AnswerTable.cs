@@ -91,9 +91,10 @@ internal static class AnswerTable
         _ => answer.Status is 408 or >= 500 && !IsBadName(answer),
     };
 
-    /// <summary>Whether a single line may cause a failure. 502, 503 and 504 are about the network or the load. Samples
-    /// are always retried in order, because a later sample would make them out of order for good.</summary>
-    public static bool MayBeCausedByLine(FragmentKind kind, in PushAnswer answer) => kind == FragmentKind.LokiPush
+    /// <summary>Whether a single line, stream or series may cause a failure. 502, 503 and 504 are about the network
+    /// or the load.</summary>
+    public static bool MayBeCausedByData(FragmentKind kind, in PushAnswer answer) =>
+        kind is FragmentKind.LokiPush or FragmentKind.RemoteWrite
         && answer is { Outcome: PushOutcome.Answered, Status: 500 } && !AnswerText.IsOutage(answer.Detail);
 
     private static bool IsBadName(in PushAnswer answer) => answer.Status >= 500 && AnswerText.IsBadName(answer.Detail);

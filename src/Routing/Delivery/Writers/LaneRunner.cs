@@ -114,7 +114,8 @@ internal abstract class LaneRunner(
             catch (IOException fault)
             {
                 var delay = RestartPolicy.Forever.Delay(failures);
-                Progress.Troubled(LaneState.Retrying, $"the spool cannot be read: {fault.Message}", delay);
+                var error = fault is SetAsideException ? fault.Message : $"the spool cannot be read: {fault.Message}";
+                Progress.Troubled(LaneState.Retrying, error, delay);
                 await DelayAsync(delay, cancel);
             }
         }

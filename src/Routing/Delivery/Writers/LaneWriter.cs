@@ -38,7 +38,7 @@ internal sealed class LaneWriter : LaneRunner
         _context = context;
         _kind = FragmentKinds.Of(lane.Key.Destination);
         _sender = new PushSender(
-            lane.Key, endpoint, context, gate, random, new WriterControls(Progress, ResumedAsync, DelayAsync));
+            lane, endpoint, context, gate, random, new WriterControls(Progress, ResumedAsync, DelayAsync));
         _memory = new RefusalMemory(context.Time);
         if (_kind == FragmentKind.LokiPush) _order = new StreamOrder(context.Encoders, context.Time);
     }
@@ -53,7 +53,17 @@ internal sealed class LaneWriter : LaneRunner
         _old.Clear();
         AddDamagedLetter();
         var fragments = InFlight.FindAll(PushBody.IsWhole);
-        await DeliverAsync(_order?.Arrange(fragments) ?? fragments, IsInDoubt, cancel);
+        try
+        {
+            await DeliverAsync(_order?.Arrange(fragments) ?? fragments, IsInDoubt, cancel);
+        }
+        catch (PushAbandonedException)
+        {
+            Progress.Settled(bytes: 0);
+            InFlight.Clear();
+            return;
+        }
+
         Acknowledge();
         if (_letters.Count > 0 && _kind == FragmentKind.RemoteWrite)
             await Task.Delay(LetterCommitTime, _context.Time, cancel);

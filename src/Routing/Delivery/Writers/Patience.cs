@@ -11,6 +11,9 @@ internal readonly record struct Patience(int Attempts, TimeSpan Time)
 
     public static readonly Patience Endless = new(int.MaxValue, TimeSpan.Zero);
 
+    /// <summary>The caller only wants to know whether the entries get a 500.</summary>
+    public bool IsProbe => Attempts == 1;
+
     /// <summary>Of earlier attempts with the same entries: backoff and retry limit go on from there.</summary>
     public int Failures { get; init; }
 

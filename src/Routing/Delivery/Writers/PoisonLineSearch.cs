@@ -2,7 +2,8 @@ namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Handles lines that keep getting the same unexplained 500 from Loki.</summary>
 /// <remarks>A partial outage fails whole streams, so other streams prove nothing. A line becomes a dead letter only if
-/// it keeps failing alone while a neighbour of the same stream is accepted. Otherwise the lane waits.</remarks>
+/// it keeps failing alone while a neighbour of the same stream is accepted. Streams that fail as a whole go to
+/// the <see cref="FailingStreamSearch"/>.</remarks>
 internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, PushSender sender)
 {
     /// <summary>How often a line must fail right after its neighbour was accepted. Together with
@@ -25,12 +26,26 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
         if (sender.LastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
         for (var round = 0; stuck.Verdict == Verdict.Stuck; round++)
         {
-            part = await IsolateAsync(stuck.Rest ?? part, stuck, round, cancel);
+            part = await SetAsideStreamsAsync(stuck.Rest ?? part, stuck, cancel);
+            if (part.Length > 0) part = await IsolateAsync(part, stuck, round, cancel);
             if (part.Length == 0) return;
             stuck = await PushAsync(part, Patience.Usual with { Failures = stuck.Failures }, cancel);
         }
 
         await search.ResolveAsync(part, stuck, cancel);
+    }
+
+    /// <returns>The lines that still wait, if no stream was set aside.</returns>
+    private async ValueTask<int[]> SetAsideStreamsAsync(int[] part, Settlement stuck, CancellationToken cancel)
+    {
+        var delivered = new List<int>();
+        await sender.FailingStreams.RunAsync(entries, part, stuck, async stream =>
+        {
+            var accepted = await TestStreamAsync(stream, cancel);
+            delivered.AddRange(accepted ?? []);
+            return accepted is null;
+        }, cancel);
+        return [.. part.Except(delivered)];
     }
 
     /// <returns>The lines that still wait.</returns>

@@ -30,6 +30,7 @@ internal sealed class PushSender
     /// </summary>
     private static readonly TimeSpan BurstWaitMax = TimeSpan.FromMinutes(2);
 
+    private readonly ILaneQueue _queue;
     private readonly LaneKey _lane;
     private readonly WriterContext _context;
     private readonly EndpointSettings _endpoint;
@@ -45,10 +46,11 @@ internal sealed class PushSender
     private bool _hasLoggedExemplars;
 
     public PushSender(
-        LaneKey lane, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random,
+        ILaneQueue queue, EndpointSettings endpoint, WriterContext context, IPushGate gate, Random random,
         WriterControls writer)
     {
-        (_lane, _context) = (lane, context);
+        var lane = queue.Key;
+        (_queue, _lane, _context) = (queue, lane, context);
         _endpoint = endpoint;
         _tenant = lane.Tenant.Length > 0 ? lane.Tenant : endpoint.TenantId;
         _kind = FragmentKinds.Of(lane.Destination);
@@ -60,6 +62,7 @@ internal sealed class PushSender
         _backoff = new Backoff(endpoint.BackoffMin, endpoint.BackoffMax);
         _reconciliation = new Reconciliation(lane, endpoint, _tenant, context);
         LastAccepted = new LastAccepted(_kind, context.Encoders);
+        FailingStreams = new FailingStreamSearch(queue, this, gate, context);
         Metrics = context.LaneEvents.MetricsOf(lane.Destination, endpoint.Host, _tenant);
     }
 
@@ -69,6 +72,8 @@ internal sealed class PushSender
     public LaneMetrics Metrics { get; }
 
     public LastAccepted LastAccepted { get; }
+
+    public FailingStreamSearch FailingStreams { get; }
 
     public bool CanLookUp => _reconciliation.IsOn;
 
@@ -80,6 +85,8 @@ internal sealed class PushSender
     {
         if (!TenantChoice.IsSendable(_lane.Tenant))
             return new Settlement(TenantIds.Invalid, 0, TenantIds.DescribeRejection(_lane.Tenant));
+        if (_kind == FragmentKind.RemoteWrite && !patience.IsProbe)
+            patience = patience with { Attempts = Patience.Usual.Attempts, Time = Patience.Usual.Time };
         var attempts = new Attempts(push, patience, _time);
         if (push.IsInDoubt && CanLookUp) await Task.Delay(_reconciliation.SettleTime, _time, cancel);
         while (true)
@@ -104,11 +111,8 @@ internal sealed class PushSender
                     return attempts.End(
                         new(Verdict.Refused, DropReason.IngesterError), answer with { Detail = Describe(answer) });
                 case Verdict.Failed:
-                    if (attempts.Fail(AnswerTable.MayBeCausedByLine(_kind, answer) ? answer.Detail : null))
+                    if (!await TryAwaitRetryAsync(attempts, answer, patience.IsProbe, cancel))
                         return attempts.End(new(Verdict.Stuck, DropReason.ServerError), answer);
-                    var delay = _backoff.Delay(attempts.Failures, _random);
-                    await WaitAsync(attempts.Push, LaneState.Retrying, Describe(answer),
-                        delay > answer.RetryAfter ? delay : answer.RetryAfter, cancel);
                     break;
                 default:
                     if (decision.Verdict == Verdict.Accepted && answer.Status >= 400) LogRejectedExemplars(answer);
@@ -192,6 +196,26 @@ internal sealed class PushSender
     private bool IsServerAway(in Lookup lookup) =>
         lookup.Outcome == LookupOutcome.Unreachable && _endpoint.Lookup!.SharesServer;
 
+    /// <summary>Waits after a failure. Samples and set-aside streams are always retried in order, because a later
+    /// sample would make the earlier ones out of order for good.</summary>
+    /// <returns>False when the push is stuck, and the caller has to find the cause.</returns>
+    private async ValueTask<bool> TryAwaitRetryAsync(
+        Attempts attempts, PushAnswer answer, bool isProbe, CancellationToken cancel)
+    {
+        var isSuspect = AnswerTable.MayBeCausedByData(_kind, answer);
+        if (isSuspect && _queue.TryReturnSetAside()) throw new PushAbandonedException();
+        if (attempts.Fail(isSuspect ? answer.Detail : null) && !_lane.IsSetAside)
+        {
+            if (isProbe || _kind == FragmentKind.LokiPush) return false;
+            await FailingStreams.RunAsync(attempts.Push, attempts.End(new(Verdict.Stuck), answer), cancel);
+        }
+
+        var delay = _lane.IsSetAside ? SetAsideLimits.RetryEvery : _backoff.Delay(attempts.Failures, _random);
+        await WaitAsync(attempts.Push, LaneState.Retrying, Describe(answer),
+            delay > answer.RetryAfter ? delay : answer.RetryAfter, cancel);
+        return true;
+    }
+
     /// <summary>Waits after a 429.</summary>
     /// <returns>Null when the same push is to be sent again.</returns>
     private async ValueTask<Verdict?> ThrottleAsync(Attempts attempts, PushAnswer answer, CancellationToken cancel)
@@ -268,6 +292,7 @@ internal sealed class PushSender
         if (attempts.Lookup.IsNotFound) _reconciliation.TurnOff(attempts.Lookup);
         Metrics.SentBytes.Add((long)body.Bytes);
         if (decision.Verdict != Verdict.Accepted) return;
+        _gate.NoteAccepted();
         LastAccepted.Keep(body);
         Metrics.NewestSent?.Set(body.Facts.TimestampMax / 1e9);
         var age = _time.GetUtcNow() - UnixNanoseconds.ToTime(body.Facts.TimestampMax);
@@ -326,7 +351,7 @@ internal sealed class PushSender
 
         public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
-        /// <param name="error">The text of a failure that a line may have caused; otherwise null.</param>
+        /// <param name="error">The text of a failure that the data may have caused; otherwise null.</param>
         /// <returns>Whether the patience has ended.</returns>
         public bool Fail(string? error)
         {

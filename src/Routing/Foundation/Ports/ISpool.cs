@@ -26,8 +26,21 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// <summary>The endpoint of fragments whose tenant every endpoint skips.</summary>
     internal const string Unrouted = "@unrouted";
 
+    /// <summary>A destination has at most 1,024 partitions.</summary>
+    internal const int PartitionBits = 10;
+
     /// <summary>Its fragments are for a destination as a whole.</summary>
     internal bool IsUnassigned => Carrier.Placeholders.Contains(Endpoint);
+
+    /// <summary>It holds one stream or series that its <see cref="Origin"/> has set aside.</summary>
+    internal bool IsSetAside => Partition < 0;
+
+    /// <summary>Of a set-aside lane: the ordinary lane of its stream.</summary>
+    internal LaneKey Origin => this with { Partition = Partition & ((1 << PartitionBits) - 1) };
+
+    /// <param name="number">Its low 21 bits tell the set-aside lanes of this lane apart.</param>
+    internal LaneKey GetSetAside(int number) =>
+        this with { Partition = int.MinValue | (number << PartitionBits) | Partition };
 }
 
 /// <summary>What is known of a fragment without decoding it.</summary>
@@ -62,7 +75,7 @@ public readonly record struct FragmentFacts(
 /// any longer.</summary>
 public readonly record struct Acknowledgement(long FragmentId, string Endpoint)
 {
-    /// <summary>Entries that the endpoint did not take: they are dead letters now.</summary>
+    /// <summary>Entries that the endpoint did not take: they are dead letters now, or set aside.</summary>
     public long Refused { get; init; }
 
     /// <summary>Bytes of their lines.</summary>

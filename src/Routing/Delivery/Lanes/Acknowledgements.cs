@@ -1,0 +1,37 @@
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>Tells the ledger what became of the entries of finished fragments.</summary>
+internal static class Acknowledgements
+{
+    /// <param name="letters">Each is deducted from a fragment of its account.</param>
+    /// <param name="outcomeOf">As in <see cref="ILaneQueue.Acknowledge"/>.</param>
+    /// <returns>One for each fragment, in the same order.</returns>
+    public static List<Acknowledgement> Create(
+        string endpoint, List<Fragment> fragments, IReadOnlyList<DeadLetter> letters,
+        Func<Fragment, string?>? outcomeOf)
+    {
+        var all = fragments.ConvertAll(fragment => new Acknowledgement(fragment.Id, endpoint)
+        {
+            Outcome = outcomeOf?.Invoke(fragment),
+        });
+        foreach (var letter in letters)
+        {
+            for (var i = 0; i < fragments.Count; i++)
+            {
+                if (fragments[i].Account != letter.Account || all[i].Outcome is not null) continue;
+                all[i] = Deduct(all[i], letter.Facts);
+                break;
+            }
+        }
+
+        return all;
+    }
+
+    /// <param name="kept">Entries that stay in the spool, as a dead letter or set aside.</param>
+    public static Acknowledgement Deduct(in Acknowledgement done, in FragmentFacts kept) => done with
+    {
+        Refused = done.Refused + kept.Entries, RefusedBytes = done.RefusedBytes + kept.LineBytes,
+    };
+}

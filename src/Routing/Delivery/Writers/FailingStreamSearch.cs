@@ -1,0 +1,125 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Writers;
+
+/// <summary>Finds the few streams or series of a stuck push that keep getting a 500 while the endpoint accepts
+/// others, and has the queue set them aside.</summary>
+/// <remarks>It sends only the oldest entry of a stream. Loki and Prometheus accept a repeat of their newest entry and
+/// store it once, so the search changes no order and needs no bookkeeping.</remarks>
+/// <seealso href="docs/reference/answers.md"/>
+internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, IPushGate gate, WriterContext context)
+{
+    /// <summary>Streams of the push that are tried as witnesses in one search. This bounds its cost in an outage.
+    /// </summary>
+    private const int OwnWitnessesMax = 3;
+
+    /// <summary>Between two searches. A push is stuck after a minute, so a stream that two searches find has failed
+    /// for two.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The same after a search that found too many streams, which takes hundreds of requests.</summary>
+    private static readonly TimeSpan IntervalAfterTooMany = TimeSpan.FromMinutes(5);
+
+    private readonly FragmentKind _kind = FragmentKinds.Of(queue.Key.Destination);
+    private (long Since, TimeSpan For) _pause = (context.Time.GetTimestamp(), TimeSpan.Zero);
+    private PushBody? _witness; // accepted during the current run
+    private int _turn;
+
+    private bool IsDue => queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
+
+    /// <inheritdoc cref="RunAsync(PushEntries, int[], Settlement, Func{int[], ValueTask{bool}}, CancellationToken)"/>
+    public async ValueTask RunAsync(PushBody push, Settlement stuck, CancellationToken cancel)
+    {
+        if (!IsDue) return;
+        var joined = new Fragment(default, [], push.Facts, push.Pieces.SelectMany(piece => piece.ToArray()).ToArray());
+        if (PushEntries.Read(_kind, [joined], context.Encoders) is { } entries)
+            await RunAsync(entries, entries.All, stuck, _ => ValueTask.FromResult(true), cancel);
+    }
+
+    /// <summary>Returns if nothing is set aside.</summary>
+    /// <param name="failsAsWhole">Given the entries of a stream whose oldest one fails.</param>
+    /// <exception cref="PushAbandonedException">Streams were set aside.</exception>
+    public async ValueTask RunAsync(
+        PushEntries entries, int[] part, Settlement stuck, Func<int[], ValueTask<bool>> failsAsWhole,
+        CancellationToken cancel)
+    {
+        if (!IsDue || part.Length == 0) return;
+        _witness = null;
+        var streams = entries.ByStream(part);
+        var first = await FindAsync(entries, streams, failsAsWhole, cancel);
+        if (first.Count == 0) return;
+        await sender.WaitAsync(stuck, Interval, cancel);
+        var failing = await FindAsync(entries, streams, failsAsWhole, cancel);
+        failing.IntersectWith(first);
+        if (failing.Count == 0 || !queue.TrySetAside(failing)) return;
+        var (destination, endpoint, tenant, _) = queue.Key;
+        context.Events.Log.Write(LogSeverity.Warn, destination,
+            "setting aside streams that keep getting a 500 while the endpoint accepts others",
+            new("endpoint", endpoint), new("tenant", tenant), new("streams", $"{failing.Count}"),
+            new("first", failing.First()), new("detail", stuck.Detail.Trim()));
+        throw new PushAbandonedException();
+    }
+
+    private async ValueTask<HashSet<string>> FindAsync(
+        PushEntries entries, int[][] streams, Func<int[], ValueTask<bool>> failsAsWhole, CancellationToken cancel)
+    {
+        _pause = (context.Time.GetTimestamp(), Interval);
+        if (!await AcceptsOthersAsync(entries, streams, cancel)) return [];
+        var failing = new List<int[]>();
+        if (!await TryBisectAsync(entries, streams, failing, cancel))
+        {
+            _pause = (context.Time.GetTimestamp(), IntervalAfterTooMany);
+            return [];
+        }
+
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var stream in failing)
+            if (await failsAsWhole(stream)) names.Add(entries[stream[0]].Stream);
+        return names;
+    }
+
+    /// <summary>The evidence is a recent push of another lane, or a witness: the oldest entry of a stream in this push
+    /// or in a later fragment.</summary>
+    private async ValueTask<bool> AcceptsOthersAsync(PushEntries entries, int[][] streams, CancellationToken cancel)
+    {
+        if (_witness is not null) return await TestWitnessAsync(_witness, cancel);
+        if (gate.SinceAccepted < Interval) return true;
+        var count = streams.Length > 1 ? Math.Min(streams.Length, OwnWitnessesMax) : 0;
+        _turn++;
+        for (var i = 0; i < count; i++)
+        {
+            var stream = streams[(_turn + i * streams.Length / count) % streams.Length];
+            if (await TestWitnessAsync(entries.Slice([stream[0]]), cancel)) return true;
+        }
+
+        return await queue.FindWitnessAsync(cancel) is { } later
+            && await TestWitnessAsync(PushBody.Join([later], isInDoubt: false), cancel);
+    }
+
+    private async ValueTask<bool> TestWitnessAsync(PushBody witness, CancellationToken cancel)
+    {
+        // "Out of order" means that a failed attempt has stored this series.
+        var answer = await sender.SettleAsync(witness, Patience.None, cancel);
+        var isAccepted = answer.Verdict == Verdict.Accepted
+            || (_kind == FragmentKind.RemoteWrite && SampleRefusal.IsOutOfOrder(answer));
+        _witness = isAccepted ? witness : null;
+        return isAccepted;
+    }
+
+    /// <param name="failing">Gets the streams whose oldest entry fails alone.</param>
+    /// <returns>False when there are more than the queue has room for.</returns>
+    private async ValueTask<bool> TryBisectAsync(
+        PushEntries entries, int[][] streams, List<int[]> failing, CancellationToken cancel)
+    {
+        var oldest = entries.Slice([.. streams.Select(stream => stream[0])]);
+        var verdict = (await sender.SettleAsync(oldest, Patience.None, cancel)).Verdict;
+        if (streams.Length == 1 && verdict == Verdict.Stuck) failing.Add(streams[0]);
+        if (streams.Length == 1 || verdict is not (Verdict.Stuck or Verdict.TooLarge))
+            return failing.Count <= queue.SetAsideRoom;
+        var half = streams.Length / 2;
+        return await TryBisectAsync(entries, streams[..half], failing, cancel)
+            && await TryBisectAsync(entries, streams[half..], failing, cancel);
+    }
+}
