@@ -41,6 +41,9 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
     /// <summary>Fills lines up with random letters instead, which do not compress.</summary>
     public bool HasRandomLines { get; set; }
 
+    /// <summary>The label <c>app</c> of a line, by its number; null: it has none.</summary>
+    public Func<int, string>? AppOf { get; set; }
+
     public int Lines => _tenants.Count;
 
     /// <summary>All is read, and nothing waits.</summary>
@@ -98,6 +101,7 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
             {
                 Label[] labels = _tenants[next].Length > 0
                     ? [new("host", id), new("__tenant_id__", _tenants[next])] : [new("host", id)];
+                if (AppOf is not null) labels = [new("app", AppOf(next)), .. labels];
                 var line = Encoding.UTF8.GetBytes($"{id}:{next}".PadRight(LineBytesMin));
                 if (HasRandomLines)
                     random.GetItems("abcdefghijklmnopqrstuvwxyzABCDEF"u8, line.AsSpan($"{id}:{next} ".Length));

@@ -196,7 +196,9 @@ public sealed class LokiAnswerTests
             rules.IsFatal = entry => entry.Line[0] != 'a';
             await SendAsync(loki, Lines("a2 a3 b2 b3 c2 d1"));
             await Task.Delay(TimeSpan.FromHours(3), _fixture.Time);
-            Assert.Contains(text, Assert.Single(_fixture.Delivery.Lanes).LastError, StringComparison.Ordinal);
+            Assert.All(_fixture.Delivery.Lanes.Where(lane => lane.BacklogFragments > 0),
+                lane => Assert.Contains(text, lane.LastError, StringComparison.Ordinal));
+            Assert.Equal(text == "internal error" ? 3 : 0, _fixture.Delivery.Lanes.Count(one => one.Lane.IsSetAside));
             rules.IsFatal = _ => false;
         });
 
