@@ -19,12 +19,12 @@ internal sealed class LaneRunners(
 
     public LaneRunner? Find(LaneKey lane) => _running.GetValueOrDefault(lane)?.Runner;
 
-    public LaneStatus GetStatus(Lane lane) => (Find(lane.Key)?.Status
+    public LaneStatus GetStatus(Lane lane) => aside.Describe(Find(lane.Key)?.Status
         ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan : lane.StatusAsOrphan with
         {
             State = LaneState.Misconfigured,
             LastError = "every endpoint skips this tenant; add a tenant entry for it to an endpoint",
-        })) with { SetAsideStream = aside.GetStream(lane.Key) };
+        }));
 
     /// <summary>Whether a lane of the destination has something waiting and makes progress.</summary>
     public bool IsDraining(string destination) =>

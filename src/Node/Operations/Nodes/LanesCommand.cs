@@ -64,7 +64,7 @@ internal static class LanesCommand
                 Readable.Count(lane.BacklogFragments), Readable.Bytes(lane.BacklogBytes),
                 Readable.Duration(lane.LagSeconds), $"{Readable.Bytes(lane.BytesPerSecond)}/s",
                 NextAttempt(lane, now), Readable.Count(lane.RefusedEntries),
-                new Cell(DescribeError(lane), IsTroubled(lane) ? Tone.Bad : Tone.Plain));
+                new Cell(lane.LastError, IsTroubled(lane) ? Tone.Bad : Tone.Plain));
         }
 
         table.Print(screen);
@@ -92,9 +92,6 @@ internal static class LanesCommand
     public static Cell StateOf(LaneView lane) => new(
         lane.IsPaused ? "paused" : lane.State,
         !IsTroubled(lane) ? Tone.Plain : lane.State == "misconfigured" ? Tone.Bad : Tone.Warning);
-
-    private static string DescribeError(LaneView lane) =>
-        lane.SetAsideStream is "" or null ? lane.LastError : $"{lane.SetAsideStream}: {lane.LastError}";
 
     private static string NextAttempt(LaneView lane, DateTimeOffset now) => lane.NextAttemptAt is not { } at ? "-"
         : at > now ? $"in {Readable.Duration((at - now).TotalSeconds)}" : "now";

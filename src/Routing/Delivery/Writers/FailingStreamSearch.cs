@@ -6,7 +6,7 @@ namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Finds the few streams or series of a stuck push that keep getting a 500 while the endpoint accepts
 /// others, and has the queue set them aside.</summary>
-/// <remarks>It sends only the oldest entry of a stream. Loki and Prometheus accept a repeat of their newest entry and
+/// <remarks>It sends only the oldest waiting entry of a stream. Loki and Prometheus accept a repeat of their newest entry and
 /// store it once, so the search changes no order and needs no bookkeeping.</remarks>
 /// <seealso href="docs/reference/answers.md"/>
 internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, IPushGate gate, WriterContext context)
@@ -29,46 +29,42 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
 
     private bool IsDue => queue.SetAsideRoom > 0 && context.Time.GetElapsedTime(_pause.Since) >= _pause.For;
 
-    /// <inheritdoc cref="RunAsync(PushEntries, int[], Settlement, Func{int[], ValueTask{bool}}, CancellationToken)"/>
+    /// <inheritdoc cref="RunAsync(StuckPart, CancellationToken)"/>
     public async ValueTask RunAsync(PushBody push, Settlement stuck, CancellationToken cancel)
     {
         if (!IsDue) return;
         var joined = new Fragment(default, [], push.Facts, push.Pieces.SelectMany(piece => piece.ToArray()).ToArray());
         if (PushEntries.Read(_kind, [joined], context.Encoders) is { } entries)
-            await RunAsync(entries, entries.All, stuck, _ => ValueTask.FromResult(true), cancel);
+            await RunAsync(new StuckPart(entries, entries.All, stuck), cancel);
     }
 
     /// <summary>Returns if nothing is set aside.</summary>
-    /// <param name="failsAsWhole">Given the entries of a stream whose oldest one fails.</param>
     /// <exception cref="PushAbandonedException">Streams were set aside.</exception>
-    public async ValueTask RunAsync(
-        PushEntries entries, int[] part, Settlement stuck, Func<int[], ValueTask<bool>> failsAsWhole,
-        CancellationToken cancel)
+    public async ValueTask RunAsync(StuckPart stuck, CancellationToken cancel)
     {
-        if (!IsDue || part.Length == 0) return;
+        if (!IsDue || stuck.Places.Length == 0) return;
         _witness = null;
-        var streams = entries.ByStream(part);
-        var first = await FindAsync(entries, streams, failsAsWhole, cancel);
+        var first = await FindAsync(stuck, cancel);
         if (first.Count == 0) return;
-        await sender.WaitAsync(stuck, Interval, cancel);
-        var failing = await FindAsync(entries, streams, failsAsWhole, cancel);
+        await sender.WaitAsync(stuck.Answer, Interval, cancel);
+        var failing = await FindAsync(stuck, cancel);
         failing.IntersectWith(first);
         if (failing.Count == 0 || !queue.TrySetAside(failing)) return;
         var (destination, endpoint, tenant, _) = queue.Key;
         context.Events.Log.Write(LogSeverity.Warn, destination,
             "setting aside streams that keep getting a 500 while the endpoint accepts others",
             new("endpoint", endpoint), new("tenant", tenant), new("streams", $"{failing.Count}"),
-            new("first", failing.First()), new("detail", stuck.Detail.Trim()));
+            new("first", failing.First()), new("detail", stuck.Answer.Detail.Trim()));
         throw new PushAbandonedException();
     }
 
-    private async ValueTask<HashSet<string>> FindAsync(
-        PushEntries entries, int[][] streams, Func<int[], ValueTask<bool>> failsAsWhole, CancellationToken cancel)
+    private async ValueTask<HashSet<string>> FindAsync(StuckPart stuck, CancellationToken cancel)
     {
         _pause = (context.Time.GetTimestamp(), Interval);
-        if (!await AcceptsOthersAsync(entries, streams, cancel)) return [];
+        var streams = stuck.Entries.ByStream(stuck.Places);
+        if (!await AcceptsOthersAsync(stuck, streams, cancel)) return [];
         var failing = new List<int[]>();
-        if (!await TryBisectAsync(entries, streams, failing, cancel))
+        if (!await TryBisectAsync(stuck, streams, failing, cancel))
         {
             _pause = (context.Time.GetTimestamp(), IntervalAfterTooMany);
             return [];
@@ -76,22 +72,29 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
 
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var stream in failing)
-            if (await failsAsWhole(stream)) names.Add(entries[stream[0]].Stream);
+            if (await stuck.FailsAsWholeAsync(stream)) names.Add(stuck.Entries[stream[0]].Stream);
         return names;
     }
 
-    /// <summary>The evidence is a recent push of another lane, or a witness: the oldest entry of a stream in this push
-    /// or in a later fragment.</summary>
-    private async ValueTask<bool> AcceptsOthersAsync(PushEntries entries, int[][] streams, CancellationToken cancel)
+    /// <summary>The evidence is a recent push of another lane, or a witness: the newest entry of a stream that is
+    /// stored, or the oldest of one that waits in this push or in a later fragment.</summary>
+    private async ValueTask<bool> AcceptsOthersAsync(StuckPart stuck, int[][] streams, CancellationToken cancel)
     {
         if (_witness is not null) return await TestWitnessAsync(_witness, cancel);
         if (gate.SinceAccepted < Interval) return true;
-        var count = streams.Length > 1 ? Math.Min(streams.Length, OwnWitnessesMax) : 0;
+        var entries = stuck.Entries;
+        var waiting = streams.Select(stream => entries[stream[0]].Stream).ToHashSet(StringComparer.Ordinal);
+        var stored = entries.ByStream(entries.Separate(stuck.Stored, one => !waiting.Contains(one.Stream)).Matching);
+        int[] own = stored.Length > 0 ? [.. stored.Select(stream => stream[^1])]
+            : streams.Length > 1 ? [.. streams.Select(stream => stream[0])] : [];
+        var count = Math.Min(own.Length, OwnWitnessesMax);
         _turn++;
         for (var i = 0; i < count; i++)
         {
-            var stream = streams[(_turn + i * streams.Length / count) % streams.Length];
-            if (await TestWitnessAsync(entries.Slice([stream[0]]), cancel)) return true;
+            int[] witness = [own[(_turn + i * own.Length / count) % own.Length]];
+            if (!await TestWitnessAsync(entries.Slice(witness), cancel)) continue;
+            stuck.Accepted(witness);
+            return true;
         }
 
         return await queue.FindWitnessAsync(cancel) is { } later
@@ -111,15 +114,16 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
     /// <param name="failing">Gets the streams whose oldest entry fails alone.</param>
     /// <returns>False when there are more than the queue has room for.</returns>
     private async ValueTask<bool> TryBisectAsync(
-        PushEntries entries, int[][] streams, List<int[]> failing, CancellationToken cancel)
+        StuckPart stuck, int[][] streams, List<int[]> failing, CancellationToken cancel)
     {
-        var oldest = entries.Slice([.. streams.Select(stream => stream[0])]);
-        var verdict = (await sender.SettleAsync(oldest, Patience.None, cancel)).Verdict;
+        int[] oldest = [.. streams.Select(stream => stream[0])];
+        var verdict = (await sender.SettleAsync(stuck.Entries.Slice(oldest), Patience.None, cancel)).Verdict;
+        if (verdict == Verdict.Accepted) stuck.Accepted(oldest);
         if (streams.Length == 1 && verdict == Verdict.Stuck) failing.Add(streams[0]);
         if (streams.Length == 1 || verdict is not (Verdict.Stuck or Verdict.TooLarge))
             return failing.Count <= queue.SetAsideRoom;
         var half = streams.Length / 2;
-        return await TryBisectAsync(entries, streams[..half], failing, cancel)
-            && await TryBisectAsync(entries, streams[half..], failing, cancel);
+        return await TryBisectAsync(stuck, streams[..half], failing, cancel)
+            && await TryBisectAsync(stuck, streams[half..], failing, cancel);
     }
 }

@@ -11,8 +11,15 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
     /// <summary>Streams of one push that get a request of their own at the stream limit.</summary>
     private const int AloneMax = 64;
 
-    private PoisonLineSearch? _poison;
     private int _alone;
+
+    private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Sender);
+
+    public override ValueTask RunAsync(Settlement settled, CancellationToken cancel)
+    {
+        if (settled.Verdict == Verdict.Stuck) Poison.NoteStuck(Entries.All);
+        return base.RunAsync(settled, cancel);
+    }
 
     /// <summary>Sends a push while the tenant is at its stream limit. Loki reports the error of the last stream only,
     /// so a 204 proves nothing about a new stream among others.</summary>
@@ -34,7 +41,7 @@ internal sealed class LineSearch(PushEntries entries, PushSender sender, Refusal
         switch (settled.Verdict)
         {
             case Verdict.Stuck:
-                await (_poison ??= new PoisonLineSearch(this, Entries, Sender)).RunAsync(part, settled, cancel);
+                await Poison.RunAsync(part, settled, cancel);
                 return;
             case Verdict.Invalid when part.Length > 1:
                 await FindInvalidAsync(part, settled, cancel);

@@ -18,9 +18,17 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
     // The last accepted line of each stream. Loki accepts that line again without storing it twice.
     private readonly Dictionary<string, (PushEntries Push, int Place)> _neighbours = new(StringComparer.Ordinal);
 
+    // The lines of all parts that got stuck. Those that no longer wait are settled.
+    private readonly SortedSet<int> _stuck = [];
+
+    /// <summary>Notes a part as it was first pushed, before lookups took out the lines that Loki has.</summary>
+    public void NoteStuck(int[] part) => _stuck.UnionWith(part);
+
     /// <summary>Returns when every line of the part is stored or refused.</summary>
     public async ValueTask RunAsync(int[] part, Settlement stuck, CancellationToken cancel)
     {
+        NoteStuck(part);
+
         // A lookup or an earlier request may have settled the lines before this part.
         NoteNeighbours(entries, entries.NotRefused(entries.All[..part[0]]));
         if (sender.LastAccepted.Decode() is { } recent) NoteNeighbours(recent, recent.All);
@@ -39,12 +47,22 @@ internal sealed class PoisonLineSearch(EntrySearch search, PushEntries entries, 
     private async ValueTask<int[]> SetAsideStreamsAsync(int[] part, Settlement stuck, CancellationToken cancel)
     {
         var delivered = new List<int>();
-        await sender.FailingStreams.RunAsync(entries, part, stuck, async stream =>
+        var suspects = new StuckPart(entries, part, stuck)
         {
-            var accepted = await TestStreamAsync(stream, cancel);
-            delivered.AddRange(accepted ?? []);
-            return accepted is null;
-        }, cancel);
+            Stored = entries.NotRefused([.. _stuck.Except(part)]),
+            Accepted = places =>
+            {
+                NoteNeighbours(entries, places);
+                delivered.AddRange(places);
+            },
+            FailsAsWholeAsync = async stream =>
+            {
+                var accepted = await TestStreamAsync(stream, cancel);
+                delivered.AddRange(accepted ?? []);
+                return accepted is null;
+            },
+        };
+        await sender.FailingStreams.RunAsync(suspects, cancel);
         return [.. part.Except(delivered)];
     }
 

@@ -34,11 +34,17 @@ internal sealed class SetAsideLanes(
         lock (_gate) GetStreams(lane.Key.Origin)[lane.Key] = new(lane.Key, Find(lane.Key)?.Stream, lane);
     }
 
-    /// <returns>"" for an ordinary lane, and while the name is not known.</returns>
-    public string GetStream(LaneKey lane)
+    /// <summary>Adds the stream to the status of a set-aside lane.</summary>
+    public LaneStatus Describe(LaneStatus status)
     {
-        if (!lane.IsSetAside) return "";
-        lock (_gate) return Find(lane)?.Stream ?? "";
+        if (!status.Lane.IsSetAside || GetStream(status.Lane) is not { } stream) return status;
+        var others = List(status.Lane.Origin).Count(one => one.Key != status.Lane && one.Lane is { IsEmpty: false });
+        return status with
+        {
+            SetAsideStream = stream,
+            LastError = status.LastError.Length == 0 ? ""
+                : $"{stream} {(others == 0 ? "is" : $"and {others} more are")} set aside: {status.LastError}",
+        };
     }
 
     public SetAsideStream[] List(LaneKey origin)
@@ -82,7 +88,7 @@ internal sealed class SetAsideLanes(
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask LoadStreamAsync(LaneKey lane, CancellationToken cancel)
     {
-        if (GetStream(lane).Length > 0) return;
+        if (GetStream(lane) is not null) return;
         var read = await spool.ReadAsync(lane, afterId: 0, fragmentsMax: 1, ReadBytesMax, cancel);
         var entries = Decode(lane, read);
         foreach (var fragment in read) fragment.Release();
@@ -122,6 +128,11 @@ internal sealed class SetAsideLanes(
         {
             await step;
         }
+    }
+
+    private string? GetStream(LaneKey lane)
+    {
+        lock (_gate) return Find(lane)?.Stream;
     }
 
     private SetAsideStream? Find(LaneKey lane) => _byOrigin.GetValueOrDefault(lane.Origin)?.GetValueOrDefault(lane);

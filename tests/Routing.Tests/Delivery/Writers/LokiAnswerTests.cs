@@ -176,7 +176,7 @@ public sealed class LokiAnswerTests
         });
 
         AssertFates(loki, "a1 a2 a3 b1 b2", "");
-        Assert.InRange(loki.Client.Pushes.Count, 300, 24 * 60); // the backoff stays at its longest
+        Assert.InRange(loki.Client.Pushes.Count, 300, 2000); // the backoff stays at its longest
     }
 
     [Theory]

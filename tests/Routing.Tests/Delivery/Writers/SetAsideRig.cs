@@ -20,7 +20,8 @@ internal sealed class SetAsideRig : ILossCounter
     private readonly string _destination;
     private int _next;
 
-    /// <param name="server">"Loki", "Loki without queries", "Prometheus" or "Mimir".</param>
+    /// <param name="server">"Loki", "Loki without queries", "Loki that stores the rest", "Prometheus" or "Mimir".
+    /// </param>
     public SetAsideRig(string server, int seed = 1)
     {
         _random = new Random(seed);
@@ -28,11 +29,13 @@ internal sealed class SetAsideRig : ILossCounter
         _destination = server.StartsWith('L') ? AnswerTrial.Lines : AnswerTrial.Samples;
         if (server.StartsWith('L'))
         {
-            _loki = new RuledLoki(_rules, server == "Loki" ? 200 : 403)
+            _loki = new RuledLoki(_rules, server == "Loki without queries" ? 403 : 200)
             {
                 Gateway = async (forward, cancel) =>
                 {
                     var answer = forward();
+                    if (answer.Status == 500 && server == "Loki that stores the rest")
+                        _rules.Take([.. _loki!.Client.Pushes[^1].Entries.Where(IsHealthy)], 0, _loki.Held.Add);
                     await DelayAnswerAsync(cancel);
                     return answer;
                 },
@@ -161,6 +164,8 @@ internal sealed class SetAsideRig : ILossCounter
     }
 
     public void GiveUp(int lines) => Assert.Fail($"{lines} entries were given up");
+
+    private bool IsHealthy(ReceivedEntry entry) => !_rules.IsFatal(entry);
 
     private Task DelayAnswerAsync(CancellationToken cancel) =>
         Task.Delay(TimeSpan.FromMilliseconds(_random.Next(1, 300)), Time, cancel);

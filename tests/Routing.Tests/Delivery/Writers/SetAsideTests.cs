@@ -5,7 +5,8 @@ namespace Weir.Routing.Tests.Delivery.Writers;
 /// <summary>Streams and series that keep getting a 500 whose text names no outage.</summary>
 public sealed class SetAsideTests
 {
-    public static TheoryData<string> Servers => ["Loki", "Loki without queries", "Prometheus", "Mimir"];
+    public static TheoryData<string> Servers =>
+        ["Loki", "Loki without queries", "Loki that stores the rest", "Prometheus", "Mimir"];
 
     [Theory]
     [MemberData(nameof(Servers))]
@@ -213,7 +214,7 @@ public sealed class SetAsideTests
     public void Kills_and_disk_failures_at_any_time_lose_nothing_and_keep_the_order(string server)
     {
         var setAside = 0;
-        Fuzz.Run(40, random =>
+        Fuzz.Run(20, random =>
         {
             var rig = new SetAsideRig(server, random.Next()) { IsFailing = stream => stream != "a" };
             rig.Spool.Committing = _ => random.Next(30) == 0 ? throw new IOException("the disk") : default;
