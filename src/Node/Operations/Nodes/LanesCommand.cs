@@ -113,6 +113,10 @@ internal static class LanesCommand
         {
             var lane = parsed.GetValue(id)!;
             var onlySetAside = parsed.GetValue(setAside);
+            // A node of release 0.3 would ignore the option, and discard all of an orphaned lane.
+            if (onlySetAside && !(await client.GetAsync<ClusterAnswer>("/api/v1/cluster", token)).Lanes
+                .Any(one => one.Id == lane && one.Partition < 0))
+                throw new AdminRefusalException($"lane {lane} has no streams that are set aside: see `weir lanes`");
             if (!parsed.GetValue(yes) && !await IsMeantAsync(lane, onlySetAside, terminal, client, token))
             {
                 client.Errors.WriteLine("weir: nothing was discarded");
@@ -147,8 +151,7 @@ internal static class LanesCommand
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
         var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
         if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
-        if (onlySetAside && (held = held.FindAll(one => one.Partition < 0)).Count == 0)
-            throw new AdminRefusalException($"lane {lane} has no streams that are set aside");
+        if (onlySetAside) held = held.FindAll(one => one.Partition < 0);
         return await Confirmation.AskAsync(
             $"Discard {Readable.Count(held.Sum(one => one.BacklogFragments))} fragments "
             + $"({Readable.Bytes(held.Sum(one => one.BacklogBytes))}) for {held[0].Endpoint}? This cannot be undone.",

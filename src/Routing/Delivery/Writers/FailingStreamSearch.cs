@@ -6,8 +6,8 @@ namespace Weir.Routing.Delivery.Writers;
 
 /// <summary>Finds the few streams or series of a stuck push that keep getting a 500 while the endpoint accepts
 /// others, and has the queue set them aside.</summary>
-/// <remarks>It sends only the oldest waiting entry of a stream. Loki and Prometheus accept a repeat of their newest entry and
-/// store it once, so the search changes no order and needs no bookkeeping.</remarks>
+/// <remarks>It sends only the oldest waiting entry of a stream. Loki and Prometheus accept a repeat of their newest
+/// entry and store it once, so the search changes no order.</remarks>
 /// <seealso href="docs/reference/answers.md"/>
 internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, IPushGate gate, WriterContext context)
 {
