@@ -87,11 +87,10 @@ internal sealed class FailingStreamSearch(ILaneQueue queue, PushSender sender, I
         var stored = entries.ByStream(entries.Separate(stuck.Stored, one => !waiting.Contains(one.Stream)).Matching);
         int[] own = stored.Length > 0 ? [.. stored.Select(stream => stream[^1])]
             : streams.Length > 1 ? [.. streams.Select(stream => stream[0])] : [];
-        var count = Math.Min(own.Length, OwnWitnessesMax);
-        _turn++;
+        var (count, turn) = (Math.Min(own.Length, OwnWitnessesMax), _turn++);
         for (var i = 0; i < count; i++)
         {
-            int[] witness = [own[(_turn + i * own.Length / count) % own.Length]];
+            int[] witness = [own[(turn + i * own.Length / count) % own.Length]];
             if (!await TestWitnessAsync(entries.Slice(witness), cancel)) continue;
             stuck.Accepted(witness);
             return true;
