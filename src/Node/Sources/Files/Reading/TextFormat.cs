@@ -21,6 +21,9 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
 
     public static TextFormat Utf8 { get; } = new(null, 1, false, 0);
 
+    /// <summary>The most that a line within the limit takes in the file, with its CR LF.</summary>
+    public int EncodedLineBytesMax => (LineBytesMax + 2) * UnitBytes;
+
     static TextFormat() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
     /// <param name="name">An IANA name; "" is UTF-8.</param>
@@ -30,7 +33,8 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         if (name.Length == 0) return Utf8;
         try
         {
-            var encoding = Encoding.GetEncoding(name);
+            var encoding = Encoding.GetEncoding(
+                name, EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\ufffd"));
             return encoding.CodePage switch
             {
                 65001 or 20127 => Utf8,
@@ -88,6 +92,25 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
     /// <summary>The line without the one carriage return that may end it.</summary>
     public ReadOnlySpan<byte> TrimCarriageReturn(ReadOnlySpan<byte> line) =>
         line.Length >= UnitBytes && UnitAt(line[^UnitBytes..]) == '\r' ? line[..^UnitBytes] : line;
+
+    /// <summary>Removes the zero units at the end. The zero bytes within a character stay.</summary>
+    /// <param name="bytes">Whole units.</param>
+    public ReadOnlySpan<byte> TrimZeros(ReadOnlySpan<byte> bytes) =>
+        bytes[..RoundDown(bytes.LastIndexOfAnyExcept((byte)0) + UnitBytes)];
+
+    /// <summary>Rounds a length down to whole units.</summary>
+    public int RoundDown(int bytes) => bytes / UnitBytes * UnitBytes;
+
+    /// <summary>Whether a line is over <see cref="LineBytesMax"/>, which applies to its UTF-8 form.</summary>
+    public bool IsTooLong(ReadOnlySpan<byte> line)
+    {
+        if (line.Length > LineBytesMax * UnitBytes) return true;
+        if (Encoding is null || line.Length <= PieceBytesMax(LineBytesMax)) return false;
+        var characters = ArrayPool<char>.Shared.Rent(Encoding.GetMaxCharCount(line.Length));
+        var length = Encoding.UTF8.GetByteCount(characters.AsSpan(0, Encoding.GetChars(line, characters)));
+        ArrayPool<char>.Shared.Return(characters);
+        return length > LineBytesMax;
+    }
 
     /// <summary>The longest piece of a line that stays within <paramref name="bytesMax"/> as UTF-8.</summary>
     public int PieceBytesMax(int bytesMax) => UnitBytes switch

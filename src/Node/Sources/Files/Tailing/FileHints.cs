@@ -12,6 +12,8 @@ internal sealed class FileHints(TailedPath path, Generations files)
     private const string NoUtf8 =
         "invalid UTF-8 bytes are being replaced; set encoding, for example to \"windows-1252\"";
 
+    private const string OtherEncoding = "invalid bytes are being replaced; check that encoding matches the file";
+
     private const string Utf16 =
         "it seems to be UTF-16 without a byte order mark; set encoding to \"utf-16le\" or \"utf-16be\"";
 
@@ -64,9 +66,10 @@ internal sealed class FileHints(TailedPath path, Generations files)
     {
         var (invalid, zeros) = (path.Counters.InvalidBytes.Value, path.Counters.ZeroBytes.Value);
         // Every other byte of Latin text in UTF-16 is zero. A hole in a file is not followed by more zeros.
-        if (zeros > _zeroBytes && file is not null && file.Cursor.Tail.Count("\0"u8) > 1
+        if (zeros > _zeroBytes && file is { Cursor.Format.UnitBytes: 1 } && file.Cursor.Tail.Count("\0"u8) > 1
             && file.Cursor.Tail.IndexOf("\0\0\0"u8) < 0) _encoding = (Utf16, Now);
-        else if (invalid > _invalidBytes) _encoding = (NoUtf8, Now);
+        else if (invalid > _invalidBytes)
+            _encoding = (file?.Cursor.Format?.Encoding is null ? NoUtf8 : OtherEncoding, Now);
         else if (_encoding is var (_, at) && path.IsOver(_timings.EncodingHint, at)) _encoding = null;
         (_invalidBytes, _zeroBytes) = (invalid, zeros);
         return _encoding?.Hint;

@@ -34,9 +34,6 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     private const int LineBytesMax = TextFormat.LineBytesMax;
     private const int WindowBytes = LogBatch.ArenaDefault;
 
-    // The longest line, its CR LF and the bytes before it.
-    private const int LongWindowBytes = LineBytesMax + 2 + FilePlace.TailBytesMax;
-
     private const int EntriesMin = 16;
     private const int EntriesMax = 2048;
     private const int LineBytesTypical = 128;
@@ -48,6 +45,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
 
     private readonly MemoryReservation _memory = new(account);
     private readonly LineCleaner _cleaner = new(counters);
+    private readonly LineDecoder _decoder = new(counters);
     private long _lastTimestamp;
     private (int Window, bool IsOptional)? _awaited;
 
@@ -71,13 +69,10 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
             if (available < 0) return ReadOutcome.Truncated;
             if (available == 0) return file.IsStillIntact() ? ReadOutcome.Nothing : ReadOutcome.Truncated;
             if (file.IsBegunAnew()) return ReadOutcome.Truncated;
-            if (file.Format is null)
-            {
-                if (!file.TryFindFormat(format, flush)) return ReadOutcome.Nothing;
-                continue;
-            }
-
-            var unread = file.Tail.Length + available;
+            // In a preallocated file, the byte order mark comes after the first look.
+            if ((file.Format is null || file.Offset == 0) && !file.TryFindFormat(format, flush))
+                return ReadOutcome.Nothing;
+            var unread = file.Tail.Length + file.Available;
             if (!TryReserveWindow(unread, windowMin, hasWaited, out var limit)) return ReadOutcome.NeedsMemory;
             var step = Fill(file, labels, (int)Math.Min(unread, limit), limit, flush, out batch);
             switch (step)
@@ -87,11 +82,14 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
                     return ReadOutcome.Lines;
                 case Step.Truncated: return ReadOutcome.Truncated;
                 case Step.Nothing: return ReadOutcome.Nothing;
-                case Step.Longer: windowMin = Math.Min(limit * WindowGrowth, LongWindowBytes); break;
+                case Step.Longer: windowMin = Math.Min(limit * WindowGrowth, GetWindowMax(file)); break;
                 default: break;
             }
         }
     }
+
+    /// <summary>The longest line, its CR LF and the bytes before it.</summary>
+    private static int GetWindowMax(FileCursor file) => file.Format!.EncodedLineBytesMax + FilePlace.TailBytesMax;
 
     /// <summary>Reserves a full window. If waiting for one has not helped, because blocked files hold the memory,
     /// reserves the smallest one that may hold the next line.</summary>
@@ -143,10 +141,10 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         var isLong = plain && window.Length > LineBytesMax + overlap && LineLength(window[overlap..]) > LineBytesMax;
         var consumed = isLong ? 0 : plain
             ? Split(batch, overlap, window.Length - overlap, file.Resume, labels, timestamp, linesMax)
-            : DecodedLines.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Resume, linesMax);
+            : _decoder.Split(batch, window[overlap..], file.Format, labels, timestamp, file.Resume, linesMax);
         if (consumed == 0)
         {
-            if (window.Length == limit && limit < LongWindowBytes) return Step.Longer;
+            if (window.Length == limit && limit < GetWindowMax(file)) return Step.Longer;
             var step = Unfinished(file, batch, window[overlap..], labels, timestamp, flush, out consumed);
             if (step != Step.Lines) return step;
         }
@@ -182,43 +180,51 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         }
     }
 
-    /// <summary>Bytes without a line feed: a line that is not finished, or too long, or a stretch of zero
-    /// bytes.</summary>
+    /// <summary>Handles a line that is not finished, a line that is too long, or a stretch of zero bytes.</summary>
     private Step Unfinished(
         FileCursor file, LogBatch batch, ReadOnlySpan<byte> bytes, LabelSet labels, long timestamp, bool flush,
         out int consumed)
     {
         consumed = 0;
-        if (bytes.IsEmpty) return Step.Nothing;
         var format = file.Format!;
-        var plain = format.Encoding is null;
-        var line = plain ? bytes.TrimEnd((byte)0) : bytes;
-        var zeros = line.Length < bytes.Length;
+        // Half a unit waits for its rest, also at a flush: all later lines would be out of step.
+        bytes = bytes[..format.RoundDown(bytes.Length)];
+        if (bytes.IsEmpty) return Step.Nothing;
+        var end = format.IndexOfLineFeed(bytes);
+        var line = end < 0 ? format.TrimZeros(bytes) : format.TrimCarriageReturn(bytes[..end]);
+        var zeros = end < 0 && line.Length < bytes.Length;
         if (zeros)
         {
             // Zero bytes at the end are room for more, unless text follows them.
             var next = file.FindText(file.Offset + bytes.Length);
             if (next < 0 && !(flush && line.Length > 0)) return Step.Nothing;
-            if (line.Length == 0)
-            {
-                counters.ZeroBytes.Add(next - file.Offset);
-                file.Seek(next);
-                return Step.Again;
-            }
+            if (line.Length == 0) return SkipZeros(file, next - file.Offset);
         }
 
-        var limit = plain ? LineBytesMax : format.PieceBytesMax(LineBytesMax);
-        if (line.Length > limit)
+        var plain = format.Encoding is null;
+        if (format.IsTooLong(line))
         {
-            line = line[..format.PieceLength(line, limit)];
+            // A hole before a line does not count towards its length.
+            var text = line.IndexOfAnyExcept((byte)0);
+            if (text < 0 || text >= format.UnitBytes) return SkipZeros(file, text < 0 ? line.Length : text);
+            line = line[..format.PieceLength(line, plain ? LineBytesMax : format.PieceBytesMax(LineBytesMax))];
             counters.LinesSplit.Increment();
         }
         else if (!zeros && !flush) return Step.Nothing;
 
         consumed = line.Length;
         if (plain) batch.Add(timestamp, labels, file.Tail.Length, consumed, file.Resume);
-        else DecodedLines.Add(batch, format, line, labels, timestamp, file.Resume);
+        else _decoder.Add(batch, format, line, labels, timestamp, file.Resume);
         return Step.Lines;
+    }
+
+    /// <summary>Skips whole units only: the first character after the zeros may begin with a zero byte.</summary>
+    private Step SkipZeros(FileCursor file, long bytes)
+    {
+        bytes -= bytes % file.Format!.UnitBytes;
+        counters.ZeroBytes.Add(bytes);
+        file.Seek(file.Offset + bytes);
+        return Step.Again;
     }
 
     private enum Step : byte
