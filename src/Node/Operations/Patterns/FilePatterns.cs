@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.Grouping;
 namespace Weir.Node.Operations.Patterns;
 
 /// <summary>Groups the lines of a file, without a node. Ids and stages take a second pass.</summary>
-internal sealed class FilePatterns(Stream input, LogFilter filter, CancellationToken cancel)
+internal sealed class FilePatterns(LogInput input, LogFilter filter, CancellationToken cancel)
 {
     /// <summary>The rest of a longer line is ignored.</summary>
     private const int LineBytesMax = 4 << 20;
@@ -18,28 +18,10 @@ internal sealed class FilePatterns(Stream input, LogFilter filter, CancellationT
     private readonly FilterMatcher _matcher = new(filter);
     private readonly PatternCounter _counter = new();
 
-    // Set by the first pass: the file may grow meanwhile.
-    private long? _length;
     private int _truncated;
 
     private PatternBasis Basis => new("file", 0, _truncated == 0 ? []
         : [$"Lines longer than {LineBytesMax >> 20} MiB were counted only up to that length: {_truncated}."]);
-
-    /// <param name="path">"-" for standard input.</param>
-    /// <param name="isReadTwice">A pipe is then copied to a temporary file.</param>
-    public static Stream Open(string path, bool isReadTwice)
-    {
-        if (Directory.Exists(path)) throw new IOException("it is a directory; specify a file");
-        var opened = path == "-" ? Console.OpenStandardInput()
-            : new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0);
-        if (opened.CanSeek || !isReadTwice) return opened;
-        using var pipe = opened;
-        var copy = new FileStream(Path.GetTempFileName(), FileMode.Open);
-        File.Delete(copy.Name);
-        pipe.CopyTo(copy);
-        copy.Position = 0;
-        return copy;
-    }
 
     public PatternReport Group()
     {
@@ -78,34 +60,36 @@ internal sealed class FilePatterns(Stream input, LogFilter filter, CancellationT
     {
         if (!filter.Selects(_stream))
             throw new IOException("a file has no labels; remove service= or the selector from the filter");
-        if (_length is not null) (input.Position, _truncated) = (0, 0);
-        var buffer = GC.AllocateUninitializedArray<byte>(LineBytesMax + ChunkBytes);
-        var (held, total, isTruncated) = (0, 0L, false);
-        void Take(ReadOnlySpan<byte> line)
-        {
-            if (isTruncated || line.Length > LineBytesMax) (_truncated, isTruncated) = (_truncated + 1, false);
-            take(line[..Math.Min(LineBytesMax, line is [.., (byte)'\r'] ? line.Length - 1 : line.Length)]);
-        }
-
-        while (input.Read(buffer, held, (int)Math.Min(ChunkBytes, _length - total ?? ChunkBytes)) is > 0 and var read)
+        var buffer = GC.AllocateUninitializedArray<byte>(LineBytesMax);
+        var (held, isTruncated) = (0, false);
+        _truncated = 0;
+        foreach (var chunk in input.ReadText())
         {
             cancel.ThrowIfCancellationRequested();
-            var rest = buffer.AsSpan(0, held + read);
-            if (total == 0 && rest is [0x1F, 0x8B, ..])
-                throw new IOException("it is compressed; use zcat FILE | weir patterns --file -");
-            if (total == 0 && rest.StartsWith(Encoding.UTF8.Preamble)) rest = rest[Encoding.UTF8.Preamble.Length..];
-            for (; rest[held..].IndexOf((byte)'\n') is >= 0 and var end; held = 0)
+            var rest = chunk.Span;
+            for (; rest.IndexOf((byte)'\n') is >= 0 and var end; rest = rest[(end + 1)..])
             {
-                Take(rest[..(held + end)]);
-                rest = rest[(held + end + 1)..];
+                if (held > 0) Hold(rest[..end]);
+                Take(held > 0 ? buffer.AsSpan(0, held) : rest[..end]);
             }
 
-            rest.CopyTo(buffer);
-            isTruncated |= rest.Length > LineBytesMax;
-            (held, total) = (Math.Min(rest.Length, LineBytesMax), total + read);
+            Hold(rest);
         }
 
         if (held > 0) Take(buffer.AsSpan(0, held));
-        _length = total;
+
+        void Hold(ReadOnlySpan<byte> part)
+        {
+            var length = Math.Min(part.Length, LineBytesMax - held);
+            part[..length].CopyTo(buffer.AsSpan(held));
+            (held, isTruncated) = (held + length, isTruncated || length < part.Length);
+        }
+
+        void Take(ReadOnlySpan<byte> line)
+        {
+            if (isTruncated) _truncated++;
+            (held, isTruncated) = (0, false);
+            take(line is [.., (byte)'\r'] ? line[..^1] : line);
+        }
     }
 }

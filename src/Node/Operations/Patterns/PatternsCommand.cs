@@ -107,7 +107,7 @@ internal sealed class PatternsCommand
         var printer = new PatternPrinter(Screen.Of(streams.Output), streams.Error, parsed.GetValue(_json));
         try
         {
-            using var input = FilePatterns.Open(path, isReadTwice: id is not null || parsed.GetValue(_ids));
+            using var input = LogInput.Open(path, isReadTwice: id is not null || parsed.GetValue(_ids));
             var file = new FilePatterns(input, LogFilter.Parse(_filter.TextOf(parsed)), cancel);
             var answer = file.Group().List(GetLimit(parsed));
             if (parsed.GetValue(_ids))

@@ -1,3 +1,5 @@
+using System.IO.Compression;
+using System.Text;
 using System.Text.Json;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Operations.Patterns;
@@ -98,6 +100,48 @@ public sealed class FilePatternsTests : CommandTrial
         await RunAsync(2, arguments);
 
         Assert.Contains(message, Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("utf-16le", "")]
+    [InlineData("utf-16be", "")]
+    [InlineData("utf-32le", "")]
+    [InlineData("utf-32be", "zlib")]
+    [InlineData("utf-16le", "gzip")]
+    [InlineData("utf-8", "gzip")]
+    public async Task Encoded_and_compressed_files_give_the_result_of_the_plain_file(string encoding, string packing)
+    {
+        var text = string.Concat(Enumerable.Range(0, 5000).Select(number => $"disk {number} \U0001F4A5 full\r\nok\n"));
+        var (plain, other) = (Write("plain.log", text), Write("other.log", ""));
+        await using (var file = File.Create(other))
+        await using (Stream packed = packing == "gzip" ? new GZipStream(file, CompressionLevel.Fastest)
+            : packing == "zlib" ? new ZLibStream(file, CompressionLevel.Optimal) : file)
+            await packed.WriteAsync(Encoding.GetEncoding(encoding).GetBytes($"\ufeff{text}\0\0\0"));
+
+        Assert.Equal(await RunAsync(0, "--file", plain), await RunAsync(0, "--file", other));
+        Assert.Equal(await RunAsync(0, "--file", plain, "--ids"), await RunAsync(0, "--file", other, "--ids"));
+    }
+
+    [Theory]
+    [InlineData(0, "disk is full",
+        "425a6839314159265359374f5c2f000001d18000104000052c0a00200021a0c9908326239bd2115209e2ee48a70a1206e9eb85e0")]
+    [InlineData(0, "BZh9 is text", "425a683920697320746578740a")]
+    [InlineData(0, "is text", "785e20697320746578740a")]
+    [InlineData(2, "corrupt or incomplete", "1f8b08000000000002034bc92cce56c82c56482bcd")]
+    [InlineData(2, "xzcat", "fd377a585a000004")]
+    [InlineData(2, "zstdcat", "28b52ffd0458")]
+    [InlineData(2, "lz4cat", "04224d186440")]
+    [InlineData(2, "unzip", "504b03041400")]
+    [InlineData(2, "UTF-16LE", "6100620063000a00")]
+    [InlineData(2, "UTF-16BE", "006100620063000a")]
+    public async Task The_first_bytes_decide_whether_a_file_is_read_or_rejected(int exitCode, string text, string bytes)
+    {
+        var path = Write("app.log", "");
+        await File.WriteAllBytesAsync(path, Convert.FromHexString(bytes));
+
+        var output = await RunAsync(exitCode, "--file", path);
+
+        Assert.Contains(text, exitCode == 0 ? output : Errors.ToString(), StringComparison.Ordinal);
     }
 
     private async Task<string> ReadFirstIdAsync(string path) =>
