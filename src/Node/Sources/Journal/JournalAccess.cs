@@ -12,7 +12,8 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
     private const string Group = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; "
         + "in a container, use --group-add with the group's ID) and restart weir";
 
-    private static readonly string[] HostDirectories = ["/var/log/journal", "/run/log/journal"];
+    private const string Persistent = "/var/log/journal";
+    private const string Runtime = "/run/log/journal";
 
     /// <summary>The problem and its remedy; "" for none.</summary>
     public string Text => Remedy.Length == 0 ? Problem : $"{Problem}: {Remedy}";
@@ -23,19 +24,42 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
         if (path.Length > 0)
             return Directory.Exists(path) ? OfDirectories([path], path) : new JournalAccess(false,
                 $"directory {path} does not exist or is not accessible", "in a container, mount it from the host");
-        var present = HostDirectories.Where(Directory.Exists).ToList();
-        var both = string.Join(" or ", HostDirectories);
-        if (present.Count == 0)
+        return OfHost(Persistent, Runtime, MachineId());
+    }
+
+    /// <summary>libsystemd reads this machine's persistent journal, and the volatile journal under any machine
+    /// id.</summary>
+    /// <param name="machine">"": unknown.</param>
+    internal static JournalAccess OfHost(string persistent, string runtime, string machine)
+    {
+        var both = $"{persistent} or {runtime}";
+        if (!Directory.Exists(persistent) && !Directory.Exists(runtime))
             return new JournalAccess(false, $"no journal found in {both}",
                 "in a container, mount the host's journal directory and /etc/machine-id read-only");
-        var machine = MachineId();
-        var own = present.Select(folder => Path.Combine(folder, machine)).Where(Directory.Exists).ToList();
-        if (machine.Length > 0 && own.Count > 0) return OfDirectories(own, both);
+        var own = new[] { persistent, runtime }.Select(folder => Path.Combine(folder, machine))
+            .Where(folder => machine.Length > 0 && Directory.Exists(folder)).ToList();
+        var read = own.Union(ListMachines(runtime)).ToList();
+        if (own.Count > 0 || (read.Count > 0 && ListMachines(persistent).Count == 0)) return OfDirectories(read, both);
+        var canRead = OfDirectories(read, both).CanRead;
         return machine.Length == 0
-            ? new JournalAccess(false, $"{MachineIdFile} cannot be read; it identifies this host's journal",
+            ? new JournalAccess(canRead, $"{MachineIdFile} cannot be read; it identifies this host's journal",
                 "in a container, mount it read-only from the host")
-            : new JournalAccess(false, $"no journal for this machine ({machine}) in {both}",
+            : new JournalAccess(canRead, $"no journal for this machine ({machine}) in {persistent}",
                 $"in a container, also mount the host's {MachineIdFile}; for another machine's journal, set path");
+    }
+
+    /// <summary>Lists the folders that are named by a machine id. Those of namespaces have a suffix.</summary>
+    private static List<string> ListMachines(string directory)
+    {
+        try
+        {
+            return [.. Directory.EnumerateDirectories(directory)
+                .Where(folder => Guid.TryParseExact(Path.GetFileName(folder), "N", out _))];
+        }
+        catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
     }
 
     private static JournalAccess OfDirectories(IEnumerable<string> directories, string name)

@@ -1,0 +1,31 @@
+using Weir.Node.Sources.Journal;
+
+namespace Weir.Node.Tests.Sources.Journal;
+
+public sealed class JournalAccessTests : IDisposable
+{
+    private const string Host = "0123456789abcdef0123456789abcdef";
+    private const string Other = "ffffffffffffffffffffffffffffffff";
+
+    private readonly string _root = Directory.CreateTempSubdirectory("weir-journal-").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Theory]
+    [InlineData("", true, false, $"run/{Host}")]
+    [InlineData(Other, true, false, $"run/{Host}")]
+    [InlineData(Host, true, false, $"run/{Host}", $"var/{Other}")]
+    [InlineData("", true, true, $"run/{Host}", $"var/{Host}")]
+    [InlineData("", false, true, $"var/{Host}")]
+    [InlineData("", false, true, $"run/{Host}.namespace")]
+    public void Only_the_persistent_journal_needs_the_machine_id(
+        string machine, bool canRead, bool hasProblem, params string[] folders)
+    {
+        foreach (var folder in folders)
+            File.WriteAllText($"{Directory.CreateDirectory($"{_root}/{folder}").FullName}/system.journal", "");
+
+        var access = JournalAccess.OfHost($"{_root}/var", $"{_root}/run", machine);
+
+        Assert.Equal((canRead, hasProblem), (access.CanRead, access.Problem.Length > 0));
+    }
+}
