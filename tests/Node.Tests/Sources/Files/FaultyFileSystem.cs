@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 
 namespace Weir.Node.Tests.Sources.Files;
@@ -7,6 +8,11 @@ namespace Weir.Node.Tests.Sources.Files;
 /// <summary>The real file system, with delays and errors.</summary>
 internal sealed class FaultyFileSystem : LogFileSystem
 {
+    private long _namesExamined;
+
+    /// <summary>Names that listings have returned, plus the files that were examined or opened.</summary>
+    public long NamesExamined => Interlocked.Read(ref _namesExamined);
+
     /// <summary>Error numbers by the path of a file or folder.</summary>
     public ConcurrentDictionary<string, int> Errors { get; } = [];
 
@@ -23,13 +29,21 @@ internal sealed class FaultyFileSystem : LogFileSystem
         Delay();
         var names = base.List(folder);
         Delay();
+        Interlocked.Add(ref _namesExamined, names.Length);
         return names;
+    }
+
+    public override bool TryStat(string path, out FileFacts facts, out int error)
+    {
+        Interlocked.Increment(ref _namesExamined);
+        return base.TryStat(path, out facts, out error);
     }
 
     public override SafeFileHandle? TryOpen(string path, bool isRotation, out int error)
     {
         if (Errors.TryGetValue(path, out error)) return null;
         Delay();
+        Interlocked.Increment(ref _namesExamined);
         var handle = base.TryOpen(path, isRotation, out error);
         Delay();
         return handle;

@@ -17,6 +17,10 @@ internal class LogFileSystem
     /// <exception cref="UnauthorizedAccessException">Permission is denied.</exception>
     public virtual string[] List(string folder) => Directory.GetFileSystemEntries(folder);
 
+    /// <inheritdoc cref="FileFacts.TryRead"/>
+    public virtual bool TryStat(string path, out FileFacts facts, out int error) =>
+        FileFacts.TryRead(path, out facts, out error);
+
     /// <param name="isRotation">The path is being read already, so it may use half of the reserve.</param>
     /// <returns>Null with the error number.</returns>
     public virtual SafeFileHandle? TryOpen(string path, bool isRotation, out int error)

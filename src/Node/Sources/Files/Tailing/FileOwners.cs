@@ -29,6 +29,12 @@ internal sealed class FileOwners
         return new FileClaim(this, file, path);
     }
 
+    /// <summary>Whether the path's tail has the file open.</summary>
+    public bool IsRead(FileIdentity file, string path)
+    {
+        lock (_lock) return _readers.TryGetValue(file, out var paths) && paths.Contains(path);
+    }
+
     /// <summary>Another path's tail that still reads the file though its path names another by now.</summary>
     /// <remarks>Where its path still names the file, both are names of one file (links), and both are read.</remarks>
     /// <returns>Null: nobody; the caller may read it.</returns>

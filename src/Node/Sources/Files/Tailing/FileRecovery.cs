@@ -58,7 +58,6 @@ internal sealed class FileRecovery(
 
     private void FindAll()
     {
-        List<Sibling>? siblings = null;
         foreach (var one in _known)
         {
             // Emptied since, if a later one is in the same file.
@@ -66,12 +65,12 @@ internal sealed class FileRecovery(
             if (one.Read.Place.IsDone) files.Finished.Add(one.Read, one.Sequence, isGone: !isLatest);
             else if (one.Read.Offset == 0 && (!isLatest || files.IsOpen(one.Read.Place.Identity)))
                 files.Finished.Add(one.Read, one.Sequence, isGone: true);
-            else if (!TryFind(one, isLatest, ref siblings))
+            else if (!TryFind(one, isLatest, out var siblings))
             {
                 if (folder.Failure is not null) return;
-                var verdicts = folder.Explain(siblings ?? [], one.Read);
+                var verdicts = folder.Explain(siblings, one.Read);
                 files.Finished.Add(one.Read, one.Sequence, !isLatest || verdicts.Contains(FileVerdict.Rewritten));
-                _missing.Add(new Missing(one, siblings ?? [], verdicts));
+                _missing.Add(new Missing(one, siblings, verdicts));
             }
         }
     }
@@ -85,27 +84,34 @@ internal sealed class FileRecovery(
 
     /// <summary>Tries the path, then the inode under any name, then copies, then a file that lost its end. Repeats the
     /// search while files are being renamed.</summary>
-    private bool TryFind(Known known, bool isLatest, ref List<Sibling>? siblings)
+    private bool TryFind(Known known, bool isLatest, out List<Sibling> siblings)
     {
-        if (isLatest && TryResume(folder.ListCurrent(), known, FileVerdict.Same)) return true;
+        siblings = folder.ListCurrent();
+        if (isLatest && TryResume(siblings, known, FileVerdict.Same)) return true;
+        if (path.IsArchive) return false;
+        // Related names first. They nearly always suffice, and the folder may have thousands of others.
+        var inode = known.Read.Place.Identity;
+        if (TryResumeAmong(folder.List(NameScope.Related, inode), known, isLatest)) return true;
+        siblings = folder.List(NameScope.All, inode);
         for (var attempts = 0; attempts < PathFolder.AttemptsMax && folder.Failure is null; attempts++)
         {
-            siblings ??= folder.List(NameScope.All);
-            if (path.IsArchive) return false;
-            if (isLatest && TryResume(siblings, known, FileVerdict.Same)) return true;
-            if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is { } copy)
-            {
-                Resume(copy, known);
-                _found.Add((known, copy));
-                return true;
-            }
-
+            if (TryResumeAmong(siblings, known, isLatest)) return true;
             var before = siblings;
-            siblings = folder.List(NameScope.All);
+            siblings = folder.List(NameScope.All, inode);
             if (Siblings.AreSame(before, siblings)) break;
         }
 
-        return isLatest && TryResume(siblings ?? [], known, FileVerdict.CutShort);
+        return isLatest && TryResume(siblings, known, FileVerdict.CutShort);
+    }
+
+    /// <summary>Resumes in the position's inode, or else in a copy.</summary>
+    private bool TryResumeAmong(List<Sibling> siblings, Known known, bool isLatest)
+    {
+        if (isLatest && TryResume(siblings, known, FileVerdict.Same)) return true;
+        if (folder.TryOpenCopy(siblings, known.Read, file => IsAnothers(file, known)) is not { } copy) return false;
+        Resume(copy, known);
+        _found.Add((known, copy));
+        return true;
     }
 
     /// <summary>Whether a file is that of a position whose turn has not come.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Identity;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Time;
 
@@ -8,7 +9,9 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>Lists folders for the tails of a component. A large one is listed once for all, as long as it does not
 /// change: otherwise ten times the files would take a hundred times as long.</summary>
 /// <remarks>Safe from any thread.</remarks>
-internal sealed class FolderNames(TimeProvider time, LogFileSystem? fileSystem = null)
+/// <param name="isTarget">Whether the component reads a path. Call <see cref="Clear"/> when that changes.</param>
+internal sealed class FolderNames(
+    TimeProvider time, LogFileSystem? fileSystem = null, Predicate<string>? isTarget = null)
 {
     /// <summary>A smaller folder is listed for each tail.</summary>
     public const int SharedNamesMin = 200;
@@ -18,30 +21,60 @@ internal sealed class FolderNames(TimeProvider time, LogFileSystem? fileSystem =
     private const long FineStep = 50 * UnixNanoseconds.PerMillisecond;
     private const long CoarseStep = 3 * UnixNanoseconds.PerSecond;
 
-    private readonly ConcurrentDictionary<string, (FileFacts Folder, string[] Paths)> _shared = [];
+    private readonly ConcurrentDictionary<string, (FileFacts Folder, Listing Listing)> _shared = [];
+
+    public LogFileSystem FileSystem { get; } = fileSystem ?? LogFileSystem.Default;
 
     /// <returns>The paths in the folder whose names begin so.</returns>
     /// <exception cref="IOException">It cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
     public IEnumerable<string> List(string folder, string beginning)
     {
-        var prefix = Path.Join(folder, beginning);
-        if (_shared.TryGetValue(folder, out var known) && FileFacts.TryRead(folder, out var now, out _)
-            && now == known.Folder) return Find(known.Paths, prefix);
-
-        var began = UnixNanoseconds.Of(time.GetUtcNow());
-        var paths = (fileSystem ?? LogFileSystem.Default).List(folder);
-        if (paths.Length >= SharedNamesMin && FindSettled(folder, began) is { } settled)
-        {
-            Array.Sort(paths, StringComparer.Ordinal);
-            _shared[folder] = (settled, paths);
-        }
-
-        return paths.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
+        var (listing, prefix) = (GetListing(folder), Path.Join(folder, beginning));
+        return listing.IsSorted ? Find(listing.Paths, prefix)
+            : listing.Paths.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
     }
+
+    /// <summary>Lists the paths that are neither a target nor named as the rotated file of one.</summary>
+    /// <inheritdoc cref="List" path="/exception"/>
+    public IEnumerable<string> ListUnclaimed(string folder) => GetListing(folder).Unclaimed.Value;
+
+    /// <summary>Lists the names of an inode in the folder.</summary>
+    /// <inheritdoc cref="List" path="/exception"/>
+    public IEnumerable<string> ListNamesOf(string folder, FileIdentity file) => GetListing(folder).ByInode.Value[file];
 
     /// <summary>Frees the memory of all listings.</summary>
     public void Clear() => _shared.Clear();
+
+    private Listing GetListing(string folder)
+    {
+        if (_shared.TryGetValue(folder, out var known) && FileFacts.TryRead(folder, out var now, out _)
+            && now == known.Folder) return known.Listing;
+
+        var began = UnixNanoseconds.Of(time.GetUtcNow());
+        var paths = FileSystem.List(folder);
+        var settled = paths.Length >= SharedNamesMin ? FindSettled(folder, began) : null;
+        if (settled is not null) Array.Sort(paths, StringComparer.Ordinal);
+        var listing = new Listing(
+            paths, IsSorted: settled is not null,
+            new(() => Array.FindAll(paths, path => !IsClaimed(path))),
+            new(() => paths.ToLookup(path => FileSystem.TryStat(path, out var file, out _) ? file.Identity : default)));
+        if (settled is not null) _shared[folder] = (settled.Value, listing);
+        return listing;
+    }
+
+    private bool IsClaimed(string path)
+    {
+        if (isTarget is null) return false;
+        var start = path.LastIndexOf('/') + 1;
+        for (var end = path.Length; end > start; end--)
+        {
+            if ((end == path.Length || path[end] is '.' or '-' or '_') && isTarget(path[..end])
+                && RotatedNames.Classify(path.AsSpan(start), path.AsSpan(start..end)) >= Kinship.Rotated) return true;
+        }
+
+        return false;
+    }
 
     /// <returns>Null: the folder's times may not tell of a change since then.</returns>
     private static FileFacts? FindSettled(string folder, long since)
@@ -58,4 +91,7 @@ internal sealed class FolderNames(TimeProvider time, LogFileSystem? fileSystem =
         var at = Array.BinarySearch(sorted, prefix, StringComparer.Ordinal);
         return sorted.Skip(at < 0 ? ~at : at).TakeWhile(path => path.StartsWith(prefix, StringComparison.Ordinal));
     }
+
+    private sealed record Listing(
+        string[] Paths, bool IsSorted, Lazy<string[]> Unclaimed, Lazy<ILookup<FileIdentity, string>> ByInode);
 }

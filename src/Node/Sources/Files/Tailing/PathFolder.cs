@@ -19,13 +19,14 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     public void BeginSearch() => Failure = null;
 
     /// <summary>The file at the path, and its possible rotations. With <c>decompression</c>, only the former.</summary>
-    public List<Sibling> List(NameScope scope = NameScope.Related)
+    /// <param name="sought">An inode that is included under any name.</param>
+    public List<Sibling> List(NameScope scope = NameScope.Related, FileIdentity? sought = null)
     {
         try
         {
             var target = SymbolicLink.FindTarget(path.Name);
             watch.WatchTarget(target);
-            return path.IsArchive ? ListCurrent() : Siblings.Of(_setting.Folders, path.Name, target, scope);
+            return path.IsArchive ? ListCurrent() : Siblings.Of(_setting.Folders, path.Name, target, scope, sought);
         }
         catch (IOException failed)
         {

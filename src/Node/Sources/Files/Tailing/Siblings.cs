@@ -12,7 +12,7 @@ internal enum NameScope : byte
     /// <summary>For <c>app.log</c>, names that start with <c>app</c>.</summary>
     SameStem,
 
-    /// <summary>All names, except the archives of other logs.</summary>
+    /// <summary>All names, except other targets, their rotated files, and the archives of other logs.</summary>
     All,
 }
 
@@ -25,16 +25,18 @@ internal static class Siblings
 
     /// <summary>The regular files that may have come of a path, and what it names itself.</summary>
     /// <param name="target">What the path links to, where rotation happens too; null: it is no link.</param>
+    /// <param name="sought">An inode that is included under any name.</param>
     /// <exception cref="IOException">The folder cannot be listed now.</exception>
-    public static List<Sibling> Of(FolderNames folders, string path, string? target, NameScope scope)
+    public static List<Sibling> Of(
+        FolderNames folders, string path, string? target, NameScope scope, FileIdentity? sought = null)
     {
-        var siblings = List(folders, path, scope);
+        var siblings = List(folders, path, scope, sought);
         if (target is null) return siblings;
         // Both folders may be one. The file itself is listed under the path alone.
         var named = siblings.Find(file => file.Path == path).Facts.Identity;
         return
         [
-            .. siblings.Concat(List(folders, target, scope)).OrderByDescending(file => file.Kinship)
+            .. siblings.Concat(List(folders, target, scope, sought)).OrderByDescending(file => file.Kinship)
                 .Where(file => file.Path == path || (file.Path != target && file.Facts.Identity != named))
                 .DistinctBy(file => file.Facts.Identity),
         ];
@@ -45,18 +47,22 @@ internal static class Siblings
     public static int CompareAge(in FileFacts a, in FileFacts b) =>
         (a.Modified, a.Changed, a.Born).CompareTo((b.Modified, b.Changed, b.Born));
 
-    private static List<Sibling> List(FolderNames folders, string path, NameScope scope)
+    private static List<Sibling> List(FolderNames folders, string path, NameScope scope, FileIdentity? sought)
     {
         var siblings = new List<Sibling>();
-        var stem = Path.ChangeExtension(path, null);
-        foreach (var file in ListNames(folders, path, scope))
+        var (folder, stem) = (Path.GetDirectoryName(path) ?? "/", Path.ChangeExtension(path, null));
+        try
         {
-            var kinship = RotatedNames.Classify(Path.GetFileName(file.AsSpan()), Path.GetFileName(path.AsSpan()));
-            if (scope == NameScope.Related && kinship == Kinship.None) continue;
-            var isCompressed = RotatedNames.IsCompressed(file) && !RotatedNames.IsCompressed(path);
-            if (isCompressed && !file.StartsWith(stem, StringComparison.Ordinal)) continue;
-            if (FileFacts.TryRead(file, out var facts, out _) && facts.Kind == FileKind.Regular)
-                siblings.Add(new Sibling(file, facts, kinship, isCompressed));
+            var names = folders.List(folder, Path.GetFileNameWithoutExtension(path));
+            foreach (var file in scope == NameScope.All ? names.Union(folders.ListUnclaimed(folder)) : names)
+                Add(file, isRelatedOnly: scope == NameScope.Related);
+            if (sought is { } inode && !siblings.Exists(file => file.Facts.Identity == inode))
+                foreach (var file in folders.ListNamesOf(folder, inode)) Add(file, isRelatedOnly: false);
+        }
+        catch (Exception unlisted) when (unlisted is DirectoryNotFoundException or UnauthorizedAccessException)
+        {
+            siblings.Clear();
+            Add(path, isRelatedOnly: false); // a folder with mode 0711 can be entered, but not listed
         }
 
         if (!siblings.Exists(file => file.IsCompressed)) return siblings;
@@ -65,19 +71,15 @@ internal static class Siblings
         siblings.RemoveAll(file => file.IsCompressed
             && inputs[Path.ChangeExtension(file.Path, null)].Any(input => input.Facts.Changed <= file.Facts.Changed));
         return siblings;
-    }
 
-    private static IEnumerable<string> ListNames(FolderNames folders, string path, NameScope scope)
-    {
-        try
+        void Add(string file, bool isRelatedOnly)
         {
-            return folders.List(
-                Path.GetDirectoryName(path) ?? "/",
-                scope == NameScope.All ? "" : Path.GetFileNameWithoutExtension(path));
-        }
-        catch (Exception unlisted) when (unlisted is DirectoryNotFoundException or UnauthorizedAccessException)
-        {
-            return [path]; // a folder with mode 0711 can be entered, but not listed
+            var kinship = RotatedNames.Classify(Path.GetFileName(file.AsSpan()), Path.GetFileName(path.AsSpan()));
+            if (isRelatedOnly && kinship == Kinship.None) return;
+            var isCompressed = RotatedNames.IsCompressed(file) && !RotatedNames.IsCompressed(path);
+            if (isCompressed && !file.StartsWith(stem, StringComparison.Ordinal)) return;
+            if (folders.FileSystem.TryStat(file, out var facts, out _) && facts.Kind == FileKind.Regular)
+                siblings.Add(new Sibling(file, facts, kinship, isCompressed));
         }
     }
 

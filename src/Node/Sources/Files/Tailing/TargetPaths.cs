@@ -24,7 +24,8 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
 
     /// <summary>Whether there is a position of the file under a path.</summary>
     public bool Knows(string path, FileFacts file) =>
-        PartsOf(file, positions.List(component)).Any(known => known.Path == path);
+        PartsOf(file, owners.IsRead(file.Identity, path) ? positions.List(component) : FindLeft(file.Identity))
+            .Any(known => known.Path == path);
 
     /// <summary>Finds what was read of a file under a name that is no target now, or another file's.</summary>
     public IEnumerable<ReadPart> FindMoved(FileFacts file) => PartsOf(file, FindLeft(file.Identity))
