@@ -41,6 +41,9 @@ public sealed class LegacyPositions
         if (positions.Damage is { } damage)
             host.Events.Log.Write(LogSeverity.Warn, host.Id, "the legacy positions file is damaged",
                 new("file", file), new("reason", damage));
+        if (PrivateTmp.OfProcess.Hides(file))
+            host.Events.Log.Write(LogSeverity.Warn, host.Id, "systemd's PrivateTmp hides the legacy positions file",
+                new("file", file), new("remedy", PrivateTmp.Remedy));
         return positions;
     }
 

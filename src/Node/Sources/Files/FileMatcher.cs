@@ -42,6 +42,7 @@ internal static class FileMatcher
             ? GlobPattern.ParseExclusion(excluded) : null;
         var (files, walk) = GlobWalker.Find(glob, exclude);
         matches.Folders.UnionWith(walk.Folders);
+        matches.BrokenLink ??= walk.BrokenLink;
         matches.Unreadable.UnionWith(walk.Unreadable.Keys);
         foreach (var (folder, reason) in walk.Unreadable) matches.Problems.Add($"{folder}: {reason}");
         foreach (var file in files)
@@ -72,6 +73,9 @@ internal sealed class FileMatches
 
     /// <summary>Wrong patterns and folders that may not be read.</summary>
     public List<string> Problems { get; } = [];
+
+    /// <summary>A matching symbolic link whose target does not exist; null: there is none.</summary>
+    public string? BrokenLink { get; set; }
 
     /// <summary>Folders that could not be listed.</summary>
     public HashSet<string> Unreadable { get; } = new(StringComparer.Ordinal);

@@ -61,7 +61,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
 
     internal LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
 
-    private FolderNames Folders => field ??= new FolderNames(Time, FileSystem);
+    internal PrivateTmp PrivateTmp { get; init; } = PrivateTmp.OfProcess;
+
+    private FolderNames Folders => field ??= new FolderNames(Time, FileSystem, _targets.Contains);
 
     public bool TryRestart(string path, bool atEnd)
     {
@@ -112,22 +114,31 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     {
         if (_applied is not null && !ReadsAlike(_applied, options)) await StopTailsAsync();
         _applied = options;
-        Folders.Clear();
         var matches = Match(options);
         if (options.IsExcluded is { } isExcluded)
             matches.Targets.RemoveAll(target => isExcluded(target[FileMatcher.PathLabel]));
         var wanted = AssignSlots(matches.Targets);
         _targets.AreMatched = options.FileMatch.Enabled;
         _targets.Set(wanted.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal));
+        Folders.Clear();
         Alloy.Label(Id, () => wanted.Select(one => KeyValuePair.Create(
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),
             one.Value.Labels.ToArray().Where(label => label.Name != FileNameLabel))));
         await RetireUnwantedAsync(wanted);
         if (!_horizon.IsStarting) _renamed.ForgetInherited();
-        await StartMissingAsync(wanted, options, cancel);
+        if (AwaitsLegacyPositions(options))
+        {
+            matches.Problems.Insert(0, $"{options.LegacyPositionsFile}: PrivateTmp hides these positions, so no file "
+                + $"is read; move the file, or {PrivateTmp.Remedy}");
+        }
+        else await StartMissingAsync(wanted, options, cancel);
         _shown = [.. _tails.Values];
         ReportHealth(matches, options);
     }
+
+    /// <summary>At a first start, reading without the predecessor's positions would send every line again.</summary>
+    private bool AwaitsLegacyPositions(FileSourceOptions options) => _tails.Count == 0
+        && PrivateTmp.Hides(options.LegacyPositionsFile) && !Alloy.TryFind(Id, out _) && !_positions.List(Id).Any();
 
     private FileMatches Match(FileSourceOptions options)
     {
@@ -272,6 +283,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {
         var problems = matches.Problems;
+        problems.InsertRange(0, NoMatch.DescribeHidden(options.Targets, PrivateTmp));
         var states = _tails.Values.Where(tail => tail.HasRemark).Select(tail => tail.State).ToList();
         problems.AddRange(states.Where(state => state.Problem is not null)
             .Select(state => $"{state.Path}: {state.Problem}"));
@@ -279,7 +291,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
             .Select(state => $"{state.Path}: {state.Hint}").ToList();
         if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
         else if (options.FileMatch.Enabled && matches.Targets.Count == 0
-            && NoMatch.Describe(options.Targets, options.FileMatch.IgnoreOlderThan) is { } none)
+            && NoMatch.Describe(matches, options.Targets, options.FileMatch.IgnoreOlderThan) is { } none)
             Host.Report(HealthState.Degraded, none);
         else if (hints.Count > 0) Host.Report(HealthState.Degraded, FirstOf(hints));
         else Host.Report(HealthState.Healthy, Amount.Of(_tails.Count, "file"));

@@ -88,9 +88,10 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
             Host.Export(new LocalFileMatchExports { Targets = matches.Targets });
         }
 
+        matches.Problems.InsertRange(0, NoMatch.DescribeHidden(options.PathTargets, PrivateTmp.OfProcess));
         if (matches.Problems is [var first, ..]) Host.Report(HealthState.Unhealthy, first);
         else if (matches.Targets.Count == 0
-            && NoMatch.Describe(options.PathTargets, options.IgnoreOlderThan) is { } none)
+            && NoMatch.Describe(matches, options.PathTargets, options.IgnoreOlderThan) is { } none)
             Host.Report(HealthState.Degraded, none);
         else Host.Report(HealthState.Healthy, Amount.Of(matches.Targets.Count, "file"));
     }

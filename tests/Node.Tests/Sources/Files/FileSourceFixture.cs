@@ -32,6 +32,8 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     internal FaultyFileSystem FileSystem { get; } = new();
 
+    internal PrivateTmp PrivateTmp { get; set; } = new([]);
+
     public LinesReceiver Receiver { get; private set; } = new();
 
     public LedgerPositions Positions { get; private set; } = new();
@@ -124,7 +126,10 @@ public sealed class FileSourceFixture : IAsyncDisposable
     public async Task StartAsync(IReadOnlyList<IReadOnlyDictionary<string, string>> targets)
     {
         Positions.Completed = Receiver.Notify;
-        _source = new FileSource(Host, Positions, _watches, Timings) { FileSystem = FileSystem };
+        _source = new FileSource(Host, Positions, _watches, Timings)
+        {
+            FileSystem = FileSystem, PrivateTmp = PrivateTmp,
+        };
         await ApplyAsync(targets);
         _stop = new CancellationTokenSource();
         _run = Task.Run(() => _source.RunAsync(_stop.Token));

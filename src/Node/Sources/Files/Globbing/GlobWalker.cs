@@ -30,6 +30,9 @@ internal sealed class GlobWalker
     /// <summary>Folders that may not be read, with the reason.</summary>
     public SortedDictionary<string, string> Unreadable { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The first matching symbolic link whose target does not exist; null: there is none.</summary>
+    public string? BrokenLink { get; private set; }
+
     /// <param name="excluded">Files to leave out. A folder that can have no others is not entered, so it need not be
     /// readable.</param>
     /// <returns>The files, sorted; and what was met on the way.</returns>
@@ -54,15 +57,14 @@ internal sealed class GlobWalker
         if (segments is [{ Literal: { } name }])
         {
             var path = $"{folder}/{name}";
-            if (FileFacts.TryRead(path, out var facts, out _) && facts.Kind == FileKind.Regular) _found.Add(path);
-            else Folders.Add(folder.Length == 0 ? "/" : folder);
+            if (!TryAdd(path)) Folders.Add(folder.Length == 0 ? "/" : folder);
             return;
         }
 
         var listed = folder.Length == 0 ? "/" : folder;
-        if (segments.IsEmpty || _above.Count == DepthMax || _excluded?.MatchesAllBelow(listed) == true
-            || !FileFacts.TryRead(listed, out var here, out _) || here.Kind != FileKind.Directory
-            || _above.Contains(here.Identity)) return;
+        if (segments.IsEmpty || _above.Count == DepthMax || _excluded?.MatchesAllBelow(listed) == true) return;
+        if (!FileFacts.TryRead(listed, out var here, out var error)) NoteFailure(listed, error);
+        if (here.Kind != FileKind.Directory || _above.Contains(here.Identity)) return;
         _above.Add(here.Identity);
         foreach (var (entry, isFolder) in List(listed))
         {
@@ -71,12 +73,12 @@ internal sealed class GlobWalker
             {
                 // "**" takes this folder and stays, or ends here; what follows it is tried below, once.
                 if (isFolder) Enter(path, segments);
-                else if (segments.Length == 1) Add(path);
+                else if (segments.Length == 1) TryAdd(path);
             }
             else if (segments[0].Matches(entry))
             {
                 if (isFolder) Enter(path, segments[1..]);
-                else if (segments.Length == 1) Add(path);
+                else if (segments.Length == 1) TryAdd(path);
             }
         }
 
@@ -84,9 +86,29 @@ internal sealed class GlobWalker
         if (segments[0].IsAnyDepth && segments.Length > 1) Enter(folder, segments[1..]);
     }
 
-    private void Add(string path)
+    private bool TryAdd(string path)
     {
-        if (FileFacts.TryRead(path, out var facts, out _) && facts.Kind == FileKind.Regular) _found.Add(path);
+        if (FileFacts.TryRead(path, out var facts, out var error))
+        {
+            if (facts.Kind == FileKind.Regular) _found.Add(path);
+            return facts.Kind == FileKind.Regular;
+        }
+
+        if (_excluded?.Matches(path) == true) return false;
+        if (error == LibC.ErrorNotFound && BrokenLink is null && new FileInfo(path).LinkTarget is not null)
+            BrokenLink = path;
+        NoteFailure(path, error);
+        return false;
+    }
+
+    /// <summary>Reports the folder that denies access to the fixed prefix of a glob.</summary>
+    private void NoteFailure(string path, int error)
+    {
+        if (error != LibC.ErrorAccess || _above.Count > 0) return;
+        var folder = path;
+        while (Path.GetDirectoryName(folder) is { } parent && !FileFacts.TryRead(folder, out _, out _)) folder = parent;
+        // A folder that can be entered: the path goes through a link, and access is denied behind it.
+        Unreadable[FileFacts.TryRead($"{folder}/.", out _, out _) ? path : folder] = FileErrors.Text(error);
     }
 
     private List<(string Name, bool IsFolder)> List(string folder)

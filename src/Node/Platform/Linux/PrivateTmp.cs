@@ -1,0 +1,44 @@
+namespace Weir.Node.Platform.Linux;
+
+/// <summary>Tells which paths systemd's <c>PrivateTmp</c> has replaced with an empty folder.</summary>
+/// <param name="mountInfo">The lines of <c>/proc/self/mountinfo</c>.</param>
+internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
+{
+    public const string Remedy = "run sudo install -Dm644 -t /etc/systemd/system/weir.service.d "
+        + "/usr/share/weir/systemd/host-tmp.conf && sudo systemctl daemon-reload && sudo systemctl restart weir";
+
+    private const string MountInfoFile = "/proc/self/mountinfo";
+
+    private readonly List<(string Point, bool IsPrivate)> _mounts =
+    [
+        .. mountInfo.Select(line => line.Split(' ')).Where(fields => fields.Length > 4)
+            .Select(fields =>
+                (Point: fields[4] + "/", fields[3].Contains("/systemd-private-", StringComparison.Ordinal)))
+            .Where(mount => mount.Point.StartsWith("/tmp/", StringComparison.Ordinal)
+                || mount.Point.StartsWith("/var/tmp/", StringComparison.Ordinal))
+            .OrderBy(mount => mount.Point.Length),
+    ];
+
+    /// <summary>Read once: the sandbox of a process does not change.</summary>
+    public static PrivateTmp OfProcess { get; } = new(ReadMountInfo());
+
+    /// <summary>Whether the host's file at this path or glob is invisible. The innermost mount decides.</summary>
+    public bool Hides(string path) =>
+        _mounts.FindLast(mount => path.StartsWith(mount.Point, StringComparison.Ordinal)).IsPrivate
+        && !File.Exists(path);
+
+    /// <summary>The problem of a hidden path, with its remedy.</summary>
+    public static string Describe(string path) => $"{path}: hidden by systemd's PrivateTmp; {Remedy}";
+
+    private static string[] ReadMountInfo()
+    {
+        try
+        {
+            return File.ReadAllLines(MountInfoFile);
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}

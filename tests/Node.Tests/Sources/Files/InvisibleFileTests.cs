@@ -1,0 +1,73 @@
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Tests.Sources.Files;
+
+public sealed class InvisibleFileTests
+{
+    private const string Hidden = "/var/tmp/weir-absent";
+    private const string DropIn = "/usr/share/weir/systemd/host-tmp.conf";
+
+    private static readonly PrivateTmp Sandbox = new(
+    [
+        "1 0 8:1 /var/tmp/shared /var/tmp/shared ro - ext4 /dev/sda1 rw",
+        "2 0 8:1 /var/tmp/systemd-private-1-weir.service-a/tmp /var/tmp rw - ext4 /dev/sda1 rw",
+    ]);
+
+    [Theory]
+    [InlineData("/var/tmp/app/*.log", true)]
+    [InlineData("/var/tmp/shared/*.log", false)]
+    [InlineData("/var/tmpfiles/a.log", false)]
+    [InlineData("", false)]
+    public void The_innermost_mount_decides_whether_a_path_is_hidden(string path, bool isHidden) =>
+        Assert.Equal(isHidden, Sandbox.Hides(path));
+
+    [Fact]
+    public async Task A_hidden_glob_is_a_problem_beside_one_that_matches()
+    {
+        await using var files = new FileSourceFixture { PrivateTmp = Sandbox };
+        files.Options = files.Options with { FileMatch = new() { Enabled = true } };
+        files.Write("a.log", "one\n");
+
+        await files.StartAsync("*.log", $"{Hidden}/*.log");
+
+        await files.Receiver.UntilLineAsync("one");
+        await files.UntilHealthAsync(HealthState.Unhealthy, DropIn);
+    }
+
+    [Fact]
+    public async Task Hidden_legacy_positions_hold_the_first_start_only()
+    {
+        await using var files = new FileSourceFixture { PrivateTmp = Sandbox };
+        files.Options = files.Options with { LegacyPositionsFile = Hidden };
+        files.Write("a.log", "one\n");
+        await files.StartAsync("a.log");
+        await files.UntilHealthAsync(HealthState.Unhealthy, DropIn);
+        Assert.Empty(files.States);
+        await files.KillAsync();
+
+        files.PrivateTmp = new([]);
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 4);
+        await files.KillAsync();
+        files.PrivateTmp = Sandbox;
+        files.Write("b.log", "two\n");
+        await files.StartAsync("a.log", "b.log");
+
+        await files.Receiver.UntilLineAsync("two");
+    }
+
+    [Fact]
+    public async Task A_broken_link_is_reported_only_while_no_file_matches()
+    {
+        await using var files = new FileSourceFixture();
+        files.Options = files.Options with { FileMatch = new() { Enabled = true } };
+        File.CreateSymbolicLink(files.PathOf("pod.log"), files.PathOf("unmounted/0.log"));
+        await files.StartAsync("*.log");
+        await files.UntilHealthAsync(HealthState.Degraded, files.PathOf("pod.log"));
+
+        files.Write("a.log", "one\n");
+
+        await files.UntilHealthAsync(HealthState.Healthy, "1 file");
+    }
+}
