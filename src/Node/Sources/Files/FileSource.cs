@@ -138,7 +138,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
 
     /// <summary>At a first start, reading without the predecessor's positions would send every line again.</summary>
     private bool AwaitsLegacyPositions(FileSourceOptions options) => _tails.Count == 0
-        && PrivateTmp.Hides(options.LegacyPositionsFile) && !Alloy.TryFind(Id, out _) && !_positions.List(Id).Any();
+        && PrivateTmp.Hides(options.LegacyPositionsFile) && !Alloy.TryFind(Id, out _)
+        && !_positions.List(Id).Any(position => FileKeys.TryParse(position.Source.Key, out _, out _, out _));
 
     private FileMatches Match(FileSourceOptions options)
     {

@@ -23,7 +23,8 @@ public sealed class ManyRotationsTests
         foreach (var name in names) files.Write(name, $"{name} before\n");
         await files.StartAsync(names);
         await files.Receiver.UntilAsync(
-            () => files.Positions.Durable.Count(position => position.Offset > 0) == Logs, "all positions");
+            () => files.Positions.Durable.Count(position => position.Offset == $"{names[0]} before\n".Length) == Logs,
+            "all positions");
         await files.KillAsync();
         foreach (var name in names) Rotate(files, name, rotation);
         // A listing is shared once the folder's last change is some steps of the file system's clock ago.
