@@ -17,8 +17,6 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
     /// <summary>A longer line is sent in pieces: by default Loki refuses lines over 256 KiB.</summary>
     public const int LineBytesMax = 256 * 1024;
 
-    private const int CutBytesMax = 64;
-
     public static TextFormat Utf8 { get; } = new(null, 1, false, 0);
 
     /// <summary>The most that a line within the limit takes in the file, with its CR LF.</summary>
@@ -129,9 +127,11 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         if (UnitBytes == 4) return length;
         if (Encoding is not null)
         {
-            // No double-byte code page has bytes below '0' within a character.
-            var single = line.Slice(length - CutBytesMax, CutBytesMax).LastIndexOfAnyInRange((byte)0, (byte)'/');
-            return single < 0 ? length : length - CutBytesMax + single + 1;
+            // A decoder that is not flushed leaves an incomplete last character out of its count.
+            var (decoder, end) = (Encoding.GetDecoder(), length);
+            while (length - end < 3
+                && decoder.GetCharCount(line[..end], flush: false) != Encoding.GetCharCount(line[..end])) end--;
+            return end;
         }
 
         var cut = length;
