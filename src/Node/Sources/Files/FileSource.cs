@@ -35,6 +35,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
     private FileSourceOptions? _applied;
+    private bool _lacksLegacy; // this process began without positions, and cannot see legacy_positions_file
     private LegacyPositions? _legacy;
 
     public FileSource(
@@ -126,19 +127,13 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
             one.Value.Labels.ToArray().Where(label => label.Name != FileNameLabel))));
         await RetireUnwantedAsync(wanted);
         if (!_horizon.IsStarting) _renamed.ForgetInherited();
-        if (AwaitsLegacyPositions(options))
-        {
-            matches.Problems.Insert(0, $"{options.LegacyPositionsFile}: PrivateTmp hides these positions, so no file "
-                + $"is read; move the file, or {PrivateTmp.Remedy}");
-        }
-        else await StartMissingAsync(wanted, options, cancel);
+        _lacksLegacy = PrivateTmp.Hides(options.LegacyPositionsFile) && (_lacksLegacy || IsFirstStart);
+        await StartMissingAsync(wanted, options, cancel);
         _shown = [.. _tails.Values];
         ReportHealth(matches, options);
     }
 
-    /// <summary>At a first start, reading without the predecessor's positions would send every line again.</summary>
-    private bool AwaitsLegacyPositions(FileSourceOptions options) => _tails.Count == 0
-        && PrivateTmp.Hides(options.LegacyPositionsFile) && !Alloy.TryFind(Id, out _)
+    private bool IsFirstStart => _tails.Count == 0 && !Alloy.TryFind(Id, out _)
         && !_positions.List(Id).Any(position => FileKeys.TryParse(position.Source.Key, out _, out _, out _));
 
     private FileMatches Match(FileSourceOptions options)
@@ -290,6 +285,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
             .Select(state => $"{state.Path}: {state.Problem}"));
         var hints = states.Where(state => state.Hint is not null)
             .Select(state => $"{state.Path}: {state.Hint}").ToList();
+        // Only a warning: the host may have no such file, and waiting for it would leave all logs unread.
+        if (_lacksLegacy)
+            hints.Insert(0, "PrivateTmp hides legacy_positions_file, so lines may be sent again; remove the argument");
         if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
         else if (options.FileMatch.Enabled && matches.Targets.Count == 0
             && NoMatch.Describe(matches, options.Targets, options.FileMatch.IgnoreOlderThan) is { } none)

@@ -36,25 +36,21 @@ public sealed class InvisibleFileTests
     }
 
     [Fact]
-    public async Task Hidden_legacy_positions_hold_the_first_start_only()
+    public async Task Hidden_legacy_positions_are_a_warning_at_the_first_start_only()
     {
         await using var files = new FileSourceFixture { PrivateTmp = Sandbox };
         files.Options = files.Options with { LegacyPositionsFile = Hidden };
         files.Write("a.log", "one\n");
         await files.StartAsync("a.log");
-        await files.UntilHealthAsync(HealthState.Unhealthy, DropIn);
-        Assert.Empty(files.States);
+        await files.UntilDurableAsync("a.log", 4);
+        await files.UntilHealthAsync(HealthState.Degraded, "legacy_positions_file");
         await files.KillAsync();
 
-        files.PrivateTmp = new([]);
-        await files.StartAsync("a.log");
-        await files.UntilDurableAsync("a.log", 4);
-        await files.KillAsync();
-        files.PrivateTmp = Sandbox;
         files.Write("b.log", "two\n");
         await files.StartAsync("a.log", "b.log");
 
         await files.Receiver.UntilLineAsync("two");
+        await files.UntilHealthAsync(HealthState.Healthy, "2 files");
     }
 
     [Fact]
