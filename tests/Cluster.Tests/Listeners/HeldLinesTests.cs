@@ -199,7 +199,7 @@ public sealed class HeldLinesTests(ITestOutputHelper output) : IDisposable
         private string[] Split(string line)
         {
             if (!Holder.StartsWith("cri", StringComparison.Ordinal)) return [line];
-            var prefix = $"{DateTime.UtcNow:O} stdout";
+            var prefix = $"{TimeProvider.System.GetUtcNow().UtcDateTime:O} stdout";
             var at = _random.Next(line.Length - 4, line.Length);
             return [$"{prefix} P {line[..at]}", $"{prefix} F {line[at..]}"];
         }

@@ -26,6 +26,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await writer.ShowsAsync("lanes", "id", paused, "is_paused", "true");
         }
 
+        await first.ShowsAsync(Hosts, "name", "h2", "status", "missing");
+        (await first.AskAsync("cluster", "forget", "h2")).Expect(0);
         (await Machine.RunAsync(fleet.Hosts[0].Asking(token, "lanes", "resume", paused))).Expect(0);
         var late = await fleet.AddGuestAsync("late");
         await late.JoinAsync(fleet.HostToken);
@@ -33,12 +35,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await fleet.Lines.ArrivedOnceAsync();
         foreach (var writer in fleet.Writers) await writer.HealthyAsync();
 
-        // A host of the last release keeps delivering during a rotation, and confirms the key once it is upgraded.
+        // A host of the last release keeps delivering during a rotation, and confirms the new key.
         (await first.ClusterAsync("rotate", "--yes")).Expect(0);
         await fleet.Lines.FlowAsync(fleet.Hosts[1]);
-        (await first.ClusterAsync("rotate", "--finish")).Expect(1, "h1 ");
-        await UpgradeAsync(fleet.Hosts[1], WeirProcess.Binary);
         await Eventually.SeeAsync("finish", () => first.ClusterAsync("rotate", "--finish"), it => it.ExitCode == 0);
+        await UpgradeAsync(fleet.Hosts[1], WeirProcess.Binary);
         await fleet.Lines.FlowAsync(fleet.Hosts[..2]);
         await fleet.Lines.ArrivedOnceAsync();
 
@@ -46,7 +47,6 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             await UpgradeAsync(first, FleetNode.OrdinaryBuild);
             await TrialFleet.UnitedAsync(fleet.Writers);
-            (await first.ClusterAsync("rotate", "--yes")).Expect(1, "older release");
             await UpgradeAsync(second, FleetNode.OrdinaryBuild);
             await UpgradeAsync(fleet.Hosts[0], WeirProcess.Binary);
         }

@@ -104,7 +104,7 @@ public sealed partial class LokiContractTests(RealLoki loki) : IClassFixture<Rea
         var notFound = await degraded.PushAsync(body, "t", "loki/api/v1/pull");
 
         Assert.Equal((500, Verdict.Failed), (outage.Status, Decide(outage)));
-        Assert.False(AnswerTable.MayBeCausedByLine(FragmentKind.LokiPush, outage), outage.Detail);
+        Assert.False(AnswerTable.MayBeCausedByData(FragmentKind.LokiPush, outage), outage.Detail);
         Assert.Equal((404, Verdict.Misconfigured), (notFound.Status, Decide(notFound)));
     }
 
