@@ -27,19 +27,22 @@ public sealed class LeaseWaitFilesTests : IDisposable
     {
         Open("boot").GetOrAdd(Lane, 7, 100);
 
-        Assert.Equal(expected, Open(clock).GetOrAdd(Lane with { Tenant = tenant }, fragment, now));
+        Assert.Equal(expected, Open(clock).GetOrAdd(Lane with { Tenant = tenant }, fragment, now).Since);
     }
 
     [Fact]
-    public void A_new_lease_ends_the_wait()
+    public void A_new_lease_ends_the_wait_and_its_writer_is_remembered()
     {
         var clock = LeaseWaitFiles.IdentifyClock();
         Open(clock).GetOrAdd(Lane, 7, 100);
-        Assert.Equal(100, Open(LeaseWaitFiles.IdentifyClock()).GetOrAdd(Lane, 7, 200));
+        Assert.Equal((0UL, 100L), Open(LeaseWaitFiles.IdentifyClock()).GetOrAdd(Lane, 7, 200));
 
+        Open(clock).NoteLease(Lane, 7, writer: ulong.MaxValue);
+
+        Assert.Equal((ulong.MaxValue, 300L), Open(clock).GetOrAdd(Lane, 7, 300));
+        Assert.Equal((ulong.MaxValue, 300L), Open(clock).GetOrAdd(Lane, 7, 400));
         Open(clock).Remove(Lane);
-
-        Assert.Equal(300, Open(clock).GetOrAdd(Lane, 7, 300));
+        Assert.Equal((0UL, 500L), Open(clock).GetOrAdd(Lane, 7, 500));
     }
 
     [Fact]
@@ -49,7 +52,7 @@ public sealed class LeaseWaitFilesTests : IDisposable
         var path = Assert.Single(Directory.GetFiles(Folder));
         File.WriteAllText(path, File.ReadAllText(path)[..^2]);
 
-        Assert.Equal(200, Open("boot").GetOrAdd(Lane, 7, 200));
+        Assert.Equal(200, Open("boot").GetOrAdd(Lane, 7, 200).Since);
     }
 
     [Fact]
@@ -58,7 +61,7 @@ public sealed class LeaseWaitFilesTests : IDisposable
         File.WriteAllText(Folder, "");
         var waits = Open("boot");
 
-        Assert.Equal((100, 200), (waits.GetOrAdd(Lane, 7, 100), waits.GetOrAdd(Lane, 7, 200)));
+        Assert.Equal((100, 200), (waits.GetOrAdd(Lane, 7, 100).Since, waits.GetOrAdd(Lane, 7, 200).Since));
         Assert.Single(_log.Lines);
     }
 

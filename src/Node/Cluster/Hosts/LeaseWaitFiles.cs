@@ -33,33 +33,54 @@ internal sealed class LeaseWaitFiles(string folder, string? clock, IProcessLog l
         }
     }
 
-    public long GetOrAdd(LaneKey lane, long fragment, long since)
+    public (ulong Writer, long Since) GetOrAdd(LaneKey lane, long fragment, long since)
     {
-        if (clock is null) return since;
-        var (path, id) = (GetPath(lane), fragment.ToString(CultureInfo.InvariantCulture));
-        try
-        {
-            // The final newline shows that the file is complete.
-            if (File.Exists(path) && File.ReadAllText(path).Split('\n') is [var ofClock, var ofId, var timestamp, ""]
-                && (ofClock, ofId) == (clock, id)
-                && long.TryParse(timestamp, NumberStyles.None, CultureInfo.InvariantCulture, out var earlier)
-                && earlier <= since) return earlier;
-            Directory.CreateDirectory(folder);
-            File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $"{clock}\n{id}\n{since}\n"));
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            LogFirst(failure);
-        }
-
-        return since;
+        var (writer, earlier) = Read(lane, fragment);
+        if (earlier <= since) return (writer, earlier.Value);
+        Write(lane, fragment, writer, since);
+        return (writer, since);
     }
+
+    public void NoteLease(LaneKey lane, long fragment, ulong writer) => Write(lane, fragment, writer, since: null);
 
     public void Remove(LaneKey lane)
     {
         try
         {
             if (Directory.Exists(folder)) File.Delete(GetPath(lane));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            LogFirst(failure);
+        }
+    }
+
+    private (ulong Writer, long? Since) Read(LaneKey lane, long fragment)
+    {
+        var (path, culture) = (GetPath(lane), CultureInfo.InvariantCulture);
+        try
+        {
+            // The final newline shows that the file is complete.
+            if (File.Exists(path) && File.ReadAllText(path).Split('\n') is [var boot, var id, var owner, var time, ""]
+                && (boot, id) == (clock, fragment.ToString(culture)) && ulong.TryParse(owner, culture, out var writer))
+                return (writer, long.TryParse(time, NumberStyles.None, culture, out var since) ? since : null);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            LogFirst(failure);
+        }
+
+        return (0, null);
+    }
+
+    private void Write(LaneKey lane, long fragment, ulong writer, long? since)
+    {
+        if (clock is null) return;
+        try
+        {
+            Directory.CreateDirectory(folder);
+            File.WriteAllText(GetPath(lane),
+                string.Create(CultureInfo.InvariantCulture, $"{clock}\n{fragment}\n{writer}\n{since}\n"));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -30,7 +30,7 @@ internal sealed class LaneOffer(
     private const int ProposedFragmentBytes = 50;
 
     private long _waitsSince = time.GetTimestamp(); // no earlier process or forwarder has granted a lease since
-    private bool _isWaitRecorded;
+    private (long Fragment, ulong? LeasedTo)? _recorded; // in LeaseWaits; without a writer while the lane waits
     private Lease? _lease; // while a writer may push the fragments
     private TimeSpan? _pushTimeout; // the longest that a writer has named
 
@@ -51,6 +51,8 @@ internal sealed class LaneOffer(
     {
         if (!wasOffered)
         {
+            if (_recorded is not null) route.LeaseWaits?.Remove(lane.Key);
+            _recorded = null;
             MoveTo(OfferState.Unsent);
             return;
         }
@@ -58,8 +60,10 @@ internal sealed class LaneOffer(
         // The spool's mark stays where it is, because it may also cover later fragments.
         State = OfferState.InDoubt;
         if (_lease is not null) return;
-        _waitsSince = route.LeaseWaits?.GetOrAdd(lane.Key, fragments[0].Id, _waitsSince) ?? _waitsSince;
-        (_lease, _isWaitRecorded) = (new Lease(Writer: 0, _waitsSince), true);
+        var wait = route.LeaseWaits?.GetOrAdd(lane.Key, fragments[0].Id, _waitsSince);
+        _waitsSince = wait?.Since ?? _waitsSince;
+        _lease = new Lease(wait?.Writer ?? 0, _waitsSince);
+        _recorded = (fragments[0].Id, null);
     }
 
     /// <summary>Call it before the last chunk is sent. A writer never pushes an incomplete offer.</summary>
@@ -72,8 +76,13 @@ internal sealed class LaneOffer(
     /// <summary>Call it before the answer to a heartbeat is sent.</summary>
     public void RenewLease(ulong writer)
     {
-        if (_isWaitRecorded) route.LeaseWaits?.Remove(lane.Key);
-        (_lease, _isWaitRecorded) = (new Lease(writer, time.GetTimestamp()), false);
+        if (_recorded is var (fragment, leasedTo) && leasedTo != writer)
+        {
+            route.LeaseWaits?.NoteLease(lane.Key, fragment, writer);
+            _recorded = (fragment, writer);
+        }
+
+        _lease = new Lease(writer, time.GetTimestamp());
     }
 
     public void NotePushTimeout(TimeSpan timeout)

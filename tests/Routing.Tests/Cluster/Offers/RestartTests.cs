@@ -50,8 +50,10 @@ public sealed class RestartTests
         Assert.Equal(["host0:0"], _stored);
     });
 
-    [Fact]
-    public void A_crash_after_a_new_lease_begins_a_new_wait() => _fleet.Play(async () =>
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, LeaseSeconds)]
+    public void After_a_new_lease_only_another_writer_waits(bool isAnother, int seconds) => _fleet.Play(async () =>
     {
         await CrashWithAnOfferAsync();
         await _fleet.WaitAsync(LeaseSeconds - 1);
@@ -59,11 +61,20 @@ public sealed class RestartTests
         await _fleet.UntilAsync(() => _pushes > before);
         await _fleet.WaitAsync(0.2);
 
+        if (isAnother)
+        {
+            _fleet.Writers[0].Kill();
+            _fleet.Network.Reset(_fleet.Writers[0].Id);
+            _fleet.Writers[0].Start();
+        }
+
         Crash();
         _status = 204;
         var waited = await _fleet.UntilAsync(() => _stored.Count > 0);
 
-        Assert.InRange(waited.TotalSeconds, LeaseSeconds, LeaseSeconds + 2);
+        Assert.InRange(waited.TotalSeconds, seconds, seconds + 3);
+        await _fleet.DeliveredAsync();
+        Assert.Equal(["host0:0"], _stored);
     });
 
     [Fact]

@@ -114,13 +114,16 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
 
     private sealed class MemoryLeaseWaits : ILeaseWaits
     {
-        private readonly Dictionary<LaneKey, (long Fragment, long Since)> _waits = [];
+        private readonly Dictionary<LaneKey, (long Fragment, ulong Writer, long? Since)> _waits = [];
 
-        public long GetOrAdd(LaneKey lane, long fragment, long since)
+        public (ulong Writer, long Since) GetOrAdd(LaneKey lane, long fragment, long since)
         {
-            if (!_waits.TryGetValue(lane, out var wait) || wait.Fragment != fragment) _waits[lane] = (fragment, since);
-            return _waits[lane].Since;
+            if (!_waits.TryGetValue(lane, out var wait) || wait.Fragment != fragment) wait = default;
+            _waits[lane] = (fragment, wait.Writer, wait.Since ?? since);
+            return (wait.Writer, wait.Since ?? since);
         }
+
+        public void NoteLease(LaneKey lane, long fragment, ulong writer) => _waits[lane] = (fragment, writer, null);
 
         public void Remove(LaneKey lane) => _waits.Remove(lane);
     }
