@@ -31,7 +31,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.StartsWith("1 lane has ", text, StringComparison.Ordinal);
         Assert.Contains("\n\nStandalone node\n", text, StringComparison.Ordinal);
         Assert.Contains("\"waiting\" counts fragments", text, StringComparison.Ordinal);
-        Assert.Matches($@"(?m)^{Host} +alive +agent,writer +0\.3\.0\S* +now ", text);
+        Assert.Matches($@"(?m)^{Host} +alive +agent,writer +\d+\.\d+\.\d+\S* +now ", text);
         Assert.Matches(@"(?m)^loki\.write\.default +1 +\d+B +\S+ +loki$", text);
         Assert.Matches(
             $@"(?m)^[0-9a-f]{{16}} +{Host} +loki\.write\.default +loki +acme +0 +misconfigured .* in \w+ +.*status 401",
