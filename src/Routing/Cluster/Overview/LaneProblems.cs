@@ -58,7 +58,8 @@ internal sealed class LaneProblems : IProblemKind
 
     private static Problem Find(ClusterFacts facts, LaneView[] parts)
     {
-        var lane = parts.MaxBy(part => (part.State == "misconfigured", part.RefusedLately > 0, part.LagSeconds))!;
+        var lane = parts.MaxBy(part =>
+            (part.State == "misconfigured", part.RefusedLately > 0, !part.Key.IsSetAside, part.LagSeconds))!;
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var (level, cause, remedy) = Judge(lane, oldest, parts.Sum(part => part.RefusedLately));
         if (lane is { State: "orphaned", IsPaused: false }) remedy = BacklogAdvice.GetOrphanRemedy(facts, lane);

@@ -35,6 +35,9 @@ internal static class LaneRemedy
 
         return StatusOf(text) switch
         {
+            500 when lane.Key.IsSetAside =>
+                "check the server's log for this stream, which Weir retries every minute without delaying the others; "
+                + $"to delete its backlog, run `weir lanes discard {lane.Id} --set-aside`",
             > 0 when text.EndsWith(Reconciliation.Asked, StringComparison.Ordinal) =>
                 "Weir will soon resend the push without checking for duplicates; the reconcile block of loki.write "
                 + "configures that check",

@@ -30,6 +30,22 @@ public sealed class RemedyTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_set_aside_stream_has_its_own_remedy_unless_the_whole_lane_fails(bool isLaneFailing)
+    {
+        var node = NodeNamed("a");
+        var aside = Lane("retrying", "{a=\"b\"} is set aside: status 500", 500, TimeSpan.FromMinutes(9));
+        aside.Partition = int.MinValue;
+        node.Lanes.Add(aside);
+        if (isLaneFailing) node.Lanes.Add(Lane("retrying", "status 503", 500, TimeSpan.FromMinutes(2)));
+
+        var remedy = Assert.Single(Of(node).Problems).Remedy;
+
+        Assert.Equal(!isLaneFailing, remedy.Contains("--set-aside`", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too new: 2027-01-01T00:00:00Z", "is ahead")]
     [InlineData("status 400: entry for stream '{a=\"b\"}' has timestamp too old: 2020-01-01T00:00:00Z", "is behind")]
     [InlineData("status 400: entry too far behind, oldest acceptable timestamp is: 2027-01-01", "max_chunk_age")]
