@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -11,7 +12,7 @@ public sealed class RecordingHost : IComponentHost
 {
     private readonly Signals _signals = new();
     private readonly List<object> _exports = [];
-    private readonly List<(HealthState State, string Message)> _health = [];
+    private readonly List<Health> _health = [];
 
     /// <param name="log">Null: one that records.</param>
     public RecordingHost(string id, TimeProvider? time = null, IProcessLog? log = null)
@@ -62,11 +63,26 @@ public sealed class RecordingHost : IComponentHost
         _signals.Raise();
     }
 
-    public void Report(HealthState state, string message)
+    /// <summary>The codes of the faults in the last report, the worst first.</summary>
+    public IReadOnlyList<string> Codes => [.. Faults.Select(fault => fault.Code)];
+
+    internal IReadOnlyList<Fault> Faults { get; private set; } = [];
+
+    public void Report(HealthState state, string message) => Record(new Health(state, message, Time.GetUtcNow()));
+
+    void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity) =>
+        Record(Health.Create(faults, activity, Time.GetUtcNow()));
+
+    /// <summary>Waits until the component has reported this code so many times.</summary>
+    internal Task<Fault> ReportedAsync(string code, int times = 1) => _signals.UntilAsync($"the fault {code}", () =>
     {
-        lock (_health) _health.Add((state, message));
-        _signals.Raise();
-    }
+        lock (_health)
+            return _health.SelectMany(one => one.Faults).Where(one => one.Code == code).ElementAtOrDefault(times - 1);
+    });
+
+    /// <summary>Waits until the last report has exactly these codes.</summary>
+    public Task UntilCodesAsync(params string[] codes) => _signals.UntilAsync(
+        $"the faults [{string.Join(", ", codes)}]", () => Codes.SequenceEqual(codes), () => string.Join('\n', Faults));
 
     /// <summary>Waits for an export that fits, and returns it.</summary>
     /// <param name="what">What is waited for, for the message when it does not come.</param>
@@ -87,13 +103,24 @@ public sealed class RecordingHost : IComponentHost
             {
                 return _health.Where(health =>
                         health.State == state && health.Message.Contains(part, StringComparison.Ordinal))
-                    .Skip(times - 1).FirstOrDefault().Message;
+                    .Skip(times - 1).FirstOrDefault()?.Message;
             }
         });
 
     /// <summary>Waits until the last that the component said of its health is this.</summary>
     public Task ReportedLastAsync(string message) =>
         _signals.UntilAsync($"health \"{message}\" as the last", () => LastHealth == message, () => LastHealth);
+
+    private void Record(Health health)
+    {
+        lock (_health)
+        {
+            _health.Add(health);
+            Faults = health.Faults;
+        }
+
+        _signals.Raise();
+    }
 
     private T? Find<T>(Func<T, bool> fits)
         where T : class

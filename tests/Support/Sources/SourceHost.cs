@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -24,6 +25,8 @@ public sealed class SourceHost(string id) : IComponentHost
 
     public Health Health { get; private set; } = new(HealthState.Unknown, "", default);
 
+    public IReadOnlyList<string> Codes => [.. Health.Faults.Select(fault => fault.Code)];
+
     public object? Exports { get; private set; }
 
     /// <summary>The ids of the configured components.</summary>
@@ -43,6 +46,16 @@ public sealed class SourceHost(string id) : IComponentHost
         lock (_lock) Health = new Health(state, message, Time.GetUtcNow());
         _changed.Raise();
     }
+
+    void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity)
+    {
+        lock (_lock) Health = Health.Create(faults, activity, Time.GetUtcNow());
+        _changed.Raise();
+    }
+
+    /// <summary>Waits until the last report has exactly these codes, the worst first.</summary>
+    public Task UntilCodesAsync(params string[] codes) =>
+        UntilAsync(() => Codes.SequenceEqual(codes), $"the faults [{string.Join(", ", codes)}]");
 
     /// <exception cref="TimeoutException">With what was reported instead.</exception>
     public Task UntilAsync(Func<bool> reached, string what) => _changed.UntilAsync(

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Cluster.Overview;
 
 /// <summary>How urgent it is; the higher, the worse.</summary>
@@ -21,8 +23,21 @@ public enum ProblemLevel : byte
 public sealed record Problem(
     ProblemLevel Level, string Node, string Subject, string Link, string Cause, string Remedy, DateTimeOffset? Since)
 {
+    /// <summary>Identifies the kind of problem in <c>docs/reference/problems.md</c>. Stable across releases.</summary>
+    public string Code { get; init; } = "";
+
     /// <summary>Further nodes that have the same.</summary>
     public int MoreNodes { get; init; }
+
+    /// <summary>Null after the problem was read from JSON.</summary>
+    internal Fault? Fault { get; init; }
+
+    internal static Problem Create(Fault fault, string node, string subject, string link, DateTimeOffset? since) =>
+        new((ProblemLevel)fault.Level, node, subject, link, fault.Cause, fault.Remedy, since)
+        {
+            Code = fault.Code,
+            Fault = fault,
+        };
 
     /// <summary>Names of all affected nodes; null if <see cref="Node"/> is the only one.</summary>
     internal IReadOnlyList<string>? Nodes { get; init; }

@@ -1,32 +1,10 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Pipeline.Components;
-
-public enum HealthState : byte
-{
-    Unknown,
-    Healthy,
-    Unhealthy,
-
-    /// <summary>A source that waits, because the next component accepts no lines at the moment.</summary>
-    Blocked,
-
-    /// <summary>Its work is done.</summary>
-    Exited,
-
-    /// <summary>It is in the configuration and does not run, because it or something that it needs is not
-    /// supported.</summary>
-    Disabled,
-
-    /// <summary>It works, but probably not as intended. Somebody should look at it.</summary>
-    Degraded,
-}
-
-/// <summary>The state of a component, and since when.</summary>
-public sealed record Health(HealthState State, string Message, DateTimeOffset Since);
 
 /// <summary>What the graph gives a component.</summary>
 public interface IComponentHost
@@ -67,8 +45,17 @@ public interface IComponentHost
     /// <returns>Null if the host has no graph.</returns>
     internal IReadOnlyList<ConfiguredComponent>? ListConfigured() => null;
 
-    /// <summary>Reports the state of the component. The message of an unhealthy one says what to do.</summary>
+    /// <summary>Reports the state of the component as text, and clears its faults. Weir's own components use it only
+    /// for states without a fault.</summary>
     void Report(HealthState state, string message);
+
+    /// <summary>Replaces the component's faults.</summary>
+    /// <param name="activity">Its message if no fault affects its state, such as <c>3 files</c>.</param>
+    internal void Report(IReadOnlyList<Fault> faults, string activity = "")
+    {
+        var health = Health.Create(faults, activity, Time.GetUtcNow());
+        Report(health.State, health.Message);
+    }
 }
 
 /// <summary>The arguments have the right types but cannot work. The component keeps its old ones.</summary>

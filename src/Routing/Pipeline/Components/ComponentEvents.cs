@@ -1,23 +1,34 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>Counters and log lines of components.</summary>
 internal static class ComponentEvents
 {
+    /// <summary>Logs a fault when it is new or its error changes, but not when only its counts change.</summary>
     public static void ComponentHealthChanged(
-        this NodeEvents node, string component, HealthState before, HealthState after, string message)
+        this NodeEvents node, string component, IReadOnlyList<Fault> before, Health after)
     {
-        if (after == HealthState.Unhealthy)
-            node.Log.Write(LogSeverity.Warn, component, "unhealthy", new LogField("reason", message));
-        else if (after == HealthState.Degraded)
-            node.Log.Write(LogSeverity.Warn, component, "degraded", new LogField("reason", message));
-        else if (after == HealthState.Blocked)
-            node.Log.Write(LogSeverity.Warn, component, "blocked", new LogField("reason", message));
-        else if (before is HealthState.Unhealthy or HealthState.Degraded or HealthState.Blocked)
-            node.Log.Write(LogSeverity.Info, component, "healthy again", new LogField("reason", message));
+        foreach (var fault in after.Faults)
+        {
+            if (before.Any(known => known.Kind == fault.Kind && known.Subject == fault.Subject
+                && known["error"] == fault["error"] && known["cause"] == fault["cause"])) continue;
+            var state = fault.Effect switch
+            {
+                HealthEffect.Unhealthy => "unhealthy",
+                HealthEffect.Blocked => "blocked",
+                _ => IsProblem(fault) ? "degraded" : "note",
+            };
+            node.Log.Write(IsProblem(fault) ? LogSeverity.Warn : LogSeverity.Info, component, state,
+                new LogField("reason", fault.Message), new LogField("code", fault.Code));
+        }
+
+        if (before.Any(IsProblem) && !after.Faults.Any(IsProblem))
+            node.Log.Write(LogSeverity.Info, component, "healthy again", new LogField("reason", after.Message));
+
+        static bool IsProblem(Fault fault) => fault.Level > FaultLevel.Note;
     }
 
     public static void ComponentRemoved(this NodeEvents node, string component) =>

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Pipeline.Components;
 
 /// <summary>A component as the configuration wants it.</summary>
@@ -49,4 +51,12 @@ public sealed record ComponentState(
 {
     /// <summary>What runs, for who steers it; null where nothing does.</summary>
     public IComponent? Component { get; init; }
+
+    /// <summary>Null unless it is a source whose progress has been reviewed.</summary>
+    internal ProgressReview? Progress { get; init; }
+
+    /// <summary>Shows a fault of the node itself beside its components.</summary>
+    /// <param name="id">Such as <c>cluster.writers</c>.</param>
+    internal static ComponentState Create(string id, Fault fault, DateTimeOffset since) =>
+        new(id, id, Health.Create([fault], "", since), [], null, null, null);
 }

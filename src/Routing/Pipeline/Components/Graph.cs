@@ -3,6 +3,7 @@ using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -274,7 +275,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         {
             if (change.Delayed.TryGetValue(component.Id, out var late))
             {
-                var health = new Health(HealthState.Blocked, $"it starts when {late.Id} is read", time.GetUtcNow());
+                var health = Health.Create([ComponentFaults.Waiting.Create(late.Id)], "", time.GetUtcNow());
                 delayed.Add(new(component.Id, component.Name, health, component.References, null, null, null));
                 continue;
             }

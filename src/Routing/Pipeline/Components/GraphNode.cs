@@ -4,6 +4,7 @@ using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Components;
@@ -21,12 +22,10 @@ internal sealed class GraphNode(
     private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly ComponentHealth _health = new(plan.Id, time, events);
     private IComponent? _component;
     private Task _running = Task.CompletedTask;
     private object? _exports;
-    private volatile Health? _refused;
-    private Health? _fault;
-    private Health _health = new(HealthState.Unknown, "not started", time.GetUtcNow());
 
     public string Id => Plan.Id;
 
@@ -54,10 +53,10 @@ internal sealed class GraphNode(
     public bool IsLate => _component is ILateExporter && Exports is null;
 
     public ComponentState State => new(
-        Id, Plan.Name, _refused ?? OwnOrBlocked(Volatile.Read(ref _health)), Plan.References, Options, Exports,
-        _component?.Status)
+        Id, Plan.Name, AddBackpressure(_health.Current), Plan.References, Options, Exports, _component?.Status)
     {
         Component = _component,
+        Progress = _health.Progress,
     };
 
     public void Export(object exports)
@@ -76,24 +75,13 @@ internal sealed class GraphNode(
     /// <returns>The former ones.</returns>
     public object? Replace(object? exports) => Interlocked.Exchange(ref _exports, exports);
 
-    public void Report(HealthState state, string message)
-    {
-        var before = Volatile.Read(ref _health);
-        if (before.State == state && before.Message == message) return;
-        Volatile.Write(ref _health, new Health(state, message, time.GetUtcNow()));
-        events.ComponentHealthChanged(Id, before.State, state, message);
-    }
+    public void Report(HealthState state, string message) => _health.Report(state, message);
+
+    void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity) => _health.Report(faults, activity);
 
     /// <summary>Its newest arguments cannot be taken over, so it works with those it had; null: they can
     /// again.</summary>
-    public void Refused(string? reason)
-    {
-        if (_refused?.Message == reason) return;
-        _refused = reason is null ? null : new Health(HealthState.Unhealthy, reason, time.GetUtcNow());
-        events.ComponentHealthChanged(
-            Id, reason is null ? HealthState.Unhealthy : HealthState.Healthy,
-            reason is null ? HealthState.Healthy : HealthState.Unhealthy, reason ?? "its arguments were applied");
-    }
+    public void Refused(string? reason) => _health.SetArgumentError(reason);
 
     /// <exception cref="ComponentException">The arguments cannot work; the component keeps what it had.</exception>
     public async ValueTask ApplyAsync(IComponent component, object options, CancellationToken cancel)
@@ -102,7 +90,7 @@ internal sealed class GraphNode(
         await component.ApplyAsync(options, cancel);
         Options = options;
         Refused(null);
-        if (_health.State is HealthState.Unknown) Report(HealthState.Healthy, "arguments applied");
+        if (_health.Current.State is HealthState.Unknown) Report(HealthState.Healthy, "arguments applied");
     }
 
     public ValueTask ReapplyAsync(object options, CancellationToken cancel) =>
@@ -126,20 +114,18 @@ internal sealed class GraphNode(
         _stop.Dispose();
     }
 
-    /// <summary>A healthy source is held back while the spool takes nothing or a destination has no endpoint, whatever
-    /// it says of itself.</summary>
-    private Health OwnOrBlocked(Health own)
+    /// <summary>A healthy source is blocked while the spool accepts nothing or a destination has no endpoint. Its lag
+    /// is then only a consequence.</summary>
+    private Health AddBackpressure(Health own)
     {
-        if (own.State != HealthState.Healthy || !IsSource) return own;
-        var reason = events.HeldSources.HolderOf(Id) is { } destination
-            ? $"{destination}, which has no endpoint"
-            : events.SpoolTrouble is { } trouble ? $"the spool: {trouble}"
-            : events.HeldSources.Backlogged.TryGetValue(Id, out var full)
-                ? $"the spool: the backlog of {full} is full; `weir status` names the lane" : null;
-        return reason is null ? own : own with { State = HealthState.Blocked, Message = $"held back by {reason}" };
+        if (own.State != HealthState.Healthy || !ComponentKinds.IsSource(Plan.Name)) return own;
+        var blocked = ComponentFaults.Blocked.Create();
+        if (events.HeldSources.HolderOf(Id) is { } destination) blocked = blocked.With("destination", destination);
+        else if (events.SpoolTrouble is { } trouble) blocked = blocked.With("spool", trouble);
+        else if (events.HeldSources.Backlogged.TryGetValue(Id, out var full)) blocked = blocked.With("backlog", full);
+        else return own;
+        return Health.Create([blocked, .. own.Faults.Where(one => one.Kind != ComponentFaults.Lagging)], "", own.Since);
     }
-
-    private bool IsSource => ComponentKinds.IsSource(Plan.Name);
 
     private async Task RunOnceAsync(IComponent component, CancellationToken cancel)
     {
@@ -147,26 +133,17 @@ internal sealed class GraphNode(
         try
         {
             await using var settled = time.CreateTimer(
-                _ => Settle(), null, _fault is null ? Timeout.InfiniteTimeSpan : SettledAfter,
+                _ => _health.SetCrashed(false), null, _health.HasCrashed ? SettledAfter : Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan);
+            await using var reviews = component is IProgressSource source
+                ? new ProgressTimer(source, _health, time) : null;
             await component.RunAsync(cancel);
             ended = true;
         }
         finally
         {
             if (ended) Report(HealthState.Exited, "finished");
-            else if (!cancel.IsCancellationRequested)
-            {
-                Report(HealthState.Unhealthy, "it faulted and is restarting: see the log for the error");
-                _fault = Volatile.Read(ref _health);
-            }
+            if (!cancel.IsCancellationRequested) _health.SetCrashed(!ended);
         }
-    }
-
-    /// <summary>What the component has said of itself since the fault stands.</summary>
-    private void Settle()
-    {
-        if (ReferenceEquals(Volatile.Read(ref _health), _fault))
-            Report(HealthState.Healthy, "restarted after a failure");
     }
 }

@@ -1,0 +1,59 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Faults that any component or source can have.</summary>
+internal static class ComponentFaults
+{
+    public static readonly FaultKind Crashed = new("component.crashed", FaultLevel.Error)
+    {
+        Meaning = "The component stopped with an unexpected error. Weir restarts it with backoff.",
+        Cause = "it faulted and is restarting",
+        Remedy = "`weir status --tree` shows the cause; if it persists, report it with a `weir support` bundle",
+        Runbook = "WeirRestartsOften",
+    };
+
+    public static readonly FaultKind ArgumentsRejected = new("component.arguments_rejected", FaultLevel.Error)
+    {
+        Meaning = "A value from another component changed, and is not a valid argument. The previous arguments apply.",
+        Cause = "{error}",
+        Remedy = "correct its arguments or the value that they refer to, then `weir reload`",
+    };
+
+    public static readonly FaultKind Waiting = new("component.waiting", FaultLevel.Error)
+    {
+        Meaning = "The component has not started, because it needs a value that another component has not read yet.",
+        Cause = "it starts when {subject} is read",
+        Remedy = "fix the problem of {subject}",
+        Effect = HealthEffect.Blocked,
+    };
+
+    public static readonly FaultKind Unclassified = new("component.unclassified", FaultLevel.Error)
+    {
+        Meaning = "A problem that was reported as text without a code, as nodes of 0.3.0 and earlier do. It is a "
+            + "warning if the component is only degraded.",
+        Cause = "{cause}",
+        Remedy = "{remedy}",
+    };
+
+    public static readonly FaultKind Lagging = new("source.lagging", FaultLevel.Error)
+    {
+        Meaning = "Data that the source saw a minute ago is still unread, and the unread amount has not fallen.",
+        Cause = "reading[[ of {subject}]] is {lag:time} behind and is not catching up"
+            + "[[: {bytes:bytes} unread]][[: {entries:entry|entries} unread]]",
+        Remedy = "raise the rate of any stage.limit in its pipeline, simplify slow stages, or give Weir more CPU; "
+            + "`weir nodes NODE` shows the lag of each source",
+        Summary = "{count:source is|sources are} falling behind",
+        Effect = HealthEffect.None,
+        Runbook = "WeirReadLag",
+    };
+
+    public static readonly FaultKind Blocked = new("source.blocked", FaultLevel.Error)
+    {
+        Meaning = "Backpressure has paused the source. `weir status` lists the problem of the spool or lane instead.",
+        Cause = "held back by [[{destination}, which has no endpoint]][[the spool: {spool}]]"
+            + "[[the spool: the backlog of {backlog} is full]]",
+        Remedy = "`weir status` names the cause",
+        Effect = HealthEffect.Blocked,
+        IsConsequence = true,
+        Runbook = "WeirSpoolTakesNothing",
+    };
+}

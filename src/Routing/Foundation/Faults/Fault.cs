@@ -1,0 +1,72 @@
+using System.Globalization;
+
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>A named detail of a fault, such as an errno, a status or a count. Never a secret.</summary>
+internal sealed record Fact(string Name, string Value);
+
+/// <summary>Something that is wrong, as a value. The code that detects a fault chooses its kind. Logic reads the kind
+/// and the facts, never the text.</summary>
+internal sealed record Fault(FaultKind Kind, string Subject)
+{
+    /// <summary>Longer facts are cut. They are usually error texts of other systems.</summary>
+    public const int FactLengthMax = 600;
+
+    public string Code => Kind.Code;
+
+    /// <summary>Differs from the kind's only where the effect varies, as with an outage that has just begun.</summary>
+    public FaultLevel Level { get; init; } = Kind.Level;
+
+    public IReadOnlyList<Fact> Facts { get; init; } = [];
+
+    /// <summary>The number of further subjects with the same code.</summary>
+    public int More { get; init; }
+
+    /// <summary>Null if unknown. The graph sets it for the faults of components. Equality ignores it.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    public HealthEffect Effect => Kind.Effect ?? Level switch
+    {
+        FaultLevel.Error => HealthEffect.Unhealthy,
+        FaultLevel.Warning => HealthEffect.Degraded,
+        _ => HealthEffect.None,
+    };
+
+    public string Cause => FaultText.Render(Kind.Cause, this) + (More > 0 ? $" (and {More} more)" : "");
+
+    public string Remedy => FaultText.Render(Kind.Remedy, this);
+
+    /// <summary>For logs and health messages. Nodes of 0.3.0 split it at the first semicolon.</summary>
+    public string Message => Remedy is { Length: > 0 } remedy ? $"{Cause}; {remedy}" : Cause;
+
+    /// <returns>"" if the fault has no such fact.</returns>
+    public string this[string name] => Facts.LastOrDefault(fact => fact.Name == name)?.Value ?? "";
+
+    /// <param name="value">Null or "" adds nothing.</param>
+    public Fault With(string name, string? value) => string.IsNullOrEmpty(value)
+        ? this : this with { Facts = [.. Facts, new Fact(name, FaultText.Cut(value, FactLengthMax))] };
+
+    public Fault With(string name, long value) => With(name, value.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Stores the duration in whole seconds.</summary>
+    public Fault With(string name, TimeSpan value) => With(name, (long)Math.Round(value.TotalSeconds));
+
+    /// <summary>Adds a fact that only selects an optional part of a template.</summary>
+    public Fault With(string name, bool isSet) => With(name, isSet ? "true" : null);
+
+    /// <summary>Keeps the first fault of each code and counts the others, so that a report has a bounded size.
+    /// </summary>
+    /// <returns>The worst first.</returns>
+    public static IReadOnlyList<Fault> Merge(IEnumerable<Fault> faults) =>
+    [
+        .. faults.OrderByDescending(fault => ((int)fault.Effect << 8) + (int)fault.Level).GroupBy(fault => fault.Code)
+            .Select(alike => alike.First() with { More = alike.Sum(fault => fault.More + 1) - 1 }),
+    ];
+
+    public bool Equals(Fault? other) => other is not null && Code == other.Code && Subject == other.Subject
+        && Level == other.Level && More == other.More && Facts.SequenceEqual(other.Facts);
+
+    public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(Code + Subject);
+
+    public override string ToString() => $"{Code}: {Message}";
+}

@@ -1,0 +1,59 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>The level follows the effect on the data. The numbers are sent between nodes.</summary>
+internal enum FaultLevel : byte
+{
+    /// <summary>Concerns something that a wildcard or a default found. It does not affect
+    /// <c>weir status --check</c>.</summary>
+    Note = 0,
+
+    /// <summary>Data flows, but the fault needs attention.</summary>
+    Warning = 1,
+
+    /// <summary>Data is delayed, rejected or not read.</summary>
+    Error = 2,
+}
+
+/// <summary>The health that a fault gives its component, which <c>/-/healthy</c> reports. The highest wins.</summary>
+internal enum HealthEffect : byte
+{
+    None,
+    Degraded,
+    Blocked,
+    Unhealthy,
+}
+
+/// <summary>An entry of the <see cref="FaultCatalogue"/>. Its cause, remedy and summary are templates of
+/// <see cref="FaultText"/>.</summary>
+/// <param name="code">Never changes after a release, and neither do the names of its facts.</param>
+internal sealed class FaultKind(string code, FaultLevel level)
+{
+    public string Code => code;
+
+    public FaultLevel Level => level;
+
+    /// <summary>One or two sentences for the reference page.</summary>
+    public required string Meaning { get; init; }
+
+    public required string Cause { get; init; }
+
+    public required string Remedy { get; init; }
+
+    /// <summary>A heading of <c>docs/runbook.md</c>.</summary>
+    public string Runbook { get; init; } = "WeirComponentUnhealthy";
+
+    /// <summary>The headline of <c>weir status</c> for <c>{count}</c> faults of this kind on components. If null, the
+    /// headline counts the unhealthy components.</summary>
+    public string? Summary { get; init; }
+
+    /// <summary>If null, errors make the component unhealthy and warnings make it degraded.</summary>
+    public HealthEffect? Effect { get; init; }
+
+    /// <summary>Another problem is the cause, and <c>weir status</c> lists only that one.</summary>
+    public bool IsConsequence { get; init; }
+
+    /// <param name="subject">The path, container, address or target; "" for the component as a whole.</param>
+    public Fault Create(string subject = "") => new(this, subject);
+
+    public override string ToString() => code;
+}

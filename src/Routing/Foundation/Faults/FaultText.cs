@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Fills in the templates of the catalogue. Facts are inserted as text, and never expanded again.</summary>
+/// <remarks>
+/// <c>{subject}</c> and <c>{name}</c> insert the subject and a fact. Numbers take a format: <c>{name:bytes}</c>,
+/// <c>{name:time}</c>, or a noun as in <c>{name:file}</c> and <c>{name:entry|entries}</c>. A part in <c>[[ ]]</c> is
+/// left out if one of its facts is missing. <c>{name:if}</c> prints nothing, and only selects such a part.
+/// </remarks>
+internal static partial class FaultText
+{
+    public static string Render(string template, Fault fault) =>
+        Render(template, name => name == "subject" ? fault.Subject : fault[name]);
+
+    /// <summary>For the reference page: all parts, with each fact's name in upper case.</summary>
+    public static string RenderExample(string template) => Render(template, name => name.ToUpperInvariant());
+
+    /// <summary>Never splits a surrogate pair.</summary>
+    public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
+        ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
+
+    /// <returns>The part of a remedy that installs one of the packaged systemd drop-ins.</returns>
+    public static string InstallDropIn(string name) => "under systemd, run `sudo install -Dm644 -t "
+        + $"/etc/systemd/system/weir.service.d /usr/share/weir/systemd/{name}.conf && sudo systemctl daemon-reload "
+        + "&& sudo systemctl restart weir`";
+
+    private static string Render(string template, Func<string, string> find)
+    {
+        var selected = OptionalPart().Replace(template, part =>
+            Placeholder().Matches(part.Value).All(fact => find(fact.Groups[1].Value).Length > 0)
+                ? part.Groups[1].Value : "");
+        return Placeholder().Replace(selected, fact => Format(find(fact.Groups[1].Value), fact.Groups[2].Value));
+    }
+
+    private static string Format(string value, string format)
+    {
+        if (format == "if") return "";
+        if (format.Length == 0 || !long.TryParse(value, CultureInfo.InvariantCulture, out var number)) return value;
+        return format.Split('|') switch
+        {
+            ["bytes"] => Amount.Bytes(number),
+            ["time"] => Amount.Time(TimeSpan.FromSeconds(Math.Clamp(number, 0, int.MaxValue))),
+            [var one, var many] => Amount.Of(number, one, many),
+            _ => Amount.Of(number, format),
+        };
+    }
+
+    [GeneratedRegex(@"\[\[(.*?)\]\]")]
+    private static partial Regex OptionalPart();
+
+    [GeneratedRegex(@"\{([a-z_]+)(?::([A-Za-z |-]+))?\}")]
+    private static partial Regex Placeholder();
+}

@@ -1,0 +1,5 @@
+namespace Weir.Routing.Foundation.Faults;
+
+internal static class KubernetesFaults
+{
+}

@@ -1,0 +1,88 @@
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Routing.Pipeline.Components;
+
+/// <summary>Combines the evidence about one component: its own reports, its crashes, its rejected arguments and its
+/// progress. Logs each change. Any thread.</summary>
+internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents events)
+{
+    private readonly Lock _gate = new();
+    private readonly ReadLag _lag = new();
+    private Health _reported = new(HealthState.Unknown, "not started", time.GetUtcNow());
+    private IReadOnlyList<Fault> _rejected = [], _crashed = [];
+    private volatile Health? _combined;
+    private volatile ProgressReview? _progress;
+
+    public Health Current => _combined ?? _reported;
+
+    /// <summary>Null until the first review, and for components that are not sources.</summary>
+    public ProgressReview? Progress => _progress;
+
+    public bool HasCrashed => _crashed.Count > 0;
+
+    public void Report(HealthState state, string message) => Report(new Health(state, message, time.GetUtcNow()));
+
+    public void Report(IEnumerable<Fault> faults, string activity) =>
+        Report(Health.Create(AddStartTimes(faults), activity, time.GetUtcNow()));
+
+    /// <param name="error">Null once the arguments are applied.</param>
+    public void SetArgumentError(string? error)
+    {
+        lock (_gate)
+        {
+            _rejected = error is null
+                ? [] : AddStartTimes([ComponentFaults.ArgumentsRejected.Create().With("error", error)]);
+            Combine();
+        }
+    }
+
+    /// <summary>A component's own reports do not clear a crash: in a crash loop, each run starts healthy.</summary>
+    public void SetCrashed(bool hasCrashed)
+    {
+        lock (_gate)
+        {
+            _crashed = hasCrashed ? AddStartTimes([ComponentFaults.Crashed.Create()]) : [];
+            Combine();
+        }
+    }
+
+    public void Review(SourceProgress progress)
+    {
+        lock (_gate)
+        {
+            var review = _lag.Review(progress, time.GetElapsedTime(0));
+            var hadFaults = _progress is { Faults.Count: > 0 };
+            _progress = review with { Faults = AddStartTimes(review.Faults) };
+            if (hadFaults || review.Faults.Count > 0) Combine();
+        }
+    }
+
+    private void Report(Health health)
+    {
+        lock (_gate)
+        {
+            if (health.State == _reported.State && health.Message == _reported.Message
+                && health.Faults.SequenceEqual(_reported.Faults)) return;
+            _reported = health;
+            Combine();
+        }
+    }
+
+    /// <summary>A fault keeps its start time while its code persists, although its facts change.</summary>
+    private List<Fault> AddStartTimes(IEnumerable<Fault> faults) =>
+    [
+        .. Fault.Merge(faults).Select(fault => fault with
+        {
+            Since = fault.Since ?? Current.Faults.FirstOrDefault(known => known.Kind == fault.Kind)?.Since
+                ?? time.GetUtcNow(),
+        }),
+    ];
+
+    private void Combine()
+    {
+        var before = _combined;
+        _combined = _reported.Add([.. _rejected, .. _crashed, .. _progress?.Faults ?? []], time.GetUtcNow());
+        events.ComponentHealthChanged(id, before?.Faults ?? [], _combined);
+    }
+}

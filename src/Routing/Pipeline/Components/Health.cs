@@ -1,0 +1,68 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Pipeline.Components;
+
+public enum HealthState : byte
+{
+    Unknown,
+    Healthy,
+    Unhealthy,
+
+    /// <summary>A source that waits, because the next component accepts no lines at the moment.</summary>
+    Blocked,
+
+    /// <summary>Its work is done.</summary>
+    Exited,
+
+    /// <summary>It is in the configuration and does not run, because it or something that it needs is not
+    /// supported.</summary>
+    Disabled,
+
+    /// <summary>It works, but probably not as intended. Somebody should look at it.</summary>
+    Degraded,
+}
+
+/// <summary>The state of a component, and since when.</summary>
+public sealed record Health(HealthState State, string Message, DateTimeOffset Since)
+{
+    /// <summary>One for each code, the worst first. A state that was given as text has one unclassified fault.
+    /// </summary>
+    internal IReadOnlyList<Fault> Faults
+    {
+        get => field ?? (State is HealthState.Unhealthy or HealthState.Blocked or HealthState.Degraded
+            ? [CreateUnclassified()] : []);
+        private init;
+    }
+
+    /// <summary>Derives the state and the message from the worst fault.</summary>
+    /// <param name="activity">The message if no fault affects the state.</param>
+    internal static Health Create(IEnumerable<Fault> faults, string activity, DateTimeOffset now) =>
+        new Health(HealthState.Healthy, activity, now).Add(faults, now);
+
+    /// <param name="now">For the faults that have no start time.</param>
+    internal Health Add(IEnumerable<Fault> faults, DateTimeOffset now)
+    {
+        var all = Fault.Merge(faults.Select(fault => fault with { Since = fault.Since ?? now }).Concat(Faults));
+        if (all is not [var worst, ..]) return this;
+        if (worst.Effect == HealthEffect.None || worst.Kind == ComponentFaults.Unclassified)
+            return this with { Faults = all };
+        var state = worst.Effect switch
+        {
+            HealthEffect.Degraded => HealthState.Degraded,
+            HealthEffect.Blocked => HealthState.Blocked,
+            _ => HealthState.Unhealthy,
+        };
+        return new Health(state, worst.Message, worst.Since ?? now) { Faults = all };
+    }
+
+    public bool Equals(Health? other) =>
+        other is not null && State == other.State && Message == other.Message && Since == other.Since;
+
+    public override int GetHashCode() => (State, Message, Since).GetHashCode();
+
+    private Fault CreateUnclassified() => ComponentFaults.Unclassified.Create().With("cause", Message) with
+    {
+        Level = State == HealthState.Degraded ? FaultLevel.Warning : FaultLevel.Error,
+        Since = Since,
+    };
+}

@@ -1,0 +1,38 @@
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Pipeline.Components;
+
+/// <summary>A component that proves its progress. The graph asks it every <see cref="ReadLag.ReviewEvery"/>, so that a
+/// reader that hangs does not have to report anything itself.</summary>
+internal interface IProgressSource
+{
+    /// <summary>Any thread. It never waits for a reader, and makes no system call for an idle one.</summary>
+    SourceProgress ReadProgress();
+}
+
+/// <param name="Unread">One element for each reader that has unread data.</param>
+/// <param name="LastContact">The last read or response that succeeded; null if there was none.</param>
+internal sealed record SourceProgress(IReadOnlyList<UnreadData> Unread, DateTimeOffset? LastContact)
+{
+    public static readonly SourceProgress None = new([], null);
+
+    /// <summary>Faults that arise or end as time passes, such as a request that hangs.</summary>
+    public IReadOnlyList<Fault> Faults { get; init; } = [];
+}
+
+internal enum UnreadUnit : byte
+{
+    Bytes,
+
+    /// <summary>Messages, offsets or requests.</summary>
+    Entries,
+
+    /// <summary>For sources that know only the timestamps of their data.</summary>
+    Milliseconds,
+}
+
+/// <summary>The data that one reader knows of and has not passed on yet.</summary>
+/// <param name="Subject">The path, container, partition or address. Unique within the source.</param>
+/// <param name="Position">How much it has passed on. If this decreases, the measurement of lag starts again.</param>
+/// <param name="Amount">The known data ends at <paramref name="Position"/> plus this.</param>
+internal sealed record UnreadData(string Subject, long Position, long Amount, UnreadUnit Unit);
