@@ -36,6 +36,7 @@ if [ "${1:-all}" != fast ]; then
   need prometheus-process-exporter prometheus-process-exporter
   need prometheus-node-exporter prometheus-node-exporter
   need promtool prometheus
+  need prometheus-alertmanager prometheus-alertmanager
   need /usr/sbin/nginx nginx
   need kcat kcat
   need debootstrap debootstrap
