@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Membership;
@@ -53,6 +54,9 @@ public sealed record LaneView(
 
     /// <summary>Of these, in the last five minutes.</summary>
     public long RefusedLately { get; init; }
+
+    /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
+    internal Fault? Fault { get; init; }
 
     /// <summary>The error is a writer's, so the endpoint is configured there and not on the lane's node.</summary>
     internal bool IsWriterError { get; init; }

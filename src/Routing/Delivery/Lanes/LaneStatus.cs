@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -68,4 +69,7 @@ public sealed record LaneStatus(
 
     /// <summary>The stream or series of a set-aside lane; "" for an ordinary lane.</summary>
     public string SetAsideStream { get; init; } = "";
+
+    /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
+    internal Fault? Fault { get; init; }
 }

@@ -13,6 +13,7 @@ internal static class FaultCatalogue
         .. ReadKinds(typeof(NodeFaults)),
         .. ReadKinds(typeof(FleetFaults)),
         .. ReadKinds(typeof(BrokerFaults)),
+        .. ReadKinds(typeof(DestinationFaults)),
         .. ReadKinds(typeof(LaneFaults)),
         .. ReadKinds(typeof(SpoolFaults)),
         .. ReadKinds(typeof(FileFaults)),
