@@ -59,7 +59,14 @@ public interface IComponentHost
 }
 
 /// <summary>The arguments have the right types but cannot work. The component keeps its old ones.</summary>
-public sealed class ComponentException(string message) : Exception(message);
+public sealed class ComponentException(string message) : Exception(message)
+{
+    internal ComponentException(Fault fault)
+        : this(fault.Message) => Fault = fault;
+
+    /// <summary>Set if the code that throws knows the kind of fault.</summary>
+    internal Fault? Fault { get; }
+}
 
 /// <summary>A running component of the configured graph.</summary>
 public interface IComponent : IAsyncDisposable
