@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Platform.Linux;
 
@@ -42,8 +43,8 @@ internal readonly record struct FileFacts(
         StatxBuffer buffer;
         if (LibC.Statx((int)handle.DangerousGetHandle(), "", LibC.AtEmptyPath, LibC.StatxBasicAndBirth, &buffer) == 0)
             return From(buffer);
-        var reason = FileErrors.Text(Marshal.GetLastPInvokeError());
-        throw new IOException($"cannot stat an open file: {reason}");
+        var error = Marshal.GetLastPInvokeError();
+        throw new IOException($"cannot stat an open file: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
     private static FileFacts From(in StatxBuffer buffer) => new(
@@ -58,7 +59,7 @@ internal readonly record struct FileFacts(
     private static long NanosecondsOf(long seconds, uint rest) => seconds * UnixNanoseconds.PerSecond + rest;
 }
 
-/// <summary>Error numbers as sentences with a remedy.</summary>
+/// <summary>Classifies the error numbers of file access.</summary>
 internal static class FileErrors
 {
     private const int ErrorNoMemory = 12;
@@ -69,18 +70,20 @@ internal static class FileErrors
         error is LibC.ErrorFilesOpenByProcess or ErrorFilesOpenBySystem or ErrorNoMemory;
 
     /// <remarks>The framework passes an error number as a positive HResult.</remarks>
-    public static string Text(IOException failed) => failed.HResult > 0 ? Text(failed.HResult) : failed.Message;
+    public static Fault ToFault(IOException failed, string path = "") => failed.HResult > 0
+        ? ToFault(failed.HResult, path) : FileFaults.Unreadable.Create(path).With("error", failed.Message);
 
-    public static string Text(int error) => error switch
+    public static Fault ToFault(int error, string path = "") => error switch
     {
-        LibC.ErrorNotFound or LibC.ErrorNotDirectory => "there is no such file; it is read as soon as it appears",
-        LibC.ErrorAccess => "permission denied; let the user that runs weir read the file and enter its directories",
-        LibC.ErrorFilesOpenByProcess =>
-            "the process has no descriptors left; raise its limit of open files (ulimit -n)",
-        ErrorFilesOpenBySystem => "no file descriptors are left; raise ulimit -n, or the sysctl fs.file-max",
-        LibC.ErrorIsDirectory => "it is a directory; select the files in it with a glob in local.file_match",
-        _ => Marshal.GetPInvokeErrorMessage(error),
+        LibC.ErrorNotFound or LibC.ErrorNotDirectory => FileFaults.Missing.Create(path),
+        LibC.ErrorAccess or LibC.ErrorNotPermitted => FileFaults.Denied.Create(path),
+        LibC.ErrorFilesOpenByProcess or ErrorFilesOpenBySystem =>
+            FileFaults.NoDescriptors.Create(path).With("system", error == ErrorFilesOpenBySystem),
+        LibC.ErrorIsDirectory => FileFaults.IsDirectory.Create(path),
+        _ => FileFaults.Unreadable.Create(path).With("error", Marshal.GetPInvokeErrorMessage(error)),
     };
+
+    public static string Text(int error) => ToFault(error).Message;
 }
 
 /// <summary>Opens files for reading without ever waiting, and asks what the framework does not.</summary>

@@ -27,9 +27,6 @@ internal sealed class PrivateTmp(IEnumerable<string> mountInfo)
         _mounts.FindLast(mount => path.StartsWith(mount.Point, StringComparison.Ordinal)).IsPrivate
         && !File.Exists(path);
 
-    /// <summary>The problem of a hidden path, with its remedy.</summary>
-    public static string Describe(string path) => $"{path}: hidden by systemd's PrivateTmp; {Remedy}";
-
     private static string[] ReadMountInfo()
     {
         try

@@ -13,7 +13,7 @@ namespace Weir.Node.Sources.FileLog;
 
 /// <summary><c>otelcol.receiver.filelog</c>: a <see cref="FileSource"/> finds and follows the files, and a
 /// <see cref="RecordReceiver"/> makes log records of their lines.</summary>
-internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts
+internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, IProgressSource
 {
     /// <summary>Of the text of a record: a fragment holds no more.</summary>
     public const int RecordBytesMax = 1024 * 1024;
@@ -34,6 +34,8 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts
     public override object Status => _files.Status;
 
     public bool TryRestart(string path, bool atEnd) => _files.TryRestart(path, atEnd);
+
+    public SourceProgress ReadProgress() => ((IProgressSource)_files).ReadProgress();
 
     public override Task RunAsync(CancellationToken cancel) => _files.RunAsync(cancel);
 

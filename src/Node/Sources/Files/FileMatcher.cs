@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Globbing;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files;
 
@@ -9,6 +10,8 @@ internal static class FileMatcher
 {
     public const string PathLabel = "__path__";
     public const string ExcludeLabel = "__path_exclude__";
+
+    public static readonly Fault NoPath = FileFaults.TargetInvalid.Create().With("label", PathLabel);
 
     /// <param name="youngerThan">Files last written before are left out; ns since the epoch.</param>
     public static FileMatches Match(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, long youngerThan)
@@ -22,7 +25,7 @@ internal static class FileMatcher
             }
             catch (GlobException wrong)
             {
-                matches.Problems.Add(wrong.Message);
+                matches.Faults.Add(FileFaults.TargetInvalid.Create().With("error", wrong.Message));
             }
         }
 
@@ -33,7 +36,7 @@ internal static class FileMatcher
     {
         if (!pattern.TryGetValue(PathLabel, out var path) || path.Length == 0)
         {
-            matches.Problems.Add($"a target has no {PathLabel}: set it to a file path or glob");
+            matches.Faults.Add(NoPath);
             return;
         }
 
@@ -44,7 +47,11 @@ internal static class FileMatcher
         matches.Folders.UnionWith(walk.Folders);
         matches.BrokenLink ??= walk.BrokenLink;
         matches.Unreadable.UnionWith(walk.Unreadable.Keys);
-        foreach (var (folder, reason) in walk.Unreadable) matches.Problems.Add($"{folder}: {reason}");
+        matches.Globs.Add((glob, pattern));
+        // If such a glob finds nothing, its files are probably in the folders that deny access.
+        var needsAll = files.Count == 0 && !glob.IsRecursive;
+        matches.Faults.AddRange(walk.Unreadable.Values.Select(fault =>
+            needsAll && fault.Kind == FileFaults.Skipped ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault));
         foreach (var file in files)
         {
             if (youngerThan > 0 && FileFacts.TryRead(file, out var facts, out _) && facts.Modified < youngerThan)
@@ -72,7 +79,10 @@ internal sealed class FileMatches
     public HashSet<string> Folders { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Wrong patterns and folders that may not be read.</summary>
-    public List<string> Problems { get; } = [];
+    public List<Fault> Faults { get; } = [];
+
+    /// <summary>The valid patterns, with their labels.</summary>
+    public List<(GlobPattern Glob, IReadOnlyDictionary<string, string> Labels)> Globs { get; } = [];
 
     /// <summary>A matching symbolic link whose target does not exist; null: there is none.</summary>
     public string? BrokenLink { get; set; }

@@ -2,7 +2,9 @@ using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
@@ -10,7 +12,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Files;
 
 /// <summary><c>loki.source.file</c>: follows files, each exactly, through rotations and restarts.</summary>
-public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
+public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IProgressSource
 {
     private const string FileNameLabel = "filename";
 
@@ -64,6 +66,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
 
     internal PrivateTmp PrivateTmp { get; init; } = PrivateTmp.OfProcess;
 
+    /// <summary>Whether the component is part of the built-in configuration.</summary>
+    internal Func<bool> IsDefault { get; init; } = () => false;
+
     private FolderNames Folders => field ??= new FolderNames(Time, FileSystem, _targets.Contains);
 
     public bool TryRestart(string path, bool atEnd)
@@ -71,6 +76,15 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         var tails = _shown.Where(tail => tail.State.Path == path).ToList();
         foreach (var tail in tails) tail.Restart(atEnd ? FileRestart.AtEnd : FileRestart.AtStart);
         return tails.Count > 0;
+    }
+
+    SourceProgress IProgressSource.ReadProgress()
+    {
+        var tails = _shown;
+        var readAt = tails.Count == 0 ? 0 : tails.Max(tail => tail.ReadAt);
+        return new SourceProgress(
+            [.. tails.Select(tail => tail.Unread).OfType<UnreadData>()],
+            readAt == 0 ? null : UnixNanoseconds.ToTime(readAt));
     }
 
     public override async Task RunAsync(CancellationToken cancel)
@@ -117,7 +131,11 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         _applied = options;
         var matches = Match(options);
         if (options.IsExcluded is { } isExcluded)
+        {
             matches.Targets.RemoveAll(target => isExcluded(target[FileMatcher.PathLabel]));
+            matches.Faults.RemoveAll(fault => fault.Subject.Length > 0 && isExcluded(fault.Subject));
+        }
+
         var wanted = AssignSlots(matches.Targets);
         _targets.AreMatched = options.FileMatch.Enabled;
         _targets.Set(wanted.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal));
@@ -144,7 +162,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
         {
             if (target.TryGetValue(FileMatcher.PathLabel, out var path) && path.Length > 0)
                 matches.Targets.Add(FileMatcher.TargetOf(target, AbsolutePath.Of(path)));
-            else matches.Problems.Add($"a target has no {FileMatcher.PathLabel}: set it to a file path");
+            else matches.Faults.Add(FileMatcher.NoPath);
         }
 
         return matches;
@@ -278,24 +296,22 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts
 
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {
-        var problems = matches.Problems;
-        problems.InsertRange(0, NoMatch.DescribeHidden(options.Targets, PrivateTmp));
-        var states = _tails.Values.Where(tail => tail.HasRemark).Select(tail => tail.State).ToList();
-        problems.AddRange(states.Where(state => state.Problem is not null)
-            .Select(state => $"{state.Path}: {state.Problem}"));
-        var hints = states.Where(state => state.Hint is not null)
-            .Select(state => $"{state.Path}: {state.Hint}").ToList();
-        // Only a warning: the host may have no such file, and waiting for it would leave all logs unread.
-        if (_lacksLegacy)
-            hints.Insert(0, "PrivateTmp hides legacy_positions_file, so lines may be sent again; remove the argument");
-        if (problems.Count > 0) Host.Report(HealthState.Unhealthy, FirstOf(problems));
-        else if (options.FileMatch.Enabled && matches.Targets.Count == 0
-            && NoMatch.Describe(matches, options.Targets, options.FileMatch.IgnoreOlderThan) is { } none)
-            Host.Report(HealthState.Degraded, none);
-        else if (hints.Count > 0) Host.Report(HealthState.Degraded, FirstOf(hints));
-        else Host.Report(HealthState.Healthy, Amount.Of(_tails.Count, "file"));
+        var faults = GlobHealth.FindFaults(
+            matches, options.Targets, PrivateTmp, options.FileMatch is { Enabled: true, IgnoreOlderThan.Ticks: 0 });
+        // Read first, so that a file that is denied meanwhile is not reported before it is classified.
+        var remarks = _shown.Select(tail => (Tail: tail, tail.Fault)).Where(one => one.Fault is not null).ToList();
+        if (remarks.Count > 0)
+        {
+            var origins = options.FileMatch.Enabled ? [matches] : (Host.ListConfigured() ?? [])
+                .Select(one => (one.Component as LocalFileMatch)?.Matches).OfType<FileMatches>();
+            var skipped = GlobHealth.FindSkipped(_shown, origins, Labels, IsDefault());
+            faults.AddRange(remarks.Where(one => !PrivateTmp.Hides(one.Tail.Path))
+                .Select(one => skipped.Contains(one.Tail) ? FileFaults.Skipped.Create(one.Tail.Path) : one.Fault!));
+        }
 
-        static string FirstOf(List<string> all) => all.Count == 1 ? all[0] : $"{all[0]} (and {all.Count - 1} more)";
+        // Only a warning: the host may have no such file, and waiting for it would leave all logs unread.
+        if (_lacksLegacy) faults.Add(FileFaults.PositionsHidden.Create(options.LegacyPositionsFile));
+        Host.Report(faults, Amount.Of(_tails.Count, "file"));
     }
 
     private async ValueTask StopTailsAsync()

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
@@ -40,6 +41,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
     private readonly WakeSignal _wake;
     private readonly FileDiscovery _discovery;
     private LocalFileMatchOptions _options = new();
+    private LocalFileMatchOptions? _scanned;
     private FileMatches? _exported;
 
     public LocalFileMatch(IComponentHost host, FileWatches watches)
@@ -51,6 +53,12 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
 
     /// <summary>The targets.</summary>
     public override object? Status => Volatile.Read(ref _exported)?.Targets;
+
+    /// <summary>Whether the component is part of the built-in configuration.</summary>
+    internal Func<bool> IsDefault { get; init; } = () => false;
+
+    /// <summary>The exported targets, with their globs.</summary>
+    internal FileMatches? Matches => Volatile.Read(ref _exported);
 
     public override async Task RunAsync(CancellationToken cancel)
     {
@@ -82,17 +90,19 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
 
     private void Publish(FileMatches matches, LocalFileMatchOptions options)
     {
-        if (_exported is not { } before || !before.HasSameTargets(matches))
+        if (_exported is not { } before || !before.HasSameTargets(matches) || !ReferenceEquals(options, _scanned))
         {
+            _scanned = options;
             Volatile.Write(ref _exported, matches);
             Host.Export(new LocalFileMatchExports { Targets = matches.Targets });
         }
 
-        matches.Problems.InsertRange(0, NoMatch.DescribeHidden(options.PathTargets, PrivateTmp.OfProcess));
-        if (matches.Problems is [var first, ..]) Host.Report(HealthState.Unhealthy, first);
-        else if (matches.Targets.Count == 0
-            && NoMatch.Describe(matches, options.PathTargets, options.IgnoreOlderThan) is { } none)
-            Host.Report(HealthState.Degraded, none);
-        else Host.Report(HealthState.Healthy, Amount.Of(matches.Targets.Count, "file"));
+        var faults = GlobHealth.FindFaults(
+            matches, options.PathTargets, PrivateTmp.OfProcess, options.IgnoreOlderThan == TimeSpan.Zero);
+        Host.Report(faults.ConvertAll(Demote), Amount.Of(matches.Targets.Count, "file"));
     }
+
+    private Fault Demote(Fault fault) =>
+        (fault.Level == FaultLevel.Warning || fault.Kind == FileFaults.FolderUnreadable) && IsDefault()
+            ? fault with { Level = FaultLevel.Note } : fault;
 }

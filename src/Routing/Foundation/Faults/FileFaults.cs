@@ -1,5 +1,170 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of log files and of the globs that find them.</summary>
 internal static class FileFaults
 {
+    private const string Unread = "{count:file} cannot be read";
+
+    public static readonly FaultKind Denied = new("file.denied", FaultLevel.Error)
+    {
+        Meaning = "Weir's user cannot open a file. The configuration names it, it was read before, or its glob matches "
+            + "no readable file.",
+        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]permission denied",
+        Remedy = "let the user that runs weir read the file and enter its directories",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind FolderUnreadable = new("file.folder_unreadable", FaultLevel.Error)
+    {
+        Meaning = "Weir's user cannot enter or list a folder that a glob needs.",
+        Cause = "{subject}: permission denied",
+        Remedy = "let the user that runs weir list and enter this folder",
+        Summary = "{count:folder} cannot be read",
+    };
+
+    public static readonly FaultKind Skipped = new("file.skipped", FaultLevel.Note)
+    {
+        Meaning = "A wildcard found a file or folder that Weir's user cannot read.",
+        Cause = "{subject} is skipped: permission denied",
+        Remedy = "to collect it, let the user that runs weir read it; otherwise exclude it from the glob",
+    };
+
+    public static readonly FaultKind Missing = new("file.missing", FaultLevel.Warning)
+    {
+        Meaning = "A target names a file that does not exist.",
+        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]there is no such file",
+        Remedy = "it is read as soon as it appears",
+        Summary = Unread,
+        Effect = HealthEffect.Unhealthy,
+    };
+
+    public static readonly FaultKind NoMatch = new("file.no_match", FaultLevel.Warning)
+    {
+        Meaning = "None of a component's globs matches a file. It is a note in the built-in configuration.",
+        Cause = "{subject}[[ matches{alone:if}]][[ and {others:more glob} match]] no file",
+        Remedy = "check the spelling, and in a container whether the folder is mounted: a file is read as soon as it "
+            + "appears",
+    };
+
+    public static readonly FaultKind BrokenLink = new("file.broken_link", FaultLevel.Warning)
+    {
+        Meaning = "The globs match only symbolic links whose targets do not exist.",
+        Cause = "{subject} is a broken link, and no other file matches",
+        Remedy = "in a container, mount the folder of its target, such as /var/lib/docker/containers",
+    };
+
+    public static readonly FaultKind TargetInvalid = new("file.target_invalid", FaultLevel.Error)
+    {
+        Meaning = "A target has no path, or a malformed glob.",
+        Cause = "[[{error}]][[a target has no {label}]]",
+        Remedy = "set __path__ to a file path or a valid glob, then `weir reload`",
+    };
+
+    public static readonly FaultKind Hidden = new("file.hidden", FaultLevel.Error)
+    {
+        Meaning = "The path is in /tmp or /var/tmp, which systemd replaces with empty folders for the service.",
+        Cause = "{subject}: hidden by systemd's PrivateTmp",
+        Remedy = FaultText.InstallDropIn("host-tmp"),
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind PositionsHidden = new("file.positions_hidden", FaultLevel.Warning)
+    {
+        Meaning = "At its first start, the service cannot see the previous agent's positions in /tmp or /var/tmp.",
+        Cause = "PrivateTmp hides legacy_positions_file, so lines may be sent again",
+        Remedy = "remove the argument",
+    };
+
+    public static readonly FaultKind IsDirectory = new("file.is_directory", FaultLevel.Error)
+    {
+        Meaning = "A target names a directory.",
+        Cause = "[[{subject}: ]]it is a directory",
+        Remedy = "select the files in it with a glob in local.file_match",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind NotRegular = new("file.not_regular", FaultLevel.Error)
+    {
+        Meaning = "A target names a special file, which has no positions to resume from.",
+        Cause = "[[{subject}: ]]the path is a pipe, a socket or a device",
+        Remedy = "specify a regular file",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind NoDescriptors = new("file.no_descriptors", FaultLevel.Error)
+    {
+        Meaning = "The process or the system has reached its limit of open files.",
+        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]no file descriptors are left",
+        Remedy = "raise the limit of open files (ulimit -n)[[, or the sysctl fs.file-max{system:if}]]",
+        Summary = Unread,
+        Runbook = "WeirOpenFilesShort",
+    };
+
+    public static readonly FaultKind Unreadable = new("file.unreadable", FaultLevel.Error)
+    {
+        Meaning = "The file system returned an error, such as an I/O error or a stale NFS handle.",
+        Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]{error}",
+        Remedy = "check that the file and its disk are readable",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind ArchiveTruncated = new("file.archive_truncated", FaultLevel.Error)
+    {
+        Meaning = "A compressed file ends early. The lines before that point were read.",
+        Cause = "[[{subject}: ]]the compressed file is truncated",
+        Remedy = "wait until it is fully written, or replace it with a complete copy",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind ArchiveCorrupt = new("file.archive_corrupt", FaultLevel.Error)
+    {
+        Meaning = "A file cannot be decompressed in the configured format.",
+        Cause = "[[{subject}: ]]the compressed file is corrupt, incomplete or in another format",
+        Remedy = "check decompression.format, or replace it",
+        Summary = Unread,
+    };
+
+    public static readonly FaultKind InvalidBytes = new("file.invalid_bytes", FaultLevel.Warning)
+    {
+        Meaning = "In the last hour, a file had bytes that are invalid in its configured encoding.",
+        Cause = "[[{subject}: ]]invalid [[{encoding} ]]bytes are being replaced",
+        Remedy = "set encoding to match the file, for example to \"windows-1252\"",
+    };
+
+    public static readonly FaultKind Utf16 = new("file.utf16", FaultLevel.Warning)
+    {
+        Meaning = "Every other byte of a file is zero, as in UTF-16 text.",
+        Cause = "[[{subject}: ]]it seems to be UTF-16 without a byte order mark",
+        Remedy = "set encoding to \"utf-16le\" or \"utf-16be\"",
+    };
+
+    public static readonly FaultKind LineIncomplete = new("file.line_incomplete", FaultLevel.Warning)
+    {
+        Meaning = "The last bytes of a file have waited 10 seconds for a line feed.",
+        Cause = "[[{subject}: ]]the last line is incomplete",
+        Remedy = "make the application end each line with a line feed and flush it",
+    };
+
+    public static readonly FaultKind TruncatedWhileDown = new("file.truncated_while_down", FaultLevel.Warning)
+    {
+        Meaning = "A file was truncated while Weir was not running. The warning lasts an hour.",
+        Cause = "[[{subject}: ]]it was truncated while weir was down and no copy was found, so its last lines may be "
+            + "missing",
+        Remedy = "configure rotation to keep a copy in the same folder",
+    };
+
+    public static readonly FaultKind CopyUncertain = new("file.copy_uncertain", FaultLevel.Warning)
+    {
+        Meaning = "Weir cannot tell whether another file is a rotated copy of a log. The warning lasts an hour.",
+        Cause = "[[{subject}: ]]{rotated} may be a copy with unread lines, or another log, and is not read",
+        Remedy = "if it is a copy, add it to the targets, and name future copies like app.log.1",
+    };
+
+    public static readonly FaultKind RotatedUnreadable = new("file.rotated_unreadable", FaultLevel.Warning)
+    {
+        Meaning = "A file that was rotated while Weir was not running cannot be opened or decompressed. The warning "
+            + "lasts an hour.",
+        Cause = "[[{subject}: ]]its rotated file {rotated} may have unread lines and cannot be read",
+        Remedy = "add an uncompressed copy that weir's user can read to the targets",
+    };
 }

@@ -1,5 +1,5 @@
 using Weir.Node.Sources.Files.Identity;
-using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -76,6 +76,7 @@ public sealed class CopyNameTests
     [Theory]
     [InlineData("a-debug.log", false)]
     [InlineData("a.old", true)]
+    [Provokes("file.copy_uncertain")]
     public async Task A_file_that_may_be_a_copy_or_another_log_is_reported_and_not_read(string name, bool wasEmpty)
     {
         await using var files = new FileSourceFixture();
@@ -87,7 +88,7 @@ public sealed class CopyNameTests
         await files.StartAsync("a.log");
         await files.Receiver.UntilLineAsync("new");
 
-        await files.UntilHealthAsync(HealthState.Degraded, $"{name} may be a copy");
+        Assert.Equal(files.PathOf(name), (await files.UntilFaultAsync("file.copy_uncertain"))["rotated"]);
         Assert.Equal(["new"], files.Receiver.Texts);
     }
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Reading;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -95,6 +96,7 @@ public sealed class DecompressionTests
     }
 
     [Fact]
+    [Provokes("file.archive_truncated")]
     public async Task An_unfinished_archive_gives_whole_lines_and_an_error_until_its_rest_comes()
     {
         await using var files = new FileSourceFixture();
@@ -102,7 +104,7 @@ public sealed class DecompressionTests
         var whole = Compress(Parcels(400), CompressionFormat.Gzip);
         File.WriteAllBytes(files.PathOf("a.gz"), whole[..(whole.Length / 2)]);
         await files.StartAsync("a.gz");
-        await files.UntilShownAsync("the error", state => state.Problem?.Contains("is truncated") == true);
+        await files.Host.UntilCodesAsync("file.archive_truncated");
 
         File.AppendAllBytes(files.PathOf("a.gz"), whole[(whole.Length / 2)..]);
         await files.UntilDurableAsync("a.gz", Parcels(400).Length);

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
-using Weir.Node.Sources.Files.Globbing;
+using Weir.Node.Sources.Files;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -25,29 +26,35 @@ public sealed class DeniedFolderTests : IDisposable
     }
 
     [Theory]
-    [InlineData("guarded/app/*.log", "none", true)]
-    [InlineData("guarded/app/a.log", "none", true)]
-    [InlineData("guarded/app/*.log", "guarded/**", false)]
-    [InlineData("*/app/*.log", "none", false)]
-    [InlineData("absent/app/*.log", "none", false)]
-    public void A_denied_folder_in_the_fixed_prefix_of_a_glob_is_named(string glob, string excluded, bool isNamed)
+    [InlineData("guarded/app/*.log", "none", "file.folder_unreadable")]
+    [InlineData("guarded/app/a.log", "none", "file.folder_unreadable")]
+    [InlineData("guarded/**/*.log", "none", "file.folder_unreadable")]
+    [InlineData("*/app/*.log", "none", "file.folder_unreadable")] // it matches nothing else
+    [InlineData("*/*.log", "none", "file.skipped")]
+    [InlineData("**/*.log", "none", "file.skipped")]
+    [InlineData("**/*.json", "none", "file.skipped")]
+    [InlineData("guarded/app/*.log", "guarded/**", null)]
+    [InlineData("absent/app/*.log", "none", null)]
+    [Provokes("file.folder_unreadable")]
+    public void A_denied_folder_is_a_problem_if_the_glob_needs_it(string glob, string excluded, string? code)
     {
-        var pattern = GlobPattern.Parse($"{_root.FullName}/{glob}");
-        var exclusion = GlobPattern.Parse($"{_root.FullName}/{excluded}");
-        GlobWalker walk;
+        File.WriteAllText($"{_root.CreateSubdirectory("open")}/a.log", "");
+        var target = FileSourceFixture.Target($"{_root}/{glob}", ("__path_exclude__", $"{_root}/{excluded}"));
+        var matches = FileMatcher.Match([target], youngerThan: 0); // loads the assemblies while they are readable
 
         // Root gives up its file permissions on this thread. For other users the call changes nothing.
         var user = SetFileSystemUser(Nobody);
         try
         {
-            walk = GlobWalker.Find(pattern, exclusion).Walk;
+            matches = FileMatcher.Match([target], youngerThan: 0);
         }
         finally
         {
             _ = SetFileSystemUser(user);
         }
 
-        Assert.Equal(isNamed ? [_guarded] : [], walk.Unreadable.Keys.ToArray());
+        Assert.Equal(code, matches.Faults.SingleOrDefault()?.Code);
+        Assert.All(matches.Faults, fault => Assert.Equal(_guarded, fault.Subject));
     }
 
     [DllImport("libc", EntryPoint = "setfsuid")]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Reading;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -57,7 +58,7 @@ internal sealed class WatchedContent(IFileContent content, Action beforeRead) : 
 {
     public bool IsComplete => content.IsComplete;
 
-    public string? Damage => content.Damage;
+    public FaultKind? Damage => content.Damage;
 
     public bool IsResting => content.IsResting;
 
@@ -70,6 +71,8 @@ internal sealed class WatchedContent(IFileContent content, Action beforeRead) : 
     }
 
     public long Length(long fileSize) => content.Length(fileSize);
+
+    public long MeasureRest(long fileSize, long offset) => content.MeasureRest(fileSize, offset);
 
     public long NextData(long offset) => content.NextData(offset);
 

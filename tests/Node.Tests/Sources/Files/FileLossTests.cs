@@ -1,5 +1,5 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -56,6 +56,7 @@ public sealed class FileLossTests
     }
 
     [Fact]
+    [Provokes("file.truncated_while_down")]
     public async Task A_truncation_while_down_without_a_copy_is_a_doubt()
     {
         await using var files = new FileSourceFixture();
@@ -64,7 +65,7 @@ public sealed class FileLossTests
         files.Rewrite("a.log", "new\n");
         await files.StartAsync("a.log");
 
-        await files.UntilHealthAsync(HealthState.Degraded, "no copy was found");
+        await files.Host.UntilCodesAsync("file.truncated_while_down");
         Assert.Equal(0, files.CountLost());
     }
 

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Tailing;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
 using Weir.Routing.Pipeline.Stages;
@@ -115,6 +116,16 @@ public sealed class FileSourceFixture : IAsyncDisposable
         () => Host.Health is var health && health.State == state
             && health.Message.Contains(text, StringComparison.Ordinal),
         $"{state}: {text}");
+
+    internal async Task<Fault> UntilFaultAsync(string code)
+    {
+        Fault? found = null;
+        await Host.UntilAsync(
+            () => (found = Host.Health.Faults.FirstOrDefault(fault => fault.Code == code)) is not null, code);
+        return found!;
+    }
+
+    internal SourceProgress ReadProgress() => ((IProgressSource)_source!).ReadProgress();
 
     public double CountLost() => Counter("weir_source_file_files_lost_total", "a.log");
 

@@ -1,5 +1,6 @@
 using Weir.Node.Sources.Files;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -57,7 +58,7 @@ public sealed class FileSourceTests
         await using var files = new FileSourceFixture();
         await files.StartAsync("a.log");
         await files.Host.UntilAsync(() => files.Host.Health.State == HealthState.Unhealthy, "the problem reported");
-        Assert.Contains("no such file", files.Host.Health.Message);
+        Assert.Equal(["file.missing"], files.Host.Codes);
 
         files.Write("a.log", "one\n");
         await files.Receiver.UntilCountAsync(1);
@@ -204,22 +205,19 @@ public sealed class FileSourceTests
     }
 
     [Fact]
+    [Provokes("file.is_directory", "file.not_regular")]
     public async Task What_cannot_be_read_is_reported_and_others_are_read()
     {
         await using var files = new FileSourceFixture();
         Directory.CreateDirectory(files.PathOf("folder"));
         files.Write("a.log", "one\n");
 
-        await files.StartAsync("folder", "a.log", "missing.log");
+        await files.StartAsync("folder", "a.log", "missing.log", "/dev/null");
         await files.Receiver.UntilCountAsync(1);
-        await files.Host.UntilAsync(
-            () => files.Host.Health.Message.Contains("1 more", StringComparison.Ordinal), "two problems reported");
+        await files.Host.UntilCodesAsync("file.is_directory", "file.not_regular", "file.missing");
 
         Assert.Equal(["one"], files.Receiver.Texts);
-        Assert.Equal(
-            [null, "it is a directory; select the files in it with a glob in local.file_match",
-                "there is no such file; it is read as soon as it appears"],
-            files.States.Select(state => state.Problem));
+        Assert.Equal(files.PathOf("a.log"), Assert.Single(files.States, state => state.Problem is null).Path);
     }
 
     [Fact]

@@ -1,12 +1,12 @@
 using Weir.Node.Platform.Linux;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
 public sealed class InvisibleFileTests
 {
     private const string Hidden = "/var/tmp/weir-absent";
-    private const string DropIn = "/usr/share/weir/systemd/host-tmp.conf";
 
     private static readonly PrivateTmp Sandbox = new(
     [
@@ -23,6 +23,7 @@ public sealed class InvisibleFileTests
         Assert.Equal(isHidden, Sandbox.Hides(path));
 
     [Fact]
+    [Provokes("file.hidden")]
     public async Task A_hidden_glob_is_a_problem_beside_one_that_matches()
     {
         await using var files = new FileSourceFixture { PrivateTmp = Sandbox };
@@ -32,10 +33,11 @@ public sealed class InvisibleFileTests
         await files.StartAsync("*.log", $"{Hidden}/*.log");
 
         await files.Receiver.UntilLineAsync("one");
-        await files.UntilHealthAsync(HealthState.Unhealthy, DropIn);
+        await files.Host.UntilCodesAsync("file.hidden");
     }
 
     [Fact]
+    [Provokes("file.positions_hidden")]
     public async Task Hidden_legacy_positions_are_a_warning_at_the_first_start_only()
     {
         await using var files = new FileSourceFixture { PrivateTmp = Sandbox };
@@ -43,7 +45,7 @@ public sealed class InvisibleFileTests
         files.Write("a.log", "one\n");
         await files.StartAsync("a.log");
         await files.UntilDurableAsync("a.log", 4);
-        await files.UntilHealthAsync(HealthState.Degraded, "legacy_positions_file");
+        await files.Host.UntilCodesAsync("file.positions_hidden");
         await files.KillAsync();
 
         files.Write("b.log", "two\n");
@@ -54,13 +56,14 @@ public sealed class InvisibleFileTests
     }
 
     [Fact]
+    [Provokes("file.broken_link")]
     public async Task A_broken_link_is_reported_only_while_no_file_matches()
     {
         await using var files = new FileSourceFixture();
         files.Options = files.Options with { FileMatch = new() { Enabled = true } };
         File.CreateSymbolicLink(files.PathOf("pod.log"), files.PathOf("unmounted/0.log"));
         await files.StartAsync("*.log");
-        await files.UntilHealthAsync(HealthState.Degraded, files.PathOf("pod.log"));
+        Assert.Equal(files.PathOf("pod.log"), (await files.UntilFaultAsync("file.broken_link")).Subject);
 
         files.Write("a.log", "one\n");
 

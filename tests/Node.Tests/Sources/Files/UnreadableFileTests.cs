@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
 
@@ -8,12 +9,13 @@ namespace Weir.Node.Tests.Sources.Files;
 public sealed class UnreadableFileTests
 {
     [Theory]
-    [InlineData("a.log", false, LibC.ErrorAccess, "permission denied")]
-    [InlineData("a.log", false, LibC.ErrorFilesOpenByProcess, "ulimit -n")]
-    [InlineData("a.log.1", true, LibC.ErrorAccess, "a.log.1: permission denied")]
-    [InlineData("", true, LibC.ErrorFilesOpenByProcess, "ulimit -n")]
+    [InlineData("a.log", false, LibC.ErrorAccess, "file.denied")]
+    [InlineData("a.log", false, LibC.ErrorFilesOpenByProcess, "file.no_descriptors")]
+    [InlineData("a.log.1", true, LibC.ErrorAccess, "file.denied")]
+    [InlineData("", true, LibC.ErrorFilesOpenByProcess, "file.no_descriptors")]
+    [Provokes("file.denied", "file.no_descriptors")]
     public async Task A_known_file_that_is_unreadable_at_the_start_is_resumed_later(
-        string name, bool rotates, int error, string problem)
+        string name, bool rotates, int error, string code)
     {
         await using var files = new FileSourceFixture(inotify: false);
         await files.ReadAndKillAsync("1\n");
@@ -23,7 +25,8 @@ public sealed class UnreadableFileTests
 
         files.FileSystem.Errors[files.PathOf(name)] = error;
         await files.StartAsync("a.log");
-        await files.UntilHealthAsync(HealthState.Unhealthy, problem);
+        var fault = await files.UntilFaultAsync(code);
+        Assert.Equal(name == "a.log.1" ? files.PathOf(name) : "", fault["rotated"]);
         files.FileSystem.Errors.Clear();
         await files.Receiver.UntilLineAsync("3");
 
@@ -49,6 +52,7 @@ public sealed class UnreadableFileTests
     }
 
     [Fact]
+    [Provokes("file.missing")]
     public async Task A_file_on_a_volume_that_is_mounted_late_is_resumed()
     {
         await using var files = new FileSourceFixture();
@@ -58,7 +62,7 @@ public sealed class UnreadableFileTests
         files.Move("a.log", "away/a.log");
 
         await files.StartAsync("a.log");
-        await files.UntilHealthAsync(HealthState.Unhealthy, "no such file");
+        await files.UntilFaultAsync("file.missing");
         files.Move("away/a.log", "a.log");
         await files.Receiver.UntilLineAsync("2");
 
@@ -77,7 +81,7 @@ public sealed class UnreadableFileTests
         files.FileSystem.Limit = 4;
         files.Rewrite("a.log.1", "1\n2\n");
         files.Rewrite("a.log", "3\n");
-        await files.UntilHealthAsync(HealthState.Unhealthy, "ulimit -n");
+        await files.UntilFaultAsync("file.no_descriptors");
         files.FileSystem.Limit = null;
         await files.Receiver.UntilLineAsync("3");
 
@@ -101,4 +105,61 @@ public sealed class UnreadableFileTests
     [InlineData(LibC.ErrorNoSpace, "fs.inotify.max_user_watches")]
     public void The_inotify_warning_names_the_exhausted_limit(int error, string sysctl) =>
         Assert.Contains(sysctl, FileWatches.DescribeFailure(error), StringComparison.Ordinal);
+
+    [Fact]
+    [Provokes("file.unreadable")]
+    public async Task A_read_error_of_an_open_file_is_reported_until_a_read_succeeds()
+    {
+        await using var files = new FileSourceFixture();
+        files.Write("a.log", "1\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 2);
+
+        files.FileSystem.Delay = () => throw new IOException("injected", hresult: 5);
+        files.Write("a.log", "2\n");
+        await files.Host.UntilCodesAsync("file.unreadable");
+        files.FileSystem.Delay = () => { };
+
+        await files.Receiver.UntilLineAsync("2");
+        await files.Host.UntilCodesAsync();
+        Assert.Equal(["1", "2"], files.Receiver.Texts);
+    }
+
+    [Fact]
+    [Provokes("file.rotated_unreadable")]
+    public async Task An_unreadable_file_that_came_and_was_rotated_during_a_downtime_is_named()
+    {
+        await using var files = new FileSourceFixture();
+        await files.ReadAndKillAsync("1\n");
+        files.Move("a.log", "a.log.2");
+        files.Rewrite("a.log.1", "2\n");
+        files.Rewrite("a.log", "3\n");
+
+        files.FileSystem.Errors[files.PathOf("a.log.1")] = LibC.ErrorAccess;
+        await files.StartAsync("a.log");
+
+        Assert.Equal(files.PathOf("a.log.1"), (await files.UntilFaultAsync("file.rotated_unreadable"))["rotated"]);
+    }
+
+    [Theory]
+    [InlineData("*.log", false, "file.skipped")]
+    [InlineData("*.log", true, "file.denied")]
+    [InlineData("{a,b}.log", false, "file.denied")]
+    [InlineData("*.log a.log", false, "file.denied")]
+    [InlineData("a*.log b*.log", false, "file.denied")]
+    [Provokes("file.skipped")]
+    public async Task A_denied_file_is_a_note_only_if_it_is_new_and_a_wildcard_found_it_beside_readable_ones(
+        string globs, bool wasRead, string code)
+    {
+        await using var files = new FileSourceFixture();
+        if (wasRead) await files.ReadAndKillAsync("1\n");
+        files.Options = files.Options with { FileMatch = new() { Enabled = true } };
+        files.Write("a.log", "2\n");
+        files.Write("b.log", "3\n");
+
+        files.FileSystem.Errors[files.PathOf("a.log")] = LibC.ErrorAccess;
+        await files.StartAsync(globs.Split(' '));
+
+        await files.Host.UntilCodesAsync(code);
+    }
 }

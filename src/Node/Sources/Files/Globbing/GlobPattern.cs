@@ -20,6 +20,12 @@ public sealed class GlobPattern
     /// <summary>Each pattern without braces, as its segments.</summary>
     internal IReadOnlyList<GlobSegment[]> Alternatives => _alternatives;
 
+    internal bool IsRecursive => _alternatives.Any(segments => segments.Any(segment => segment.IsAnyDepth));
+
+    /// <summary>Whether it spells out this path without a wildcard.</summary>
+    internal bool Names(string path) => _alternatives.Any(segments =>
+        segments.Select(segment => segment.Literal).SequenceEqual(AbsolutePath.NamesOf(path)));
+
     /// <exception cref="GlobException">It is malformed, or stands for too many patterns.</exception>
     public static GlobPattern Parse(string text) => Parse(text, FromWorkingDirectory);
 

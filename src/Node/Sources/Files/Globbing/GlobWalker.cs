@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Globbing;
 
@@ -27,8 +28,8 @@ internal sealed class GlobWalker
     /// <summary>Folders that were looked into, to be watched for new names.</summary>
     public HashSet<string> Folders { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Folders that may not be read, with the reason.</summary>
-    public SortedDictionary<string, string> Unreadable { get; } = new(StringComparer.Ordinal);
+    /// <summary>Folders that cannot be read. Those that a wildcard found and that deny access have a note.</summary>
+    public SortedDictionary<string, Fault> Unreadable { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The first matching symbolic link whose target does not exist; null: there is none.</summary>
     public string? BrokenLink { get; private set; }
@@ -66,7 +67,7 @@ internal sealed class GlobWalker
         if (!FileFacts.TryRead(listed, out var here, out var error)) NoteFailure(listed, error);
         if (here.Kind != FileKind.Directory || _above.Contains(here.Identity)) return;
         _above.Add(here.Identity);
-        foreach (var (entry, isFolder) in List(listed))
+        foreach (var (entry, isFolder) in List(listed, isNamed: _above.Count == 1))
         {
             var path = $"{folder}/{entry}";
             if (segments[0].IsAnyDepth)
@@ -101,17 +102,26 @@ internal sealed class GlobWalker
         return false;
     }
 
-    /// <summary>Reports the folder that denies access to the fixed prefix of a glob.</summary>
+    /// <summary>Reports the folder that denies access to a path.</summary>
     private void NoteFailure(string path, int error)
     {
-        if (error != LibC.ErrorAccess || _above.Count > 0) return;
+        var isNamed = _above.Count == 0;
+        if (isNamed && error is not (LibC.ErrorAccess or LibC.ErrorNotFound or LibC.ErrorNotDirectory))
+            Unreadable[path] = FileErrors.ToFault(error, path);
+        if (error != LibC.ErrorAccess) return;
         var folder = path;
         while (Path.GetDirectoryName(folder) is { } parent && !FileFacts.TryRead(folder, out _, out _)) folder = parent;
         // A folder that can be entered: the path goes through a link, and access is denied behind it.
-        Unreadable[FileFacts.TryRead($"{folder}/.", out _, out _) ? path : folder] = FileErrors.Text(error);
+        NoteDenied(FileFacts.TryRead($"{folder}/.", out _, out _) ? path : folder, isNamed);
     }
 
-    private List<(string Name, bool IsFolder)> List(string folder)
+    private void NoteDenied(string folder, bool isNamed)
+    {
+        if (isNamed) Unreadable[folder] = FileFaults.FolderUnreadable.Create(folder);
+        else Unreadable.TryAdd(folder, FileFaults.Skipped.Create(folder));
+    }
+
+    private List<(string Name, bool IsFolder)> List(string folder, bool isNamed)
     {
         Folders.Add(folder);
         var entries = new List<(string, bool)>();
@@ -123,7 +133,7 @@ internal sealed class GlobWalker
         }
         catch (UnauthorizedAccessException)
         {
-            Unreadable[folder] = FileErrors.Text(LibC.ErrorAccess);
+            NoteDenied(folder, isNamed);
         }
         catch (DirectoryNotFoundException)
         {
@@ -131,7 +141,7 @@ internal sealed class GlobWalker
         }
         catch (IOException failed)
         {
-            Unreadable[folder] = FileErrors.Text(failed);
+            Unreadable[folder] = FileErrors.ToFault(failed, folder);
         }
 
         return entries;

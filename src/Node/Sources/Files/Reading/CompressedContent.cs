@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using Microsoft.Win32.SafeHandles;
 using Weir.Protocol.Compression;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Reading;
 
@@ -16,12 +17,6 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     private const int WindowBytes = 1024 * 1024;
     private const long LengthUnknown = long.MaxValue / 2;
 
-    private const string EndsEarly =
-        "the compressed file is truncated; wait until it is fully written, or replace it with a complete copy";
-
-    private const string Damaged =
-        "the compressed file is corrupt, incomplete or in another format; check decompression.format, or replace it";
-
     private readonly byte[] _head = new byte[FilePlace.HeadBytesMax];
     private byte[] _window = [];
     private Stream? _stream;
@@ -30,7 +25,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
 
     public bool IsComplete { get; private set; }
 
-    public string? Damage { get; private set; }
+    public FaultKind? Damage { get; private set; }
 
     public bool IsResting => HasEnded && _stream is null;
 
@@ -67,6 +62,10 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     }
 
     public long Length(long fileSize) => HasEnded ? _end : LengthUnknown;
+
+    /// <summary>An estimate from the compression ratio so far.</summary>
+    public long MeasureRest(long fileSize, long offset) =>
+        fileSize - (long)((_source?.Position ?? fileSize) * (_end == 0 ? 0 : (double)offset / _end));
 
     public long NextData(long offset) => offset;
 
@@ -117,7 +116,8 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
         }
         catch (InvalidDataException)
         {
-            Damage = _source!.PaddingReads > 0 ? EndsEarly : Damaged; // tried again when the file changes
+            // Tried again when the file changes.
+            Damage = _source!.PaddingReads > 0 ? FileFaults.ArchiveTruncated : FileFaults.ArchiveCorrupt;
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     {
         var read = _stream!.Read(destination);
         if (read > 0 && _source!.PaddingReads == 0) return read;
-        if (read > 0 || _source!.PaddingReads > 1 || _source.Position == 0) Damage = EndsEarly;
+        if (read > 0 || _source!.PaddingReads > 1 || _source.Position == 0) Damage = FileFaults.ArchiveTruncated;
         else IsComplete = true;
         return 0;
     }

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Reading;
 
@@ -13,13 +14,15 @@ internal interface IFileContent : IDisposable
     /// <summary>How many bytes there are as far as known, given the file's size.</summary>
     long Length(long fileSize);
 
+    /// <summary>How many of the file's bytes on disk come after an offset in its content.</summary>
+    long MeasureRest(long fileSize, long offset) => fileSize - offset;
+
     /// <summary>Read to its end, and no more will come unless the file changes: a last line needs no line
     /// feed.</summary>
     bool IsComplete { get; }
 
-    /// <summary>Why the bytes end before their end, and what to do; null: they do not, as far as they were
-    /// read.</summary>
-    string? Damage { get; }
+    /// <summary>Why the bytes end before their end; null: they do not, as far as they were read.</summary>
+    FaultKind? Damage { get; }
 
     /// <summary>All there is was read, and <see cref="Rest"/> was called: until the file changes, there is nothing to
     /// look for.</summary>
@@ -56,7 +59,7 @@ internal sealed class PlainContent(SafeFileHandle handle) : IFileContent
 
     public bool IsComplete => false;
 
-    public string? Damage => null;
+    public FaultKind? Damage => null;
 
     public bool IsResting => false;
 

@@ -1,6 +1,7 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -22,12 +23,12 @@ internal sealed class FileRecovery(
         if (_awaitsPath && folder.ListCurrent().Count == 0) return false;
         foreach (var one in _known) files.AddRecovered(one.Read.Place, one.Sequence);
         var obstacle = _known.Count > 0 && !FileFacts.TryRead(path.Name, out _, out var error)
-            && error is not (LibC.ErrorNotFound or LibC.ErrorNotDirectory) ? FileErrors.Text(error) : null;
+            && error is not (LibC.ErrorNotFound or LibC.ErrorNotDirectory) ? FileErrors.ToFault(error) : null;
         for (var attempts = 0; obstacle is null && attempts < PathFolder.AttemptsMax; attempts++)
         {
             Reset();
             FindAll();
-            obstacle = folder.Failure ?? _missing.Select(FindObstacle).FirstOrDefault(text => text is not null);
+            obstacle = folder.Failure ?? _missing.Select(FindObstacle).FirstOrDefault(fault => fault is not null);
             if (!IsOvertaken()) break;
         }
 
@@ -153,19 +154,19 @@ internal sealed class FileRecovery(
     }
 
     /// <returns>Why the position is not given up yet; null: it is.</returns>
-    private string? FindObstacle(Missing missing)
+    private Fault? FindObstacle(Missing missing)
     {
         // The volume may not be mounted yet.
         _awaitsPath = files.Count == 0 && missing.Siblings.TrueForAll(file => file.Kinship < Kinship.Rotated);
-        if (_awaitsPath) return FileErrors.Text(LibC.ErrorNotFound);
+        if (_awaitsPath) return FileErrors.ToFault(LibC.ErrorNotFound);
         // A rotated file must not hold up the current one for ever.
         var isPatient = !path.IsOver(path.Setting.Timings.UnreadablePatience, _startedAt) && !IsFullyRead(missing);
         foreach (var file in missing.Verdicts[FileVerdict.Unreadable])
         {
             if (file.Path != path.Name && (!isPatient || file is { IsCompressed: true, Format: null })) continue;
             using var opened = folder.TryOpen(file, out var error);
-            var reason = FileErrors.Text(error == 0 ? LibC.ErrorAccess : error);
-            return file.Path == path.Name ? reason : $"its rotated file {file.Path}: {reason}";
+            var reason = FileErrors.ToFault(error == 0 ? LibC.ErrorAccess : error);
+            return file.Path == path.Name ? reason : reason.With("rotated", file.Path);
         }
 
         return null;
@@ -195,9 +196,10 @@ internal sealed class FileRecovery(
             path.Setting.Positions.Begin(read.Position with { Context = (read.Place with { IsDone = true }).Format() })
                 .Release();
         }
-        else if (!verdicts.Contains(FileVerdict.Doubtful)) path.ReportDoubt(FileHints.TruncatedWhileDown);
+        else if (!verdicts.Contains(FileVerdict.Doubtful)) path.ReportDoubt(FileFaults.TruncatedWhileDown.Create());
 
-        foreach (var file in verdicts[FileVerdict.Doubtful].Take(1)) path.ReportDoubt(FileHints.DescribeDoubtful(file));
+        foreach (var file in verdicts[FileVerdict.Doubtful].Take(1))
+            path.ReportDoubt(FileFaults.CopyUncertain.Create().With("rotated", file.Path));
     }
 
     /// <summary>A position at which reading cannot resume, with the files that were considered.</summary>

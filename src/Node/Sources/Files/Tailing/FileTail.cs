@@ -1,5 +1,8 @@
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -39,8 +42,19 @@ internal sealed class FileTail : IAsyncDisposable
     /// <summary>For the admin endpoint.</summary>
     public FileTailState State => _path.State;
 
-    /// <summary>Its state has a problem or a hint.</summary>
-    public bool HasRemark => (_path.Problem ?? _path.Hint) is not null;
+    public string Path => _path.Name;
+
+    /// <summary>Its problem, or else its hint.</summary>
+    public Fault? Fault => (_path.Problem ?? _path.Hint) is { } fault ? fault with { Subject = Path } : null;
+
+    /// <summary>A file at this path has been read, in this run or before.</summary>
+    public bool HasHistory => _files.HasHistory;
+
+    /// <inheritdoc cref="TailedPath.Unread"/>
+    public UnreadData? Unread => _path.Unread;
+
+    /// <inheritdoc cref="TailedPath.ReadAt"/>
+    public long ReadAt => _path.ReadAt;
 
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;
@@ -110,6 +124,19 @@ internal sealed class FileTail : IAsyncDisposable
     private async Task RunOnceAsync(CancellationToken cancel)
     {
         await using var stopping = cancel.Register(_watch.Pulse);
+        try
+        {
+            await FollowAsync(cancel);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            _path.ReportReadError(failed is IOException error ? FileErrors.ToFault(error) : FileFaults.Denied.Create());
+            throw;
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken cancel)
+    {
         if (!await FinishRecoveryAsync(cancel))
         {
             await EndAsync(cancel);
@@ -130,6 +157,9 @@ internal sealed class FileTail : IAsyncDisposable
                 continue;
             }
 
+            // A blocked pass waits for initial_delay, or has reported an obstacle.
+            _path.ShowUnread(0);
+            if (_files.Count > 0) _path.NotePassed(0);
             foreach (var file in _files)
             {
                 // The rest of a held line may be in a file that cannot be read yet.

@@ -214,6 +214,10 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     public void NoteRead(bool isAtEnd) => (IsAtEnd, HasBacklog) = (isAtEnd, !isAtEnd);
 
+    /// <summary>The bytes after an offset. An incomplete last line does not count, as it cannot be read yet.</summary>
+    public long MeasureUnread(long from, long size) => IsGone || (IsAtEnd && size == _refreshed.Size)
+        ? Math.Clamp(Cursor.Offset - from, 0, size) : Math.Max(0, File.Content.MeasureRest(size, from));
+
     /// <summary>Under backpressure: notes that the file has grown, so that a truncation counts as a loss.</summary>
     public void CheckBacklog()
     {

@@ -218,9 +218,12 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
             throw;
         }
 
+        var bytes = file.Cursor.Offset - from;
+        path.ShowUnread(files.MeasureUnread(file, from));
         var sending = file.Inlet.SendAsync(batch, cancel);
         if (sending.IsCompleted) await sending;
         else await follower.FollowUntilAsync(sending.AsTask(), file, from);
         file.NoteSent(checkpoint);
+        path.NotePassed(bytes);
     }
 }

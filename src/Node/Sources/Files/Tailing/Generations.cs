@@ -48,6 +48,21 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
     public Generation[] ToArray() => [.. _files];
 
+    /// <summary>The bytes that are not passed on yet, in rotated files too.</summary>
+    /// <param name="sending">The file of the batch in hand, which begins at <paramref name="from"/>.</param>
+    /// <param name="isWaiting">The reader is paused, so the sizes that it last saw are out of date.</param>
+    public long MeasureUnread(Generation? sending, long from, bool isWaiting = false)
+    {
+        var bytes = 0L;
+        foreach (var file in _files)
+        {
+            var size = (isWaiting || file != sending) && !file.IsGone ? file.File.Size : file.File.Facts.Size;
+            bytes += file.MeasureUnread(file == sending ? from : file.Cursor.Offset, size);
+        }
+
+        return bytes;
+    }
+
     public bool IsOpen(FileIdentity file) => Find(file) is not null;
 
     /// <summary>Whether an inode has held a generation, whatever it holds now.</summary>

@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -14,7 +15,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
     /// <summary>Why a listing or an open has failed since <see cref="BeginSearch"/>, for example for lack of
     /// descriptors. Such a search does not prove that a file is gone. Null: nothing has failed.</summary>
-    public string? Failure { get; private set; }
+    public Fault? Failure { get; private set; }
 
     public void BeginSearch() => Failure = null;
 
@@ -30,7 +31,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
         catch (IOException failed)
         {
-            Failure = FileErrors.Text(failed);
+            Failure = FileErrors.ToFault(failed);
             return [];
         }
     }
@@ -47,7 +48,7 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         if (_setting.FileSystem.TryOpen(file.Path, isRotation: files.Count > 0, out error) is not { } handle)
         {
             if (error is LibC.ErrorNotFound or LibC.ErrorNotDirectory) error = 0;
-            else if (FileErrors.IsShortage(error)) Failure = FileErrors.Text(error);
+            else if (FileErrors.IsShortage(error)) Failure = FileErrors.ToFault(error);
             return null;
         }
 

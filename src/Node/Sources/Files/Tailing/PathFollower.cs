@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -20,8 +21,6 @@ internal enum SurveyOutcome : byte
 internal sealed class PathFollower(
     TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start)
 {
-    private const string NoRegularFile = "the path is a pipe, a socket or a device; specify a regular file";
-
     private readonly PathSurvey _survey = new(path, files, folder, start);
     private bool _isSurveyed;
     private bool _hasExisted;
@@ -45,7 +44,7 @@ internal sealed class PathFollower(
             _missingSince ??= path.Setting.Time.GetTimestamp();
             var isRoutine = path.Setting.Targets.AreMatched
                 || (_hasExisted && !path.IsOver(path.Setting.Timings.MissingPatience, _missingSince.Value));
-            path.Report(isGone && isRoutine ? null : FileErrors.Text(error));
+            path.Report(isGone && isRoutine ? null : FileErrors.ToFault(error));
             return;
         }
 
@@ -61,8 +60,8 @@ internal sealed class PathFollower(
             files.ReplaceCurrent();
             path.Report(now.Kind switch
             {
-                FileKind.Directory => FileErrors.Text(LibC.ErrorIsDirectory),
-                FileKind.Other => NoRegularFile,
+                FileKind.Directory => FileErrors.ToFault(LibC.ErrorIsDirectory),
+                FileKind.Other => FileFaults.NotRegular.Create(),
                 _ => null,
             });
         }
@@ -80,6 +79,7 @@ internal sealed class PathFollower(
         {
             sending?.CheckBacklog();
             ShowState(sending, from);
+            path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
             await watch.WaitAsync(watch.GetPeriod(files.AreWatched));
             FollowIfDue();
         }
@@ -189,7 +189,7 @@ internal sealed class PathFollower(
         path.ReportObstacle(null);
         // Only a downtime leaves a gap. Later, such a file is a neighbour, or is still being written.
         if (!_isSurveyed && survey.Doubt is { } doubt) path.ReportDoubt(doubt);
-        if (survey.Named != default) path.Report(survey.Error == 0 ? null : FileErrors.Text(survey.Error));
+        if (survey.Named != default) path.Report(survey.Error == 0 ? null : FileErrors.ToFault(survey.Error));
         var current = files.Arrange(survey.Found, survey.Named);
         if (current is { Sequence: 0 }) start.Set(current);
         files.EnlistAll();

@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -8,14 +9,14 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <param name="Found">Files of the path that were not open yet; the caller's.</param>
 /// <param name="Error">Why what the path names cannot be opened; 0: it can, or is open.</param>
 /// <param name="Doubt">Describes a file that may have unread lines and is not read; null: there is none.</param>
-internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, int Error, string? Doubt);
+internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, int Error, Fault? Doubt);
 
 /// <summary>Looks for files that the path names, or has named unseen.</summary>
 /// <remarks>A rotation may happen between any two calls. So a survey counts only if the folder is the same after it,
 /// with all descriptors taken, as before.</remarks>
 internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder folder, StartPoint start)
 {
-    private string? _doubt;
+    private Fault? _doubt;
 
     /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
     /// <returns>Null: a file was emptied or renamed meanwhile, or the search has failed.</returns>
@@ -80,9 +81,11 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
             {
                 case FileVerdict.NeedsContent: return false;
                 case FileVerdict.Unseen: found.Add(opened!); break;
-                case FileVerdict.Unreadable: _doubt = FileHints.DescribeUnreadable(file); break;
+                case FileVerdict.Unreadable:
+                    _doubt = FileFaults.RotatedUnreadable.Create().With("rotated", file.Path);
+                    break;
                 case FileVerdict.Doubtful when files.Find(evidence.Current.Identity) is not { IsBegun: true }:
-                    _doubt = FileHints.DescribeDoubtful(file);
+                    _doubt = FileFaults.CopyUncertain.Create().With("rotated", file.Path);
                     break;
                 default: break;
             }

@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files.Tailing;
 
@@ -15,10 +17,12 @@ internal sealed class TailedPath
     private LabelSet _labels;
     private bool _isRetiring;
     private volatile FileRestart _restart;
-    private string? _problem;
-    private string? _damage;
-    private string? _obstacle;
-    private (string Text, long At)? _doubt;
+    private Fault? _problem;
+    private Fault? _damage;
+    private Fault? _obstacle;
+    private Fault? _readError;
+    private (Fault Fault, long At)? _doubt;
+    private long _passed, _unread;
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
@@ -47,22 +51,38 @@ internal sealed class TailedPath
             lock (_showing)
             {
                 var (inode, position, size, pending) = _progress;
-                return new(Name, Labels.ToString(), inode, position, size, pending, Problem) { Hint = Hint };
+                return new(Name, Labels.ToString(), inode, position, size, pending, Problem?.Message)
+                {
+                    Hint = Hint?.Message,
+                };
             }
         }
     }
 
     /// <summary>As in <see cref="FileTailState"/>.</summary>
-    public string? Problem { get; private set; }
+    public Fault? Problem { get; private set; }
 
     /// <summary>As in <see cref="FileTailState"/>.</summary>
-    public string? Hint { get; private set; }
+    public Fault? Hint { get; private set; }
 
     /// <summary>Why lines may be missing, and what to do. Null if there is no recent doubt.</summary>
-    public string? Doubt => _doubt is var (text, at) && !IsOver(Setting.Timings.DoubtHint, at) ? text : null;
+    public Fault? Doubt => _doubt is var (fault, at) && !IsOver(Setting.Timings.DoubtHint, at) ? fault : null;
 
     /// <summary>The last search for its files failed, and has to be repeated.</summary>
     public bool HasObstacle => _obstacle is not null;
+
+    /// <summary>Null if the reader has caught up.</summary>
+    public UnreadData? Unread
+    {
+        get
+        {
+            if (Volatile.Read(ref _unread) <= 0) return null;
+            lock (_showing) return new(_slot == 0 ? Name : $"{Name} ({_slot + 1})", _passed, _unread, UnreadUnit.Bytes);
+        }
+    }
+
+    /// <summary>When a read last succeeded, in Unix nanoseconds; 0: never.</summary>
+    public long ReadAt { get; private set; }
 
     public long UnixNow => UnixNanoseconds.Of(Setting.Time.GetUtcNow());
 
@@ -103,6 +123,22 @@ internal sealed class TailedPath
         Counters.ReadBytes.Set(position);
     }
 
+    public void ShowUnread(long bytes) => Volatile.Write(ref _unread, bytes);
+
+    /// <summary>A read has succeeded, and the pipeline has accepted its lines, if there were any.</summary>
+    public void NotePassed(long bytes)
+    {
+        lock (_showing) (_passed, ReadAt) = (_passed + bytes, UnixNow);
+        if (_readError is not null) ReportReadError(null);
+    }
+
+    /// <param name="error">Why an open file cannot be read. The next successful read clears it.</param>
+    public void ReportReadError(Fault? error)
+    {
+        _readError = error;
+        Report(_problem);
+    }
+
     /// <summary>The file is read to its end, and closed.</summary>
     public void ShowFinished(in ReadPart read)
     {
@@ -110,7 +146,7 @@ internal sealed class TailedPath
     }
 
     /// <param name="hint">As in <see cref="FileTailState.Hint"/>.</param>
-    public void ShowHint(string? hint)
+    public void ShowHint(Fault? hint)
     {
         if (hint == Hint) return;
         Hint = hint;
@@ -118,25 +154,25 @@ internal sealed class TailedPath
     }
 
     /// <param name="damage">Why the compressed file cannot be read to its end; null: it can.</param>
-    public void ReportDamage(string? damage)
+    public void ReportDamage(FaultKind? damage)
     {
-        _damage = damage;
+        _damage = damage?.Create();
         Report(_problem);
     }
 
     /// <param name="obstacle">Why a search for its files failed; null: it succeeded.</param>
-    public void ReportObstacle(string? obstacle)
+    public void ReportObstacle(Fault? obstacle)
     {
         _obstacle = obstacle;
         Report(_problem);
     }
 
     /// <param name="doubt">As in <see cref="Doubt"/>.</param>
-    public void ReportDoubt(string doubt)
+    public void ReportDoubt(Fault doubt)
     {
         if (doubt == Doubt) return;
         _doubt = (doubt, Setting.Time.GetTimestamp());
-        Warn("lines of a file may be missing", new LogField("reason", doubt));
+        Warn("lines of a file may be missing", new LogField("reason", doubt.Message));
         ShowHint(doubt);
     }
 
@@ -150,15 +186,15 @@ internal sealed class TailedPath
     }
 
     /// <param name="problem">Why the path cannot be read; null: it can.</param>
-    public void Report(string? problem)
+    public void Report(Fault? problem)
     {
         _problem = problem;
         // A file that went with its target is no problem.
-        problem = IsRetiring ? null : _obstacle ?? problem ?? _damage;
+        problem = IsRetiring ? null : _obstacle ?? problem ?? _readError ?? _damage;
         if (problem == Problem) return;
         Problem = problem;
         Setting.ProblemChanged.Pulse();
-        if (problem is not null) Warn("cannot read file", new LogField("reason", problem));
+        if (problem is not null) Warn("cannot read file", new LogField("reason", problem.Message));
     }
 
     public void Warn(string text, params ReadOnlySpan<LogField> fields) => Setting.Events.Log.Write(

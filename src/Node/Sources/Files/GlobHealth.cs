@@ -1,0 +1,54 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Tailing;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>Decides which results of globs are problems, and which are only notes.</summary>
+internal static class GlobHealth
+{
+    /// <param name="expectsFiles">False if old files are left out on purpose, or nothing was looked for.</param>
+    public static List<Fault> FindFaults(
+        FileMatches matches, IEnumerable<IReadOnlyDictionary<string, string>> patterns, PrivateTmp tmp,
+        bool expectsFiles)
+    {
+        var paths = patterns.Select(pattern => pattern.GetValueOrDefault(FileMatcher.PathLabel, ""));
+        List<Fault> faults = [.. paths.Where(tmp.Hides).Select(FileFaults.Hidden.Create), .. matches.Faults];
+        if (matches.Targets.Count > 0 || !expectsFiles || faults.Exists(fault => fault.Level > FaultLevel.Note))
+            return faults;
+        // Only if nothing else matches: the link of a deleted pod is broken until the kubelet removes it.
+        if (matches.BrokenLink is { } link) faults.Add(FileFaults.BrokenLink.Create(link));
+        else if (paths.Distinct().ToList() is [var first, .. var others])
+        {
+            var none = FileFaults.NoMatch.Create(first);
+            faults.Add(others.Count == 0 ? none.With("alone", true) : none.With("others", others.Count));
+        }
+
+        return faults;
+    }
+
+    /// <summary>Finds the denied files that are only notes: they were never read, and a wildcard found them beside
+    /// readable files.</summary>
+    /// <param name="isDefault">The globs are Weir's own, so they need not find any readable file.</param>
+    public static HashSet<FileTail> FindSkipped(
+        IReadOnlyList<FileTail> tails, IEnumerable<FileMatches> origins, LabelSets sets, bool isDefault)
+    {
+        var denied = tails.Where(tail => tail.Fault?.Kind == FileFaults.Denied).ToHashSet();
+        if (denied.Count == 0) return denied;
+        HashSet<FileTail> skipped = [], needed = [];
+        foreach (var (glob, labels) in origins.SelectMany(matches => matches.Globs))
+        {
+            var isUseful = isDefault || tails.Any(tail => !denied.Contains(tail) && IsMatch(tail));
+            foreach (var tail in denied.Where(IsMatch))
+                (isUseful && !tail.HasHistory && !glob.Names(tail.Path) ? skipped : needed).Add(tail);
+
+            // The labels tell this glob's targets from other targets with the same path. Relabeling may add more.
+            bool IsMatch(FileTail tail) => glob.Matches(tail.Path) && !FileSource.GetLabels(tail.Path, labels, sets)
+                .Labels.ToArray().Except(tail.Labels.Labels.ToArray()).Any();
+        }
+
+        skipped.ExceptWith(needed);
+        return skipped;
+    }
+}
