@@ -1,4 +1,4 @@
-using Weir.Routing.Foundation.Text;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
@@ -28,13 +28,8 @@ internal sealed class ClockWatch(TimeProvider time)
             {
                 Look();
                 if (_behind < StepMin) return [];
-                return
-                [
-                    new ComponentState("clock", "clock", new Health(
-                        HealthState.Degraded,
-                        $"it was set back by {Amount.Time(_behind)}: new lines appear older than earlier ones, and "
-                        + "endpoints may reject them", _setBackAt), [], null, null, null),
-                ];
+                var fault = NodeFaults.ClockSetBack.Create().With("step", _behind);
+                return [ComponentState.Create("clock", fault, _setBackAt)];
             }
         }
     }

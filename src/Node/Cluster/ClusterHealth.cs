@@ -1,5 +1,5 @@
-using System.Globalization;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
@@ -25,19 +25,14 @@ internal sealed class ClusterHealth(
         get
         {
             List<ComponentState> shown = [];
-            if (hasTwin())
-            {
-                shown.Add(StateOf("cluster.node_id", time.GetUtcNow(),
-                    "another node has this node's id: was its storage folder copied? Stop one, remove its "
-                    + "spool/node-id, and start it"));
-            }
-
+            var now = time.GetUtcNow();
+            if (hasTwin()) shown.Add(ComponentState.Create("cluster.node_id", NodeFaults.DuplicateId.Create(), now));
             shown.AddRange(Orphans());
             if (broker?.Invoke() is not { } status) return shown;
-            if (status.TroubledSince is { } since && time.GetUtcNow() - since >= GraceMax)
-                shown.Add(StateOf("cluster.broker", since, Describe(status, since)));
-            if (status.Refusal.Length > 0) shown.Add(StateOf("cluster.shards", time.GetUtcNow(), status.Refusal));
-            foreach (var risk in status.Risks) shown.Add(StateOf("cluster.queue", time.GetUtcNow(), risk));
+            if (status.TroubledSince is { } since && now - since >= GraceMax)
+                shown.Add(ComponentState.Create("cluster.broker", status.CreateOutageFault(), since));
+            if (status.ShardFault is { } shards) shown.Add(ComponentState.Create("cluster.shards", shards, now));
+            shown.AddRange(status.QueueFaults.Select(fault => ComponentState.Create("cluster.queue", fault, now)));
             return shown;
         }
     }
@@ -55,14 +50,6 @@ internal sealed class ClusterHealth(
                 + $"lanes discard {lane.Key}",
                 HealthState.Degraded);
         });
-
-    private static string Describe(BrokerStatus status, DateTimeOffset since)
-    {
-        var at = since.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-        return status.IsConnected
-            ? $"the broker has been blocked since {at}: {status.BlockedBy}; nothing is lost, data is buffered"
-            : $"no connection to the broker since {at}: {status.LastError}; nothing is lost, data is buffered";
-    }
 
     public static ComponentState StateOf(
         string id, DateTimeOffset since, string message, HealthState state = HealthState.Unhealthy) =>

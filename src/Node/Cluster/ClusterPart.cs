@@ -57,6 +57,7 @@ internal sealed class ClusterPart
                 IsLinked = ties.IsLinked,
             },
             events, time, Random.Shared);
+        MemberGauges.Register(events.Metrics, self, Participation.Members);
         foreach (var part in ties.Supervisors) Participation.Supervisor.Adopt(part);
         _health = new ClusterHealth(
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);
@@ -77,6 +78,7 @@ internal sealed class ClusterPart
             var state = description.Describe();
             ties.Amend?.Invoke(state);
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
+            state.UncleanRestarts = Exits?.Count ?? 0;
             return state;
         }
     }
@@ -84,6 +86,9 @@ internal sealed class ClusterPart
     public Participation Participation { get; }
 
     public NodeService Service { get; }
+
+    /// <summary>Null for a node without storage.</summary>
+    public UncleanExits? Exits { get; init; }
 
     /// <summary>Null unless this node is a managed host.</summary>
     public Func<Protocol.Cluster.ManagedState>? DescribeManaged { get; set; }
@@ -93,7 +98,8 @@ internal sealed class ClusterPart
 
     /// <summary>How the node's tie to the others and its clock are: shown beside the components while something is
     /// wrong.</summary>
-    public IReadOnlyList<ComponentState> Shown => [.. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
+    public IReadOnlyList<ComponentState> Shown =>
+        [.. Exits?.Shown ?? [], .. _ties.Troubles(), .. _health.Shown, .. _clock.Shown];
 
     private Dictionary<string, string> ListWriters()
     {

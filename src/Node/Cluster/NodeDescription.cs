@@ -3,6 +3,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -26,16 +27,11 @@ internal sealed class NodeDescription(
     public NodeState Describe()
     {
         var components = running();
-        var unhealthy = components
-            .Where(one => one.Health.State is HealthState.Unhealthy or HealthState.Blocked).ToList();
-        var degraded = components.Where(one => one.Health.State == HealthState.Degraded)
-            .Take(MembershipLimits.UnhealthyMax);
         var trouble = delivery.SpoolTrouble;
         var spool = delivery.SpoolUsage;
         var state = new NodeState
         {
             Components = components.Count,
-            UnhealthyCount = unhealthy.Count,
             Address = address(),
             ShardCount = shardCount,
             Traffic = traffic.Read(),
@@ -50,18 +46,7 @@ internal sealed class NodeDescription(
                 Trouble = Cut(trouble ?? ""),
             },
         };
-        foreach (var component in unhealthy.Take(MembershipLimits.UnhealthyMax))
-        {
-            state.Unhealthy.Add(Cut($"{component.Id}: {component.Health.Message}"));
-            state.UnhealthySinceMs.Add(component.Health.Since.ToUnixTimeMilliseconds());
-        }
-
-        foreach (var component in degraded)
-        {
-            state.Degraded.Add(Cut($"{component.Id}: {component.Health.Message}"));
-            state.DegradedSinceMs.Add(component.Health.Since.ToUnixTimeMilliseconds());
-        }
-
+        AddHealth(state, components);
         foreach (var component in components)
             if (component.Options is IClusteredOptions { IsClustered: true }) state.Clustered.Add(component.Id);
         foreach (var (id, settings) in delivery.Destinations)
@@ -87,6 +72,33 @@ internal sealed class NodeDescription(
         var state = new NodeState();
         AddLanes(state, ListedLanesMax);
         return state;
+    }
+
+    private static void AddHealth(NodeState state, IReadOnlyList<ComponentState> components)
+    {
+        List<FaultState> faults = [], consequences = [];
+        foreach (var component in components)
+        {
+            state.ReadLagMs = Math.Max(state.ReadLagMs, (long)(component.Progress?.Lag.TotalMilliseconds ?? 0));
+            foreach (var fault in component.Health.Faults)
+                (fault.Kind.IsConsequence ? consequences : faults).Add(FaultMessages.Write(fault, component.Id));
+            if (component.Health.Faults.FirstOrDefault(fault => fault.Level > FaultLevel.Note) is { } worst)
+                AddText(state, component.Id, worst);
+        }
+
+        state.Faults.Add(
+            faults.OrderByDescending(fault => fault.Level).Concat(consequences).Take(MembershipLimits.FaultsMax));
+    }
+
+    /// <summary>The released fields, which are all that a node of 0.3.0 reads.</summary>
+    private static void AddText(NodeState state, string component, Fault fault)
+    {
+        var isUnhealthy = fault.Level == FaultLevel.Error || fault.Effect > HealthEffect.Degraded;
+        if (isUnhealthy) state.UnhealthyCount++;
+        var texts = isUnhealthy ? state.Unhealthy : state.Degraded;
+        if (texts.Count >= MembershipLimits.UnhealthyMax) return;
+        texts.Add(Cut($"{component}: {fault.Message}"));
+        (isUnhealthy ? state.UnhealthySinceMs : state.DegradedSinceMs).Add(fault.Since?.ToUnixTimeMilliseconds() ?? 0);
     }
 
     /// <returns>All lanes, including the omitted ones.</returns>
@@ -155,6 +167,5 @@ internal sealed class NodeDescription(
         Refusal = Cut(status.Refusal),
     };
 
-    private static string Cut(string text) =>
-        text.Length <= MembershipLimits.ErrorLengthMax ? text : text[..MembershipLimits.ErrorLengthMax];
+    private static string Cut(string text) => FaultText.Cut(text, MembershipLimits.ErrorLengthMax);
 }

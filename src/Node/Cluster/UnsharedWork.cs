@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
@@ -6,13 +7,11 @@ namespace Weir.Node.Cluster;
 /// <c>--cluster.enabled</c>. Its operator expects replicas to share the targets, which only a fleet does.</summary>
 internal static class UnsharedWork
 {
-    public const string Text = "--cluster.enabled has no effect outside a fleet, so every replica collects all "
-        + "targets of clustered components and sends duplicates; join the replicas to a fleet with "
-        + "--cluster.token-file, or run one replica without --cluster.enabled";
+    public static Fault Fault => NodeFaults.UnsharedWork.Create();
 
     /// <returns>The components, with the healthy clustered ones marked as degraded.</returns>
     public static IEnumerable<ComponentState> Mark(IEnumerable<ComponentState> components) => components.Select(one =>
         one.Options is IClusteredOptions { IsClustered: true }
         && one.Health.State is HealthState.Healthy or HealthState.Unknown
-            ? one with { Health = one.Health with { State = HealthState.Degraded, Message = Text } } : one);
+            ? one with { Health = one.Health.Add([Fault], one.Health.Since) } : one);
 }

@@ -11,6 +11,7 @@ using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -22,8 +23,6 @@ namespace Weir.Node.Cluster;
 /// lines it is a host like any other.</summary>
 internal sealed class WriterFleet : IFleet
 {
-    private const int NamesMax = 5;
-
     /// <summary>How long a stop waits for a writer that does not confirm it.</summary>
     private static readonly TimeSpan GoodbyeWithin = TimeSpan.FromSeconds(1);
 
@@ -70,7 +69,7 @@ internal sealed class WriterFleet : IFleet
         var database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
         _hosts = new HostInventory(_decisions, time);
-        _journal = new JournalHealth(database.Remedy, events, time);
+        _journal = new JournalHealth(database.Location, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(
             new ClusterSettings(member.Id, _address, database, _keys, Refusals),
@@ -97,9 +96,9 @@ internal sealed class WriterFleet : IFleet
 
     public FragmentRoute Route => _side.Route;
 
-    public string Unready => _keys.IsLeftOut ? _keys.Trouble!.Value.Text
+    public string Unready => _keys.IsLeftOut ? _keys.Trouble!.Message
         : _sync.Ready.IsCompleted ? _revisions.Unready
-        : _sync.Trouble?.Text ?? "the writer is loading the cluster's decisions";
+        : _sync.Trouble?.Message ?? "the writer is loading the cluster's decisions";
 
     private RefusalEvents Refusals => _side.Route.Refusals;
 
@@ -255,34 +254,23 @@ internal sealed class WriterFleet : IFleet
 
     private IEnumerable<ComponentState> FindTroubles()
     {
-        if (_cluster.Trouble is var (text, since)) yield return ClusterHealth.StateOf("cluster.writers", since, text);
-        if (_keys.Trouble is var (problem, began))
+        var directories = _attached!.Directories;
+        Dictionary<string, Fault?> faults = new()
         {
-            yield return ClusterHealth.StateOf(
-                "cluster.key", began, problem, _keys.IsLeftOut ? HealthState.Unhealthy : HealthState.Degraded);
-        }
-
-        if (_hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }) is var (rejected, calledAt))
-            yield return ClusterHealth.StateOf("cluster.rejected_hosts", calledAt, rejected);
-        if (_sync.Trouble is var (waiting, startedAt))
-            yield return ClusterHealth.StateOf("cluster.decisions", startedAt, waiting);
-        if (_member.Stored.RevokedUnnamed.Count > 0 && _tokens.DescribeOlderWriter() is { } outdated)
-            yield return ClusterHealth.StateOf("cluster.tokens", _time.GetUtcNow(),
-                $"revoked tokens still work: {outdated}");
+            ["cluster.writers"] = _cluster.Trouble,
+            ["cluster.key"] = _keys.Trouble,
+            ["cluster.rejected_hosts"] = _hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }),
+            ["cluster.decisions"] = _sync.Trouble,
+            ["cluster.tokens"] = _member.Stored.RevokedUnnamed.Count > 0 ? _tokens.FindOlderWriter() : null,
+            ["cluster.database"] = _journal.Trouble,
+            ["cluster.endpoints"] = directories.Disagreement,
+            ["cluster.older_hosts"] =
+                directories.HasHostPolicies ? OlderMembers.FindWithoutPolicies(_members?.All ?? []) : null,
+        };
+        foreach (var (id, fault) in faults)
+            if (fault is not null) yield return ComponentState.Create(id, fault, _time.GetUtcNow());
         if (_revisions.FindProblem() is { } rollout)
-            yield return ClusterHealth.StateOf("cluster.rollout", rollout.Since, rollout.Message, rollout.State);
-        if (_journal.Trouble is var (failure, failedAt))
-            yield return ClusterHealth.StateOf("cluster.database", failedAt, failure);
-        if (_attached!.Directories.Disagreement is var (difference, noticedAt))
-            yield return ClusterHealth.StateOf("cluster.endpoints", noticedAt, difference);
-        if (_attached.Directories.HasHostPolicies && _members?.All
-            .Where(member => member is { IsLive: true, State.AppliesPolicies: false }).ToList() is [_, ..] older)
-        {
-            yield return ClusterHealth.StateOf("cluster.older_hosts", older.Min(member => member.StartedAt),
-                "nodes of an older release ignore backlog limits and other_tenants = \"skip\", and block when their "
-                + $"spool is full; upgrade {string.Join(", ", older.Take(NamesMax).Select(one => one.State.Name))}"
-                + (older.Count > NamesMax ? $" and {older.Count - NamesMax} more" : ""), HealthState.Degraded);
-        }
+            yield return new ComponentState("cluster.rollout", "cluster.rollout", rollout, [], null, null, null);
     }
 
     /// <summary>What needs the node's delivery path.</summary>

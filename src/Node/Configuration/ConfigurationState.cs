@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -39,7 +40,7 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     private IReadOnlyList<string> _doubts = [];
 
     /// <summary>A warning that no reload can resolve; null if there is none.</summary>
-    public string? StartWarning { get; init; }
+    public Fault? StartWarning { get; init; }
 
     /// <summary>The file of Promtail that is in force, without secrets; "" for others.</summary>
     public string Masked { get; private set; } = "";
@@ -58,14 +59,15 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         _since = time.GetUtcNow();
         Masked = read.Masked;
         _doubts = [.. read.Doubts.Select(doubt => $"{doubt.Place}: {doubt.Message}")];
-        if (StartWarning is not null) _doubts = [StartWarning, .. _doubts];
+        List<Fault> faults = _doubts.Count == 0 ? [] : [Summarize(ConfigurationFaults.Suspect, _doubts)];
+        if (StartWarning is { } warning) (faults, _doubts) = ([warning, .. faults], [warning.Message, .. _doubts]);
         _loads.Increment();
         _digest.Remove(_digestShown);
         _digestShown = read.Digest;
         _digest.With(_digestShown).Set(1);
         _isInForce.Set(1);
         _inForceSince.Set(_since.ToUnixTimeSeconds());
-        _shown = _doubts.Count == 0 ? null : StateOf(HealthState.Degraded, First(_doubts), []);
+        _shown = faults.Count == 0 ? null : StateOf(faults, []);
     }
 
     /// <param name="errors">Rendered; at least one.</param>
@@ -73,17 +75,16 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     {
         _failures.Increment();
         _isInForce.Set(0);
-        _shown = StateOf(
-            HealthState.Unhealthy,
-            $"{file} failed to load at {time.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss'Z'}, so the configuration from "
-            + $"{_since:yyyy-MM-dd'T'HH:mm:ss'Z'} is still running: {First(errors)}", errors);
+        var fault = Summarize(ConfigurationFaults.LoadFailed, errors)
+            .With("at", $"{time.GetUtcNow():s}Z").With("loaded", $"{_since:s}Z");
+        _shown = StateOf([fault], errors);
     }
 
-    private ComponentState StateOf(HealthState state, string message, IReadOnlyList<string> errors) => new(
-        Id, Id, new Health(state, message, time.GetUtcNow()), [], null, null,
+    private ComponentState StateOf(List<Fault> faults, IReadOnlyList<string> errors) => new(
+        Id, Id, Health.Create(faults, "", time.GetUtcNow()), [], null, null,
         new ConfigurationStatus(file, _since, errors, _doubts));
 
     /// <summary>The first line of the first; the rest shows the place in the file.</summary>
-    private static string First(IReadOnlyList<string> texts) => texts[0].Split('\n')[0]
-        + (texts.Count > 1 ? $" (and {texts.Count - 1} more)" : "");
+    private Fault Summarize(FaultKind kind, IReadOnlyList<string> texts) =>
+        kind.Create(file).With("error", texts[0].Split('\n')[0]) with { More = texts.Count - 1 };
 }

@@ -95,8 +95,8 @@ internal sealed class NodeProcess(
         if (settings.StoragePath.Length > 0 || early is { Plans: null }) return settings;
         var (path, warning, isScratch) = new PromtailStorage(Environment.GetEnvironmentVariable)
             .Choose(Path.GetFullPath(early?.PositionsFile ?? "positions.yaml"));
-        log.Write(warning is null ? LogSeverity.Info : LogSeverity.Warn, Part, warning ?? "storage path chosen",
-            new LogField("path", path));
+        log.Write(warning is null ? LogSeverity.Info : LogSeverity.Warn, Part,
+            warning?.Message ?? "storage path chosen", new LogField("path", path));
         return settings with { StoragePath = path, StorageWarning = isScratch ? null : warning };
     }
 

@@ -3,6 +3,7 @@ using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RabbitMq;
 
@@ -27,7 +28,7 @@ internal sealed class BrokerConnection(
     private TaskCompletionSource<IConnection> _connected = New();
     private BrokerAddress? _address;
     private string _blockedBy = "";
-    private string _lastError = "not connected yet";
+    private Fault? _lastError = BrokerFaults.Unreachable.Create().With("error", "not connected yet");
     private DateTimeOffset? _troubledSince = time.GetUtcNow();
 
     public bool IsConnected => Current is not null;
@@ -62,7 +63,7 @@ internal sealed class BrokerConnection(
         get { lock (_gate) return _troubledSince; }
     }
 
-    public string LastError
+    public Fault? LastError
     {
         get { lock (_gate) return _lastError; }
     }
@@ -95,9 +96,9 @@ internal sealed class BrokerConnection(
             catch (Exception fault) when (BrokerFault.IsOne(fault) && !cancel.IsCancellationRequested)
             {
                 failures++;
-                var error = BrokerFault.Describe(fault, address);
+                var error = BrokerFault.Classify(fault, address);
                 lock (_gate) _lastError = error;
-                events.ConnectFailed(error);
+                events.ConnectFailed(error.Message);
             }
 
             // The whole list is tried before anything is waited for.
@@ -167,16 +168,16 @@ internal sealed class BrokerConnection(
         connection.ConnectionUnblockedAsync += (_, _) => Done(() => Block(""));
         lock (_gate)
         {
-            (_address, _lastError, _troubledSince) = (address, "", null);
+            (_address, _lastError, _troubledSince) = (address, null, null);
             _connected.TrySetResult(connection);
         }
 
         events.Connected(purpose, address.ToString());
         try
         {
-            var reason = BrokerFault.Describe(connection.CloseReason ?? await ended.Task.WaitAsync(cancel), address);
+            var reason = BrokerFault.Classify(connection.CloseReason ?? await ended.Task.WaitAsync(cancel), address);
             lock (_gate) _lastError = reason;
-            events.Disconnected(purpose, reason);
+            events.Disconnected(purpose, reason.Message);
         }
         finally
         {

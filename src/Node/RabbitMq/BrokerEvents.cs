@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -9,9 +10,6 @@ namespace Weir.Node.RabbitMq;
 internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, TimeProvider time)
 {
     private const string Part = "broker";
-
-    private const string SilentRemedy = "it has no leader; if none is elected while all brokers are running "
-        + "(rabbitmq-queues quorum_status QUEUE), the queue is lost: delete it, and Weir recreates it";
 
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(5);
     private static readonly double[] ConfirmSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
@@ -140,7 +138,7 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     public void QueueSilent(string queue, TimeSpan waited)
     {
         if (!IsNews(_silentAt, queue)) return;
-        log.Write(LogSeverity.Error, Part, $"a queue is not accepting messages: {SilentRemedy}",
+        log.Write(LogSeverity.Error, Part, $"a queue is not accepting messages: {BrokerFaults.QueueSilent.Remedy}",
             new("queue", queue), new("waited", $"{waited.TotalSeconds:0}s"));
     }
 
@@ -151,21 +149,19 @@ internal sealed class BrokerEvents(IProcessLog log, MetricRegistry metrics, Time
     }
 
     /// <summary>What happened to queues some minutes ago, with the remedy.</summary>
-    public IEnumerable<string> RisksLately()
+    public IEnumerable<Fault> RisksLately()
     {
         lock (_gate)
         {
             return
             [
-                .. LatelyOf(_givenUpAt, "messages reached the broker's delivery limit and were requeued: remove "
-                    + "delivery-limit from the policies of Weir's queues"),
-                .. LatelyOf(_silentAt, $"not accepting messages: {SilentRemedy}"),
+                .. LatelyOf(_givenUpAt, BrokerFaults.DeliveryLimit), .. LatelyOf(_silentAt, BrokerFaults.QueueSilent),
             ];
         }
     }
 
-    private IEnumerable<string> LatelyOf(Dictionary<string, long> queues, string what) => queues
-        .Where(one => time.GetElapsedTime(one.Value) < RepeatAfter * 2).Select(one => $"{one.Key}: {what}");
+    private IEnumerable<Fault> LatelyOf(Dictionary<string, long> queues, FaultKind kind) => queues
+        .Where(one => time.GetElapsedTime(one.Value) < RepeatAfter * 2).Select(one => kind.Create(one.Key));
 
     private bool IsNews(Dictionary<string, long> said, string what)
     {

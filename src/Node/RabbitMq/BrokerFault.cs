@@ -4,11 +4,12 @@ using System.Security.Authentication;
 using RabbitMQ.Client.Events;
 using RabbitMQ.Client.Exceptions;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RabbitMq;
 
-/// <summary>What goes wrong between a node and its broker, in words that say what to do. Never a secret.</summary>
+/// <summary>Classifies the failures between a node and its broker. The faults contain no secret.</summary>
 internal static class BrokerFault
 {
     public const ushort AccessRefused = 403;
@@ -21,34 +22,23 @@ internal static class BrokerFault
         or SocketException or TimeoutException or AuthenticationException or CredentialException
         or UnauthorizedAccessException or ComponentException or ObjectDisposedException or OperationCanceledException;
 
-    public static string Describe(Exception fault, BrokerAddress address)
+    public static Fault Classify(Exception fault, BrokerAddress address)
     {
         var chain = ChainOf(fault).ToArray();
         if (chain.OfType<PossibleAuthenticationFailureException>().Any())
-        {
-            return $"{address} rejected the credentials; check the user name and the password of the cluster block "
-                + "(username, password or password_file), and that the user exists on the broker";
-        }
-
+            return BrokerFaults.CredentialsRejected.Create(address.ToString());
         if (chain.OfType<OperationInterruptedException>().FirstOrDefault()?.ShutdownReason is { } closed)
-            return Describe(closed, address);
+            return Classify(closed, address);
         if (chain.OfType<AuthenticationException>().FirstOrDefault() is { } tls)
-            return $"TLS with {address} failed: {FailureText.Of(tls)}; check tls_config (ca_file, server_name)";
-        if (chain.OfType<SocketException>().FirstOrDefault() is { } socket)
-        {
-            return $"{address} cannot be reached: {socket.Message}; check that the broker is running and that the "
-                + "address is correct";
-        }
-
-        return $"{address}: {chain[^1].Message}";
+            return BrokerFaults.TlsFailed.Create(address.ToString()).With("error", FailureText.Of(tls));
+        return BrokerFaults.Unreachable.Create(address.ToString())
+            .With("error", (chain.OfType<SocketException>().FirstOrDefault() ?? chain[^1]).Message);
     }
 
-    public static string Describe(ShutdownEventArgs closed, BrokerAddress address) =>
+    public static Fault Classify(ShutdownEventArgs closed, BrokerAddress address) =>
         closed.ReplyCode is NotAllowed or AccessRefused
-            ? $"{address} denies access to the virtual host \"{address.VirtualHost}\"; create it (rabbitmqctl "
-                + "add_vhost), grant the user permissions (rabbitmqctl set_permissions), or change the path of the "
-                + "broker's URL"
-            : $"{address}: {closed.ReplyText}";
+            ? BrokerFaults.AccessDenied.Create(address.ToString()).With("vhost", address.VirtualHost)
+            : BrokerFaults.Unreachable.Create(address.ToString()).With("error", closed.ReplyText);
 
     /// <summary>The largest message that the broker takes, when it has closed a channel for a larger one:
     /// <c>message size 9 is larger than configured max size 8</c>.</summary>

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RabbitMq;
@@ -12,7 +13,7 @@ internal sealed class ClusterSetting(IComponentHost host, ClusterBlockOptions? a
     protected override ValueTask ApplyAsync(ClusterBlockOptions options, CancellationToken cancel)
     {
         if (atStart is null || OptionEquality.AreEqual(options, atStart)) Host.Report(HealthState.Healthy, "in effect");
-        else Host.Report(HealthState.Unhealthy, "changed since the node was started: restart it to apply the change");
+        else Host.Report([ConfigurationFaults.NeedsRestart.Create()]);
         return ValueTask.CompletedTask;
     }
 }

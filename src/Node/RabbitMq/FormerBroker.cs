@@ -1,5 +1,6 @@
 using Weir.Node.Cluster;
 using Weir.Node.Spool;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -20,12 +21,10 @@ internal static class FormerBroker
         var folder = Path.GetFullPath(spool);
         var found = FileNames.Select(name => Path.Combine(folder, name)).Where(File.Exists).ToList();
         if (found.Count == 0) return () => [];
-        // Short, because a node's report cuts a message at 300 characters.
-        var text = "undelivered lines may remain in RabbitMQ; run a writer with the former broker until `rabbitmqctl "
-            + "list_queues` shows empty queues, then on this node "
-            + $"`cd '{folder}' && rm -f {EpochFile.FileName} {HandoverLedger.FileName}*`";
-        log.Write(LogSeverity.Warn, "cluster", $"the node started without its former broker: {text}");
-        var warning = ClusterHealth.StateOf("cluster.former_broker", now, text, HealthState.Degraded);
+        var fault = BrokerFaults.Abandoned.Create(folder)
+            .With("files", $"{EpochFile.FileName} {HandoverLedger.FileName}*");
+        log.Write(LogSeverity.Warn, "cluster", $"the node started without its former broker: {fault.Message}");
+        var warning = ComponentState.Create("cluster.former_broker", fault, now);
         return () =>
         {
             if (found.Exists(File.Exists)) return [warning];

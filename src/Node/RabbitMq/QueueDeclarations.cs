@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.RabbitMq;
@@ -17,8 +18,9 @@ internal sealed partial class QueueDeclarations(RabbitMqOptions options, BrokerE
     private volatile bool _hasGivenUp;
 
     /// <summary>Queues from which the broker might discard messages, with the reason.</summary>
-    public IReadOnlyList<string> Risks => _risky.IsEmpty ? [] : [.. _risky
-        .OrderBy(one => one.Key, StringComparer.Ordinal).Select(one => $"{one.Key}: {one.Value}")];
+    public IReadOnlyList<Fault> Risks => _risky.IsEmpty ? [] : [.. _risky
+        .OrderBy(one => one.Key, StringComparer.Ordinal)
+        .Select(one => BrokerFaults.QueueUnsafe.Create(one.Key).With("error", one.Value))];
 
     /// <returns>False when it was not possible now.</returns>
     public async ValueTask<bool> TryDeclareAsync(

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -60,14 +61,24 @@ internal sealed class RabbitMqBroker : IBroker, INodeMessages, IAsyncDisposable
     /// <summary>The parent of the loops of both connections.</summary>
     public Supervisor Supervisor { get; }
 
-    public BrokerStatus Status => new(
-        _publishing.IsConnected && _consuming.IsConnected, _publishing.Node, _publishing.BlockedBy,
-        _publishing.LastError.Length > 0 ? _publishing.LastError : _consuming.LastError)
+    public BrokerStatus Status
     {
-        TroubledSince = new[] { _publishing.TroubledSince, _consuming.TroubledSince }.Min(),
-        Refusal = _shards.Refusal,
-        Risks = [.. _queues.Risks, .. _events.RisksLately()],
-    };
+        get
+        {
+            var (error, refusal) = (_publishing.LastError ?? _consuming.LastError, _shards.Refusal);
+            List<Fault> risks = [.. _queues.Risks, .. _events.RisksLately()];
+            var isConnected = _publishing.IsConnected && _consuming.IsConnected;
+            return new(isConnected, _publishing.Node, _publishing.BlockedBy, error?.Message ?? "")
+            {
+                TroubledSince = new[] { _publishing.TroubledSince, _consuming.TroubledSince }.Min(),
+                Refusal = refusal?.Message ?? "",
+                Risks = risks.ConvertAll(risk => risk.Message),
+                ConnectionFault = error,
+                ShardFault = refusal,
+                QueueFaults = risks,
+            };
+        }
+    }
 
     public async ValueTask DeclareAsync(string queue, QueueUse use, CancellationToken cancel)
     {

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RabbitMq;
 
@@ -15,11 +16,11 @@ internal sealed partial class ShardCount(
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(5);
 
     private readonly ChangeSignal _changed = new();
-    private string _refusal = "";
+    private Fault? _refusal;
     private bool _isAdmitted;
 
-    /// <summary>Why this node may not take part; "" where it may, and as long as that is not known.</summary>
-    public string Refusal => Volatile.Read(ref _refusal);
+    /// <summary>Why this node may not take part; null where it may, and as long as that is not known.</summary>
+    public Fault? Refusal => Volatile.Read(ref _refusal);
 
     /// <summary>Waits until this node may take part.</summary>
     public async ValueTask AdmittedAsync(CancellationToken cancel)
@@ -58,21 +59,19 @@ internal sealed partial class ShardCount(
 
     private void Note(string? difference)
     {
-        var refusal = difference is null ? "" : Describe(difference);
-        if (refusal.Length > 0 && refusal != _refusal) events.Refused(refusal);
-        if (refusal.Length == 0 && _refusal.Length > 0) events.Admitted();
+        var refusal = difference is null ? null : Classify(difference);
+        if (refusal is not null && refusal != _refusal) events.Refused(refusal.Message);
+        if (refusal is null && _refusal is not null) events.Admitted();
         Volatile.Write(ref _refusal, refusal);
-        Volatile.Write(ref _isAdmitted, refusal.Length == 0);
+        Volatile.Write(ref _isAdmitted, refusal is null);
         _changed.Set();
     }
 
-    private string Describe(string difference)
+    private Fault Classify(string difference)
     {
         var found = LengthPattern().Match(difference);
-        var there = found.Success ? found.Groups[1].Value : "a different number of";
-        return $"the cluster {options.Cluster} has {there} shards, but this node has {options.Shards}: set "
-            + "cluster.shards on this node to match; to change it everywhere, stop all nodes, let the queues drain and "
-            + $"delete the queue {options.ShardCountQueue}";
+        return BrokerFaults.ShardCountDiffers.Create(options.Cluster).With("expected", found.Groups[1].Value)
+            .With("unknown", !found.Success).With("shards", options.Shards).With("queue", options.ShardCountQueue);
     }
 
     /// <returns>What the broker says; null where the number is the same.</returns>

@@ -7,6 +7,7 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Spool;
 using Weir.Node.Store;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Settings;
 
@@ -70,7 +71,7 @@ internal sealed record NodeSettings(
     public bool ExpectsPeers { get; init; }
 
     /// <summary>Why the storage path is unsafe, for <c>weir status</c>; null if it is safe.</summary>
-    public string? StorageWarning { get; init; }
+    public Fault? StorageWarning { get; init; }
 
     /// <summary>The same for a run that reads its input, to try a file of Promtail: the service that runs here with
     /// that file keeps its port, its storage and its positions.</summary>

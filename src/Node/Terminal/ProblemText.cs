@@ -6,7 +6,7 @@ namespace Weir.Node.Terminal;
 internal static class ProblemText
 {
     /// <summary>Problems that are printed where nothing limits them; the API has more.</summary>
-    private const int ProblemsMax = 20;
+    private const int ProblemsMax = 20, NotesMax = 5;
 
     private const string Indent = "  ";
 
@@ -27,12 +27,27 @@ internal static class ProblemText
         }
     }
 
+    public static void PrintNotes(ClusterOverview overview, Screen screen)
+    {
+        foreach (var note in overview.Notes.Take(NotesMax))
+        {
+            screen.WriteLine();
+            Print(note with { Since = null }, overview.Time, screen);
+        }
+
+        if (overview.Notes.Count > NotesMax)
+            screen.WriteLine($"and {overview.Notes.Count - NotesMax} more notes: /api/v1/overview lists them all");
+    }
+
     /// <param name="now">By the clock of the node that answered.</param>
     public static void Print(Problem problem, DateTimeOffset now, Screen screen)
     {
         var node = problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node;
         var since = problem.Since is { } at && now > at ? $", for {Readable.Duration((now - at).TotalSeconds)}" : "";
-        Print($"{(node.Length > 0 ? $"{node}: " : "")}{problem.Subject}{since}", "", ToneOf(problem.Level), screen);
+        var code = problem.Code.Length > 0 ? $" [{problem.Code}]" : "";
+        var heading = $"{(node.Length > 0 ? $"{node}: " : "")}{problem.Subject}{since}{code}";
+        if (problem.Level == ProblemLevel.Ok) Print($"Note: {heading}", "", Tone.Plain, screen);
+        else Print(heading, "", ToneOf(problem.Level), screen);
         Print(problem.Cause, Indent, Tone.Plain, screen);
         Print($"→ {problem.Remedy}", Indent, Tone.Plain, screen);
     }

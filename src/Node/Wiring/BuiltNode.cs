@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using Weir.Node.Cluster;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
@@ -15,6 +17,10 @@ internal sealed record BuiltNode(
     ProcessLog Log, IFleet Fleet, ClusterLinks Links, NodeDelivery Delivery, ClusterPart Cluster, OwnLogSource OwnLog,
     ComponentFactory Factory, Graph Graph, Supervisor Host, Func<IReadOnlyList<ComponentState>> Running)
 {
+    private readonly ConcurrentDictionary<string, ComponentState> _failedTasks = new();
+
+    public IEnumerable<ComponentState> FailedTasks => _failedTasks.Select(task => task.Value);
+
     public required OrphanedLines Orphans { get; init; }
 
     /// <summary>Runs the components and the node's own log until the stop.</summary>
@@ -30,6 +36,9 @@ internal sealed record BuiltNode(
     {
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (task.Exception?.InnerException is not ({ } fault and not OperationCanceledException)) return;
+        _failedTasks[name] = ComponentState.Create(
+            $"task.{name}", NodeFaults.TaskFailed.Create(name).With("exception", fault.GetType().Name),
+            TimeProvider.System.GetUtcNow());
         Log.Write(LogSeverity.Error, "node", "a task has failed, and the node continues without it: restart the node",
             new LogField("task", name), new LogField("error", $"{fault.GetType().Name}: {fault.Message}"));
     }

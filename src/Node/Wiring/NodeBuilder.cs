@@ -23,6 +23,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 {
     public LabelSets Labels { get; init; } = new();
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public AdminAccess Access { get; init; } = new(new HttpBlockOptions());
 
     public NodeTies Ties { get; init; } = new();
@@ -59,7 +61,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <exception cref="IOException">The storage or the fleet cannot be opened.</exception>
     public async Task<T> BuildAsync<T>(Func<BuiltNode, Task<T>> use)
     {
-        var time = TimeProvider.System;
+        var time = Time;
         await using var spool = SqliteSpool.Open(Spool, new SpoolEvents(Log, Events.Metrics), time, Random.Shared);
         spool.Committed = Committed;
         var identity = NodeIdentity.ReadOrMake(Spool.Directory);
@@ -79,7 +81,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
         var cluster = new ClusterPart(
             identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(Ties),
-            searches);
+            searches) { Exits = new UncleanExits(Spool.Directory, Log, time) };
         var ties = ServedPath is null ? Ties : Ties with
         {
             Links = links,
@@ -93,17 +95,19 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         using var factory = new ComponentFactory(Log, own, Access, delivery, time, OpenEndpoint, ties);
         await using var graph = new Graph(factory.Make, Labels, Events, time);
         var lacksPeers = ExpectsPeers && fleet is NoFleet;
-        if (lacksPeers) Log.Write(LogSeverity.Warn, "cluster", UnsharedWork.Text);
+        if (lacksPeers) Log.Write(LogSeverity.Warn, "cluster", UnsharedWork.Fault.Message);
         shown.AddRange(() => cluster.Shown, () => lacksPeers ? UnsharedWork.Mark(graph.Components) : graph.Components);
 
         var host = new Supervisor(Environment.MachineName, "host", Events, time);
         host.Adopt(graph.Supervisor);
         host.Adopt(delivery.Supervisor);
         host.Adopt(cluster.Participation.Supervisor);
-        return await use(new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running)
+        var node = new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running)
         {
             Orphans = new OrphanedLines(graph, delivery.Positions, Labels, Events, time),
-        });
+        };
+        shown.Add(() => node.FailedTasks);
+        return await cluster.Exits.WatchAsync(() => use(node));
     }
 
     private void Drain()

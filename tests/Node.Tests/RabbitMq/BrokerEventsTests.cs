@@ -25,10 +25,12 @@ public sealed class BrokerEventsTests
     }
 
     [Fact]
+    [Provokes("broker.queue_silent")]
     public void A_queue_is_a_risk_until_it_answers()
     {
         _events.QueueSilent("shard", TimeSpan.FromSeconds(10));
-        Assert.StartsWith("shard: ", Assert.Single(_events.RisksLately()), StringComparison.Ordinal);
+        var risk = Assert.Single(_events.RisksLately());
+        Assert.Equal(("broker.queue_silent", "shard"), (risk.Code, risk.Subject));
 
         _events.QueueAnswered("shard");
 

@@ -6,6 +6,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Configuration.Doctor;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -87,6 +88,7 @@ internal static class DoctorCommand
         {
             client.Screen.WriteLine(overview.Sentence, Tone.Good);
             client.Screen.WriteLine($"The configuration of {overview.Node}, {configuration.File}, is valid.");
+            ProblemText.PrintNotes(overview, client.Screen);
             return ExitCodes.Done;
         }
 
@@ -97,6 +99,7 @@ internal static class DoctorCommand
             ProblemText.Print(problem, overview.Time, client.Screen);
         }
 
+        ProblemText.PrintNotes(overview, client.Screen);
         return ExitCodes.Failed;
     }
 
@@ -104,26 +107,25 @@ internal static class DoctorCommand
     {
         foreach (var finding in configuration.Findings)
         {
-            yield return new Problem(
-                finding.Severity == "error" ? ProblemLevel.Error : ProblemLevel.Warning, node,
-                $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", finding.Cause,
-                finding.Remedy ?? "correct the file, then `weir reload`", null);
+            var fault = ConfigurationFaults.Finding.Create().With("error", finding.Cause).With("hint", finding.Remedy)
+                .With("no_hint", finding.Remedy is null);
+            yield return Problem.Create(
+                finding.Severity == "error" ? fault with { Level = FaultLevel.Error } : fault, node,
+                $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", null);
         }
 
         if (!configuration.IsValid) yield break; // a reload would be refused
         foreach (var file in configuration.Files.Where(file => file.IsChanged))
         {
-            yield return new Problem(
-                ProblemLevel.Warning, node, file.Name, "configuration",
-                "it has changed on disk, and the node still runs the previous version", "`weir reload`", null);
+            yield return Problem.Create(
+                ConfigurationFaults.NotReloaded.Create(), node, file.Name, "configuration", null);
         }
     }
 
     /// <summary>An upgrade of the package leaves the former program running.</summary>
     private static IEnumerable<Problem> FindOtherVersion(string node, ClusterAnswer cluster) => cluster.Members
         .Where(member => member.Id == cluster.Node && member.Version != NodeVersion.Text)
-        .Select(member => new Problem(
-            ProblemLevel.Warning, node, "version", $"nodes/{member.Id}",
-            $"the node runs {member.Version}, and this binary is {NodeVersion.Text}",
-            "after an upgrade, restart the node", null));
+        .Select(member => Problem.Create(
+            NodeFaults.OtherVersion.Create().With("running", member.Version).With("installed", NodeVersion.Text),
+            node, "version", $"nodes/{member.Id}", null));
 }

@@ -5,6 +5,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
@@ -15,9 +16,6 @@ internal sealed class DecisionSync(
     Membership member, HostSide side, WriterCluster cluster, Decisions decisions, KnownWriters writers,
     WriterKeys keys, JournalHealth journal, IProcessLog log, TimeProvider time)
 {
-    private const string Waiting = "this new writer serves no host until another writer has sent it the cluster's "
-        + "revocations; start another writer, or if all are gone for good, stop this one and run `weir cluster create`";
-
     /// <summary>After this, a writer with a founding token starts alone, and any other new one is reported.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
@@ -33,8 +31,9 @@ internal sealed class DecisionSync(
     /// <summary>Completes when the writer may serve.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Cause and remedy while a new writer finds no other; else null.</summary>
-    public (string Text, DateTimeOffset Since)? Trouble => _isLate && !Ready.IsCompleted ? (Waiting, _startedAt) : null;
+    /// <summary>Null unless a new writer finds no other.</summary>
+    public Fault? Trouble =>
+        _isLate && !Ready.IsCompleted ? FleetFaults.DecisionsMissing.Create() with { Since = _startedAt } : null;
 
     /// <summary>Those that are down too, unless they are forgotten.</summary>
     public IEnumerable<KnownWriter> OtherWriters => writers.All
@@ -64,7 +63,8 @@ internal sealed class DecisionSync(
                 break;
             }
 
-            if (isLate && !_isLate) log.Write(LogSeverity.Warn, "cluster", Waiting);
+            if (isLate && !_isLate)
+                log.Write(LogSeverity.Warn, "cluster", FleetFaults.DecisionsMissing.Create().Message);
             _isLate = isLate;
             await Task.Delay(Pause.Delay(round), time, cancel);
         }

@@ -1,14 +1,15 @@
 using Npgsql;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>Where a writer journals the decisions of its cluster.</summary>
 /// <param name="Provider">As Akka.Persistence.Sql names it.</param>
 /// <param name="Id">Of this writer's events in it.</param>
-/// <param name="Remedy">What an operator does when it fails.</param>
-internal sealed record JournalDatabase(string Provider, Secret Connection, string Id, string Remedy)
+/// <param name="Location">The path or the server, without credentials.</param>
+internal sealed record JournalDatabase(string Provider, Secret Connection, string Id, Fact Location)
 {
     /// <param name="postgres">A URL or a connection string; null: a file beside the membership.</param>
     /// <exception cref="EnrolmentException">It is neither.</exception>
@@ -18,9 +19,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         {
             var path = Path.GetFullPath(Path.Combine(member.Folder, "decisions.db"));
             var file = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = path };
-            return new(
-                "SQLite.MS", new Secret(file.ToString()), "decisions",
-                $"if this persists, check the disk of {path} for free space and errors");
+            return new("SQLite.MS", new Secret(file.ToString()), "decisions", new Fact("path", path));
         }
 
         var server = Parse(postgres.Reveal());
@@ -28,7 +27,7 @@ internal sealed record JournalDatabase(string Provider, Secret Connection, strin
         var cluster = Convert.ToHexStringLower(member.Stored.Authority.Span[..8]);
         return new(
             "PostgreSQL", new Secret(server.ConnectionString), $"decisions-{cluster}-{member.Stored.Journal}",
-            $"check that PostgreSQL is running at {server.Host}:{server.Port}, and check --cluster.database");
+            new Fact("server", $"{server.Host}:{server.Port}"));
     }
 
     private static NpgsqlConnectionStringBuilder Parse(string text)

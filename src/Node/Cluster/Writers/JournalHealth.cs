@@ -1,15 +1,16 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>How a writer's database is, over all lives of its persistent actor. Any thread.</summary>
-/// <param name="remedy">What an operator does when it fails.</param>
-internal sealed class JournalHealth(string remedy, NodeEvents events, TimeProvider time)
+/// <param name="location">The path or the server, for the remedy.</param>
+internal sealed class JournalHealth(Fact location, NodeEvents events, TimeProvider time)
 {
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
-    private (string Text, DateTimeOffset Since)? _trouble;
+    private Fault? _trouble;
 
     private readonly Metric _failures = events.Metrics.Counter(
         "weir_fleet_database_failures_total", "Failures to read or store the decisions of the cluster.").With();
@@ -17,8 +18,8 @@ internal sealed class JournalHealth(string remedy, NodeEvents events, TimeProvid
     /// <summary>Ends when the first recovery has, however it did.</summary>
     public Task Tried => _tried.Task;
 
-    /// <summary>Cause and remedy; null while it works.</summary>
-    public (string Text, DateTimeOffset Since)? Trouble
+    /// <summary>Null while it works.</summary>
+    public Fault? Trouble
     {
         get
         {
@@ -48,12 +49,12 @@ internal sealed class JournalHealth(string remedy, NodeEvents events, TimeProvid
     {
         var cause = failure is Akka.Persistence.RecoveryTimedOutException or Akka.Pattern.OpenCircuitException
             ? "no response" : failure.GetBaseException().Message.TrimEnd('.');
-        var text = $"this writer's database is failing: {cause}; {remedy}; delivery continues, but this writer knows "
-            + "only the pauses and revocations that it has in memory or receives from other writers";
+        var fault = FleetFaults.DatabaseFailing.Create().With("error", cause).With(location.Name, location.Value);
         bool isNews;
-        lock (_gate) (isNews, _trouble) = (_trouble is null, (text, _trouble?.Since ?? time.GetUtcNow()));
+        lock (_gate)
+            (isNews, _trouble) = (_trouble is null, fault with { Since = _trouble?.Since ?? time.GetUtcNow() });
         _failures.Increment();
-        if (isNews) events.Log.Write(LogSeverity.Error, "cluster", text);
+        if (isNews) events.Log.Write(LogSeverity.Error, "cluster", fault.Message);
         _tried.TrySetResult();
     }
 }

@@ -7,6 +7,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -57,13 +58,11 @@ internal sealed class WriterCluster(
         Key = new() { Stage = settings.Keys.Authority.Stage, Fingerprint = settings.Keys.Authority.Trust.Fingerprint },
     };
 
-    /// <summary>Why it is a member of no cluster, with the remedy; null when it is one.</summary>
-    public (string Text, DateTimeOffset Since)? Trouble =>
+    /// <summary>Null while it is a member of a cluster.</summary>
+    public Fault? Trouble =>
         _outside is { } outside && time.GetUtcNow() - outside.Since >= JoinWithin
-            ? ("this writer is not connected to a cluster, but still serves hosts; check that its actor port "
-                + $"{settings.Address.ActorPort} is free and that it can reach the other writers' actor "
-                + $"ports{outside.Target}",
-                outside.Since)
+            ? FleetFaults.WriterIsolated.Create(outside.Target).With("port", settings.Address.ActorPort)
+                with { Since = outside.Since }
             : null;
 
     /// <summary>The Akka cluster's current state; it has no members between two actor systems.</summary>
@@ -170,7 +169,7 @@ internal sealed class WriterCluster(
             if (ClusterChoice.Choose(self, others) is { } chosen)
             {
                 if (wasMember) break;
-                if (_outside is { } outside) _outside = outside with { Target = $": trying {chosen.ActorAddress}" };
+                if (_outside is { } outside) _outside = outside with { Target = chosen.ActorAddress };
                 cluster.Join(Address.Parse(chosen.ActorAddress));
             }
 
@@ -226,6 +225,6 @@ internal sealed class WriterCluster(
         NoteMembers([], null);
     }
 
-    /// <param name="Target">Whom it tries to join, as the end of a sentence.</param>
+    /// <param name="Target">The actor address that it tries to join.</param>
     private sealed record Outside(DateTimeOffset Since, string Target);
 }

@@ -4,6 +4,7 @@ using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Cluster.Hosts;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
@@ -12,9 +13,6 @@ namespace Weir.Node.Cluster.Writers;
 /// writer; it never takes one from a decision, which a thief of the old key could forge. Any thread.</summary>
 internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessLog log, TimeProvider time)
 {
-    private const string LeftOut = "the cluster key was rotated without this writer, so it serves no host; stop it, "
-        + "run `weir cluster leave --force`, and then `weir cluster join` with a new writer token";
-
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(5);
 
     /// <summary>A rotation that stays open for longer is reported.</summary>
@@ -37,11 +35,10 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
 
     public bool IsLeftOut => _state.LeftOutAt is not null;
 
-    /// <summary>Cause and remedy; null when the key needs no attention.</summary>
-    public (string Text, DateTimeOffset Since)? Trouble => _state.LeftOutAt is { } at ? (LeftOut, at)
+    /// <summary>Null when the key needs no attention.</summary>
+    public Fault? Trouble => _state.LeftOutAt is { } at ? FleetFaults.WriterLeftOut.Create() with { Since = at }
         : Authority is { IsRotating: true, RotatedAt: var began } && time.GetUtcNow() - began >= FinishWithin
-            ? ("the key rotation is not finished, so the old key still works; run `weir cluster rotate --finish` on a "
-                + "writer", began)
+            ? FleetFaults.RotationUnfinished.Create() with { Since = began }
             : null;
 
     /// <summary>Stores a key and puts it in force.</summary>
@@ -101,7 +98,7 @@ internal sealed class WriterKeys(Membership member, WriterCalls calls, IProcessL
     {
         var leftOut = refused with { LeftOutAt = time.GetUtcNow(), Superseded = new() };
         if (IsLeftOut || !ReferenceEquals(Interlocked.CompareExchange(ref _state, leftOut, refused), refused)) return;
-        log.Write(LogSeverity.Error, "cluster", LeftOut);
+        log.Write(LogSeverity.Error, "cluster", FleetFaults.WriterLeftOut.Create().Message);
         Supersede(refused);
     }
 

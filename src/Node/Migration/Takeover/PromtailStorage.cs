@@ -1,4 +1,5 @@
 using Weir.Node.Spool;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Migration.Takeover;
 
@@ -61,10 +62,8 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
         : Environment.IsPrivilegedProcess ? "/var/lib"
         : variable("HOME") is ['/', ..] home ? Path.Combine(home, ".local", "state") : null;
 
-    private static string Describe(string storage, string? durable) =>
-        $"the spool is in the temporary folder {storage}, so a reboot can delete undelivered lines. Stop Weir, "
-        + (durable is null ? "move that folder to a persistent disk, and start Weir with --storage.path=NEW_FOLDER"
-            : $"run `mv -T {storage} {durable}`, and start Weir again");
+    private static Fault Describe(string storage, string? durable) =>
+        NodeFaults.TemporaryStorage.Create(storage).With("durable", durable).With("no_durable", durable is null);
 
     private static bool TryCreate(string folder)
     {
@@ -99,4 +98,4 @@ internal sealed class PromtailStorage(Func<string, string?> variable)
 /// <param name="Path">The storage path.</param>
 /// <param name="Warning">Why the path is unsafe, with the remedy; null if it is safe.</param>
 /// <param name="IsScratch">The warning is only logged, and does not appear in <c>weir status</c>.</param>
-internal sealed record StorageChoice(string Path, string? Warning = null, bool IsScratch = false);
+internal sealed record StorageChoice(string Path, Fault? Warning = null, bool IsScratch = false);

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Evaluation;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Monitoring;
@@ -40,7 +41,11 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
         json.WriteString("state", component.Health.State.ToString().ToLowerInvariant());
         json.WriteString("message", component.Health.Message);
         json.WriteString("since", component.Health.Since);
+        json.WriteStartArray("faults");
+        foreach (var fault in component.Health.Faults) Write(json, fault);
+        json.WriteEndArray();
         json.WriteEndObject();
+        if (component.Progress is { } progress) Write(json, progress);
         json.WriteStartArray("references");
         foreach (var reference in component.References) json.WriteStringValue(reference);
         json.WriteEndArray();
@@ -52,6 +57,29 @@ internal sealed class ComponentRoutes(Func<IReadOnlyList<ComponentState>> compon
         else OptionJson.WriteExports(json, component.Exports);
         json.WritePropertyName("status");
         JsonText.Write(json, component.Status);
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, Fault fault)
+    {
+        json.WriteStartObject();
+        json.WriteString("code", fault.Code);
+        json.WriteString("level", fault.Level.ToString().ToLowerInvariant());
+        json.WriteString("subject", fault.Subject);
+        json.WriteString("cause", fault.Cause);
+        json.WriteString("remedy", fault.Remedy);
+        json.WriteStartObject("facts");
+        foreach (var fact in fault.Facts) json.WriteString(fact.Name, fact.Value);
+        json.WriteEndObject();
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, ProgressReview progress)
+    {
+        json.WriteStartObject("progress");
+        json.WriteNumber("read_lag_seconds", Math.Round(progress.Lag.TotalSeconds));
+        json.WriteNumber("unread_bytes", progress.UnreadBytes);
+        if (progress.LastContact is { } contact) json.WriteString("last_contact", contact);
         json.WriteEndObject();
     }
 

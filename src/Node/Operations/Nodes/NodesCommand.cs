@@ -49,14 +49,17 @@ internal static class NodesCommand
             new Column("node") { IsWhole = true }, "state", new Column("roles") { LeftOut = 4 },
             new Column("version") { LeftOut = 7 }, new Column("last seen") { LeftOut = 5 },
             new Column("uptime") { LeftOut = 6 }, new Column("shards") { LeftOut = 3 },
-            new Column("spool") { LeftOut = 2 }, new Column("of budget") { LeftOut = 1 }, "dead letters", "health");
+            new Column("spool") { LeftOut = 2 }, new Column("of budget") { LeftOut = 1 }, "dead letters",
+            new Column("read lag") { LeftOut = members.Any(one => one.ReadLagSeconds > 0) ? 0 : 8 },
+            new Column("unclean restarts") { LeftOut = members.Any(one => one.UncleanRestarts > 0) ? 0 : 9 }, "health");
         foreach (var member in members.OrderBy(member => names.Of(member.Id), StringComparer.Ordinal))
         {
             table.Add(
                 names.Of(member.Id), StateOf(member), string.Join(',', member.Roles), member.Version,
                 LastSeen(member, now), Readable.Duration(member.UptimeSeconds), Readable.Count(member.Shards),
                 Readable.Bytes(member.Spool?.Bytes ?? 0), ShareOf(member.Spool),
-                Readable.Count(member.Spool?.DeadLetters ?? 0), HealthOf(member));
+                Readable.Count(member.Spool?.DeadLetters ?? 0), Readable.Duration(member.ReadLagSeconds),
+                Readable.Count(member.UncleanRestarts), HealthOf(member));
         }
 
         table.Print(screen);
@@ -181,7 +184,8 @@ internal static class NodesCommand
 
     private static void PrintComponents(JsonElement node, Screen screen)
     {
-        var table = new TextTable(new Column("component") { IsWhole = true }, "health", "message");
+        var table = new TextTable(
+            new Column("component") { IsWhole = true }, "health", "message", new Column("read lag") { LeftOut = 1 });
         foreach (var component in node.GetProperty("components").EnumerateArray())
         {
             var health = component.GetProperty("health");
@@ -195,7 +199,9 @@ internal static class NodesCommand
                     "degraded" => Tone.Warning,
                     _ => Tone.Plain,
                 }),
-                Text(health, "message"));
+                Text(health, "message"),
+                component.TryGetProperty("progress", out var progress)
+                    ? Readable.Duration(progress.GetProperty("read_lag_seconds").GetDouble()) : "");
         }
 
         table.Print(screen);

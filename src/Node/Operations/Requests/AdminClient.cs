@@ -53,7 +53,11 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
     public async Task<ClusterOverview> GetOverviewAsync(CancellationToken cancel)
     {
         var overview = await GetAsync<ClusterOverview>(NodeAnswers.OverviewPath, cancel, JsonText.PageAnswers);
-        return overview with { Problems = [.. overview.Problems.Select(Remedies.AddTo)] };
+        return overview with
+        {
+            Problems = [.. overview.Problems.Select(Remedies.AddTo)],
+            Notes = [.. overview.Notes.Select(Remedies.AddTo)],
+        };
     }
 
     /// <returns>Null from a node of a version that has none.</returns>

@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Operations.Requests;
 
@@ -17,6 +18,11 @@ internal static class OlderAnswers
                 ?? new DeadLettersView(cluster.Members.Sum(member => member.Spool?.DeadLetters ?? 0), 0),
         },
         List<MemberView> members => members.ConvertAll(Complete),
+        ClusterOverview overview => overview with
+        {
+            Problems = [.. overview.Problems.Select(problem => problem with { Code = problem.Code ?? "" })],
+            Notes = overview.Notes ?? [],
+        },
         _ => answer,
     };
 

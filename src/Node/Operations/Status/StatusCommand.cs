@@ -80,7 +80,11 @@ internal static class StatusCommand
             client.GetAsync<List<DestinationView>>("/api/v1/destinations", cancel), client.FindOverviewAsync(cancel));
         var (cluster, destinations) = (await all, await named);
         var overview = await judged;
-        if (overview is not null) ProblemText.Print(overview, client.Screen);
+        if (overview is not null)
+        {
+            ProblemText.Print(overview, client.Screen);
+            ProblemText.PrintNotes(overview, client.Screen);
+        }
         else
         {
             client.Screen.WriteLine("This node runs an older version, which does not suggest fixes.");

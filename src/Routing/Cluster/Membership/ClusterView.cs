@@ -134,6 +134,7 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             member.IsShown ? state.Shards.Count : 0, member.IsShown ? state.Lanes.Count + state.LanesOmitted : 0)
         {
             UnhealthyMore = Math.Max(state.UnhealthyCount - state.Unhealthy.Count, 0), Degraded = [.. state.Degraded],
+            ReadLagSeconds = Seconds(state.ReadLagMs), UncleanRestarts = state.UncleanRestarts,
         };
     }
 

@@ -18,6 +18,12 @@ public sealed record MemberView(
 
     /// <summary>The first components that work, and that somebody should look at, with the reason.</summary>
     public IReadOnlyList<string> Degraded { get; init; } = [];
+
+    /// <summary>The longest that unread data of one of its sources has waited. Nodes of 0.3.0 report 0.</summary>
+    public double ReadLagSeconds { get; init; }
+
+    /// <summary>In the last ten minutes, since its last normal stop. Nodes of 0.3.0 report 0.</summary>
+    public int UncleanRestarts { get; init; }
 }
 
 /// <param name="Trouble">What ails it and what to do about it; "" where it is healthy.</param>

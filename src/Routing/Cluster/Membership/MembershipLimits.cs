@@ -59,6 +59,9 @@ public static class MembershipLimits
     /// <summary>Unhealthy components that a state names.</summary>
     public const int UnhealthyMax = 20;
 
+    /// <summary>Faults in a state, the worst first.</summary>
+    internal const int FaultsMax = 50;
+
     /// <summary>Characters of an error in a state.</summary>
     public const int ErrorLengthMax = 300;
 }

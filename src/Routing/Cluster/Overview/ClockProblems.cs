@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -7,8 +8,6 @@ namespace Weir.Routing.Cluster.Overview;
 /// endpoints may refuse them.</summary>
 internal sealed class ClockProblems : IProblemKind
 {
-    private const string Remedy = "check its time synchronisation (`timedatectl`, `chronyc tracking`)";
-
     /// <summary>Messages may be on their way for some seconds.</summary>
     private static readonly TimeSpan DifferenceMax = TimeSpan.FromSeconds(30);
 
@@ -17,11 +16,9 @@ internal sealed class ClockProblems : IProblemKind
         var different = FindDifferent(facts).ToList();
         var named = different.Select(problem => problem.Node).ToHashSet(StringComparer.Ordinal);
         // A host's writer tells it of the same difference.
-        return facts.TroublesOf(TroubleKind.Clock)
-            .Where(trouble => trouble.Component == "clock" || !named.Contains(facts.Names.Of(trouble.Node)))
-            .Select(trouble => Create(
-                facts, trouble.Node, trouble.Component == "clock" ? trouble.Message : Advice.Of(trouble.Message).Cause,
-                trouble.Since))
+        return facts.Faults
+            .Where(one => one.IsOfClock && (one.Component == "clock" || !named.Contains(facts.Names.Of(one.Node))))
+            .Select(one => Create(facts, one.Node, one.Fault))
             .Concat(different);
     }
 
@@ -39,15 +36,14 @@ internal sealed class ClockProblems : IProblemKind
         {
             var difference = by - truth;
             if (difference.Duration() < DifferenceMax) continue;
-            yield return Create(
-                facts, member.Id, $"it is {Amount.Time(difference.Duration())} "
-                + $"{(difference > TimeSpan.Zero ? "ahead of" : "behind")} that of {facts.Names.Of(middle.Id)}", null);
+            yield return Create(facts, member.Id, NodeFaults.ClockDiffers.Create(facts.Names.Of(middle.Id))
+                .With(difference > TimeSpan.Zero ? "ahead" : "behind", difference.Duration()));
         }
     }
 
     private static TimeSpan AheadOf(Member member) =>
         TimeSpan.FromMilliseconds(member.State.ClockMs - member.LastSeen.ToUnixTimeMilliseconds());
 
-    private static Problem Create(ClusterFacts facts, string node, string cause, DateTimeOffset? since) => new(
-        ProblemLevel.Warning, facts.Names.Of(node), "clock", $"nodes/{node}", cause, Remedy, since);
+    private static Problem Create(ClusterFacts facts, string node, Fault fault) =>
+        Problem.Create(fault, facts.Names.Of(node), "clock", $"nodes/{node}", fault.Since);
 }

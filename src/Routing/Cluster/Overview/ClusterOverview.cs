@@ -18,13 +18,16 @@ public sealed record ClusterOverview(
     /// <summary>What the sentence speaks of; null where not all nodes have told.</summary>
     public CountedLines? Lines { get; init; }
 
+    /// <summary>Things that a wildcard or a default found, and that Weir cannot read. They do not affect the level.
+    /// </summary>
+    public IReadOnlyList<Problem> Notes { get; init; } = [];
+
     // Of two problems of one level, the kind that stands first is shown first.
     private static readonly IProblemKind[] Kinds =
     [
-        new LedgerProblems(), new MissedLines(), new SpoolProblems(), new FileProblems(), new LaneProblems(),
-        new ShardProblems(), new FormerWriterProblems(), new BrokerProblems(), new NodeProblems(),
-        new HostProblems(), new ComponentProblems(), new ConfigurationProblems(), new ClockProblems(),
-        new LookupProblems(), new DeadLetterProblems(),
+        new LedgerProblems(), new MissedLines(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
+        new FormerWriterProblems(), new NodeProblems(), new HostProblems(), new ComponentProblems(),
+        new ClockProblems(), new LookupProblems(), new DeadLetterProblems(),
     ];
 
     /// <param name="self">Id of the node that answers.</param>
@@ -37,7 +40,7 @@ public sealed record ClusterOverview(
     internal static ClusterOverview Of(string self, ClusterFacts facts)
     {
         var (now, lines) = (facts.Now, facts.Lines);
-        var found = Kinds.Select(kind => (Kind: kind, Problems: kind.Find(facts).ToList()))
+        var found = Kinds.SelectMany(kind => kind.Group(kind.Find(facts)).Select(its => (Kind: kind, Problems: its)))
             .Where(one => one.Problems.Count > 0)
             .OrderByDescending(one => one.Problems.Max(problem => problem.Level)).ToList();
         var bytes = facts.Destinations.Sum(one => one.WaitingBytes);
@@ -51,11 +54,14 @@ public sealed record ClusterOverview(
             name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok,
             found is [var (worst, its), ..]
                 ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting),
-            [.. Joined(problems).Take(ProblemsMax).Select(problem => RemedyCommands.Complete(problem, name))],
-            RatesOf(facts), waiting)
+            Present(problems), RatesOf(facts), waiting)
         {
             Lines = lines is null ? null : new CountedLines(lines.Since, lines.Until, lines.AddUp()),
+            Notes = Present([.. ComponentProblems.FindNotes(facts)]),
         };
+
+        List<Problem> Present(List<Problem> all) =>
+            [.. Joined(all).Take(ProblemsMax).Select(problem => RemedyCommands.Complete(problem, name))];
     }
 
     /// <summary>The ledger was read some seconds before or after the bytes were counted.</summary>
@@ -73,7 +79,7 @@ public sealed record ClusterOverview(
 
     /// <summary>Merges identical problems. One node can have several of them, and counts once.</summary>
     private static IEnumerable<Problem> Joined(List<Problem> problems) => problems
-        .GroupBy(one => (one.Level, one.Subject, one.Cause, one.Remedy))
+        .GroupBy(one => (one.Level, one.Code, one.Subject, one.Cause, one.Remedy))
         .Select(alike => alike.First() with
         {
             MoreNodes = alike.SelectMany(one => one.Nodes ?? [one.Node]).Distinct().Count() - 1,

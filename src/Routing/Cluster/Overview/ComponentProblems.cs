@@ -1,38 +1,40 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Components that say of themselves what is wrong.</summary>
+/// <summary>The faults that nodes report for their components and for themselves.</summary>
 internal sealed class ComponentProblems : IProblemKind
 {
-    // Where the text itself has no remedy; the first that fits counts.
-    private static readonly (string Text, string Remedy)[] Remedies =
-    [
-        ("in use", "another process uses this port: stop it, or give the component another port"),
-        (" engine", "check that Docker is running and that Weir's user can access its socket (group docker)"),
-        ("it faulted", "`weir status --tree` shows the cause; if it persists, report it with a `weir support` bundle"),
-        ("drop every one", "compare its rules with the labels of its targets (`weir nodes NODE`)"),
-        ("no more samples", "fix the spool or lane problem first; scraping then resumes automatically"),
-        ("be scraped:", "check that the target is running and reachable; `weir nodes NODE` lists all targets"),
-        ("ermission denied", "give Weir's user read permission"),
-    ];
+    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Faults
+        .Where(one => one.Fault.Level > FaultLevel.Note && !one.IsOfClock).Select(one => Create(facts, one));
 
-    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.TroublesOf(TroubleKind.Other).Select(trouble =>
+    public static IEnumerable<Problem> FindNotes(ClusterFacts facts) =>
+        facts.Faults.Where(one => one.Fault.Level == FaultLevel.Note).Select(one => Create(facts, one));
+
+    /// <summary>Faults share a headline if the catalogue gives them the same summary.</summary>
+    public IEnumerable<List<Problem>> Group(IEnumerable<Problem> found) =>
+        found.GroupBy(problem => problem.Fault!.Kind.Summary).OrderBy(alike => alike.Key is null)
+            .Select(alike => alike.ToList());
+
+    public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
-        var (cause, remedy) = Advice.Of(trouble.Message);
-        if (remedy.Length == 0)
+        if (found[0].Fault!.Kind is { Summary: { } summary } kind)
+            return FaultText.Render(summary, kind.Create().With("count", found.Sum(one => one.Fault!.More + 1L)));
+        var level = found.Max(one => one.Level);
+        var count = found.Where(one => one.Level == level).DistinctBy(one => $"{one.Node} {one.Subject}").Count();
+        return $"{Amount.Of(count, "component is", "components are")} "
+            + (level == ProblemLevel.Error ? "unhealthy" : "degraded");
+    }
+
+    private static Problem Create(ClusterFacts facts, ComponentFault one)
+    {
+        var (subject, link) = one.Component switch
         {
-            remedy = Remedies.FirstOrDefault(one => cause.Contains(one.Text, StringComparison.Ordinal)).Remedy
-                ?? "correct its arguments, then `weir reload`; `weir nodes NODE` shows its details";
-        }
-
-        return new Problem(
-            trouble.IsDegraded ? ProblemLevel.Warning : ProblemLevel.Error, facts.Names.Of(trouble.Node),
-            trouble.Component, $"components/{trouble.Component}", cause, remedy, trouble.Since);
-    });
-
-    public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        found.Count(one => one.Level == ProblemLevel.Error) is > 0 and var failing
-            ? $"{Amount.Of(failing, "component is", "components are")} unhealthy"
-            : $"{Amount.Of(found.Count, "component is", "components are")} degraded";
+            "configuration" => ("configuration", "configuration"),
+            "cluster.broker" => ("broker", $"nodes/{one.Node}"),
+            var id => (id, $"components/{id}"),
+        };
+        return Problem.Create(one.Fault, facts.Names.Of(one.Node), subject, link, one.Fault.Since);
+    }
 }

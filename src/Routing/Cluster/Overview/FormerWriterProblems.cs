@@ -1,4 +1,5 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -14,13 +15,9 @@ internal sealed class FormerWriterProblems : IProblemKind
         foreach (var writer in live[true].Where(member => member.State.Shards.Count > 0))
         {
             var name = facts.Names.Of(writer.Id);
-            yield return new Problem(
-                ProblemLevel.Error, name, "writer of an older version", $"nodes/{writer.Id}",
-                $"it owns {Amount.Of(writer.State.Shards.Count, "shard")} and does not read the queues of newer nodes, "
-                + "so their data for these shards stays in the broker",
-                live[false].Any(member => member.IsWriter)
-                    ? $"upgrade it, or let the newer writers take its shards: `weir drain {name}`"
-                    : "upgrade it to deliver the backlog", null);
+            var fault = BrokerFaults.OlderWriter.Create().With("shards", writer.State.Shards.Count)
+                .With("drain", live[false].Any(member => member.IsWriter) ? name : null);
+            yield return Problem.Create(fault, name, "writer of an older version", $"nodes/{writer.Id}", null);
         }
     }
 

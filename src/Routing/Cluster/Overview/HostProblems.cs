@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -7,11 +8,11 @@ namespace Weir.Routing.Cluster.Overview;
 /// <summary>Hosts of the inventory that are missing, or that stopped with a backlog.</summary>
 internal sealed class HostProblems : IProblemKind
 {
-    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => new Problem(
-        ProblemLevel.Error, facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node",
-        $"nodes/{host.Id}", DescribeCause(host),
-        "start Weir on the host, which then sends its backlog; if the host is gone for good, "
-        + $"`weir cluster forget {host.Id}` acknowledges the loss", host.LastSeen));
+    public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
+        (host.Status == HostStatus.Stopped ? FleetFaults.HostStopped : FleetFaults.HostMissing).Create()
+            .WithPositive("backlog", host.BacklogBytes).With("id", host.Id),
+        facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node", $"nodes/{host.Id}",
+        host.LastSeen));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
@@ -20,8 +21,4 @@ internal sealed class HostProblems : IProblemKind
         return stopped == 0 ? missing
             : $"{Amount.Of(stopped, "host")} stopped with a backlog{(stopped < found.Count ? $", and {missing}" : "")}";
     }
-
-    private static string DescribeCause(InventoryHost host) => host.Status == HostStatus.Stopped
-        ? $"the host stopped with {Amount.Bytes(host.BacklogBytes)} of undelivered data in its spool"
-        : NodeProblems.DescribeSilence(host.BacklogBytes);
 }

@@ -5,7 +5,10 @@ internal interface IProblemKind
 {
     IEnumerable<Problem> Find(ClusterFacts facts);
 
+    /// <summary>Divides the problems into groups that one sentence can describe.</summary>
+    IEnumerable<List<Problem>> Group(IEnumerable<Problem> found) => [[.. found]];
+
     /// <summary>Part of a sentence, without a full stop.</summary>
-    /// <param name="found">What <see cref="Find"/> has found; at least one.</param>
+    /// <param name="found">One group; never empty.</param>
     string Describe(ClusterFacts facts, IReadOnlyList<Problem> found);
 }

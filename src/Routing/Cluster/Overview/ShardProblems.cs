@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -11,15 +12,10 @@ internal sealed class ShardProblems : IProblemKind
         let orphans = shards.Count(shard => shard.Owner.Length == 0)
         // Without the broker no owner is heard of: that is the broker's problem.
         where orphans > 0 && !facts.Shown.Any(member => member.State.Broker is { TroubledSinceMs: not 0 })
-        select new Problem(
-            destination.IsDefined ? ProblemLevel.Warning : ProblemLevel.Error, "", $"shards of {destination.Id}",
-            "shards", destination.IsDefined
-                ? $"{orphans} of {shards.Count} have no owner, so their data stays in the broker"
-                : "no live writer has endpoints for this destination, so its data stays in the broker",
-            destination.IsDefined
-                ? "writers normally claim them within seconds; otherwise, check `weir nodes` for an unhealthy writer"
-                : "start a writer that has endpoints for this destination",
-            null);
+        let fault = destination.IsDefined
+            ? BrokerFaults.ShardsUnowned.Create().With("unowned", orphans).With("shards", shards.Count)
+            : BrokerFaults.NoWriter.Create()
+        select Problem.Create(fault, "", $"shards of {destination.Id}", "shards", null);
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {

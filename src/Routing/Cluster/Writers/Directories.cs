@@ -1,6 +1,7 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -17,7 +18,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
     private volatile Dictionary<string, (string Destination, string Name)> _shown = [];
     private volatile DirectoryEntry[] _entries = [];
     private string[] _writers = [];
-    private (string Text, DateTimeOffset Since, TimeSpan Grace)? _disagreement;
+    private (Fault Fault, TimeSpan Grace)? _disagreement;
     private int _refreshes; // requested since the running one began
 
     /// <summary>The directory is another one now. Not under a lock.</summary>
@@ -25,16 +26,15 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     public KnownWriters Known => known;
 
-    /// <summary>How this writer's endpoints differ from those of another, with the remedy; null when they do
-    /// not.</summary>
-    public (string Text, DateTimeOffset Since)? Disagreement
+    /// <summary>How this writer's endpoints differ from those of another; null when they do not.</summary>
+    public Fault? Disagreement
     {
         get
         {
             lock (_gate)
             {
-                return _disagreement is var (text, since, grace) && intake.Context.Time.GetUtcNow() - since >= grace
-                    ? (text, since) : null;
+                return _disagreement is var (fault, grace) && intake.Context.Time.GetUtcNow() - fault.Since >= grace
+                    ? fault : null;
             }
         }
     }
@@ -208,14 +208,12 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
             return;
         }
 
-        var place = $"the endpoint {endpoint.Name} in {endpoint.Destination}";
-        var text = (isLacking ? $"the writer {other.Name} has {place}, but this one does not"
-                : $"the writer {other.Name} has different tenants or a different backlog limit for {place}")
-            + (known.IsRunning(other.Id) ? "; give all writers the same endpoints"
-                : $"; start it with the same endpoints, or if it is gone for good: `weir cluster forget {other.Id}`");
-        if (isLacking && text != _disagreement?.Text)
-            intake.Context.Refused.Refused(Refusals.Of("different_endpoints", text), other.Name);
-        _disagreement =
-            (text, _disagreement?.Since ?? intake.Context.Time.GetUtcNow(), isLacking ? TimeSpan.Zero : PolicyGrace);
+        var fault = FleetFaults.EndpointsDiffer.Create(other.Name).With("endpoint", endpoint.Name)
+            .With("destination", endpoint.Destination).With(isLacking ? "lacking" : "policy", true)
+            .With("stopped_id", known.IsRunning(other.Id) ? null : other.Id);
+        if (isLacking && fault != _disagreement?.Fault)
+            intake.Context.Refused.Refused(Refusals.Of("different_endpoints", fault.Message), other.Name);
+        _disagreement = (fault with { Since = _disagreement?.Fault.Since ?? intake.Context.Time.GetUtcNow() },
+            isLacking ? TimeSpan.Zero : PolicyGrace);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -27,17 +28,15 @@ internal sealed class RejectedHosts(Decisions decisions, TimeProvider time)
     public void Remove(string id) => _calls.TryRemove(id, out _);
 
     /// <summary>Forgets the hosts that have stopped calling, are accepted again or are revoked.</summary>
-    /// <returns>Cause and remedy for the others; null without any.</returns>
-    public (string Text, DateTimeOffset Since)? Review(Func<string, bool> isLive)
+    /// <returns>The fault of the others; null without any.</returns>
+    public Fault? Review(Func<string, bool> isLive)
     {
         foreach (var (id, (_, last)) in _calls)
             if (time.GetUtcNow() - last > ShownFor || isLive(id) || FindName(id) is null) _calls.TryRemove(id, out _);
         if (_calls.ToArray() is not [_, ..] all) return null;
-        var names = string.Join(", ", all.Select(one => FindName(one.Key)).Order(StringComparer.Ordinal).Take(NamesMax))
-            + (all.Length > NamesMax ? $" and {all.Length - NamesMax} more" : "");
-        return ($"the certificate of {names} has expired or predates the key rotation, so no lines are accepted; on "
-            + "each such host, stop Weir and run `weir cluster join` with a new token",
-            all.Min(one => one.Value.First));
+        var names = all.Select(one => FindName(one.Key)).Order(StringComparer.Ordinal).Take(NamesMax);
+        return FleetFaults.HostRejected.Create(string.Join(", ", names)).WithPositive("others", all.Length - NamesMax)
+            with { Since = all.Min(one => one.Value.First) };
     }
 
     private string? FindName(string id) => decisions.Find($"host/{id}")?.Enrolled?.Name;

@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Writers;
 
@@ -67,18 +68,15 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
         + (token.Tenants.Count > 0 ? " --tenant ID" : "") + "` on a writer";
 
     /// <returns>Which writer would ignore a revocation, with the remedy; null when none would.</returns>
-    public string? DescribeOlderWriter() =>
-        writers.All.Find(one => one is { IsForgotten: false, SupportsTokens: false }) is { } older
-            ? $"the writer {older.Name} runs a release without named tokens and token revocation; upgrade it, or if "
-                + $"it is gone for good, run `weir cluster forget {older.Id}`"
-            : null;
+    public Fault? FindOlderWriter() => OlderMembers.FindWithoutRevocation(writers.All);
 
     /// <exception cref="InvalidDataException">The token is rejected. The message has cause and remedy.</exception>
     public ClusterDecision Add(TokenRecord token)
     {
         lock (_adding)
         {
-            if ((FindMistake(token) ?? DescribeOlderWriter()) is { } problem) throw new InvalidDataException(problem);
+            if ((FindMistake(token) ?? FindOlderWriter()?.Message) is { } problem)
+                throw new InvalidDataException(problem);
             return decisions.Decide(new ClusterDecision { Token = token });
         }
     }
@@ -90,7 +88,7 @@ internal sealed class TokenRegistry(Decisions decisions, KnownWriters writers, T
     {
         var named = All.FindAll(token => token.Name == name);
         // An older writer accepts no named token, so one that joins later must not block their revocation.
-        if (named.Exists(IsUnnamed) && DescribeOlderWriter() is { } problem) throw new InvalidDataException(problem);
+        if (named.Exists(IsUnnamed) && FindOlderWriter() is { } older) throw new InvalidDataException(older.Message);
         return named.ConvertAll(token =>
             decisions.Decide(new ClusterDecision { Token = new TokenRecord(token) { IsRevoked = true } }));
     }

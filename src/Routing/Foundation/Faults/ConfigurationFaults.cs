@@ -1,5 +1,48 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of a node's configuration as a whole.</summary>
 internal static class ConfigurationFaults
 {
+    public static readonly FaultKind LoadFailed = new("config.load_failed", FaultLevel.Error)
+    {
+        Meaning = "A reload failed. The previous configuration is still running.",
+        Cause = "[[{subject} failed to load at {at}, so the configuration from {loaded} is still running: ]]{error}",
+        Remedy = "fix the problems that `weir doctor` lists, then `weir reload`",
+        Summary = "the latest configuration failed to load",
+        Runbook = "WeirConfigurationRefused",
+    };
+
+    public static readonly FaultKind Suspect = new("config.suspect", FaultLevel.Warning)
+    {
+        Meaning = "The configuration is running, but a part of it is ignored or probably does not do what you intend.",
+        Cause = "{error}",
+        Remedy = "fix the problems that `weir doctor` lists, then `weir reload`",
+        Summary = "the configuration has warnings",
+        Runbook = "WeirConfigurationRefused",
+    };
+
+    public static readonly FaultKind NeedsRestart = new("config.needs_restart", FaultLevel.Error)
+    {
+        Meaning = "The `cluster` block changed, and a reload cannot apply it.",
+        Cause = "changed since the node was started",
+        Remedy = "restart it to apply the change",
+        Runbook = "WeirConfigurationRefused",
+    };
+
+    public static readonly FaultKind Finding = new("config.finding", FaultLevel.Warning)
+    {
+        Meaning = "Only in `weir doctor`: a [finding](config-doctor.md) in the file on disk. It is an error if the "
+            + "file would not load.",
+        Cause = "{error}",
+        Remedy = "[[{hint}]][[{no_hint:if}correct the file, then `weir reload`]]",
+        Runbook = "WeirConfigurationRefused",
+    };
+
+    public static readonly FaultKind NotReloaded = new("config.not_reloaded", FaultLevel.Warning)
+    {
+        Meaning = "Only in `weir doctor`: the file on disk differs from the running configuration.",
+        Cause = "it has changed on disk, and the node still runs the previous version",
+        Remedy = "`weir reload`",
+        Runbook = "WeirConfigurationRefused",
+    };
 }

@@ -48,6 +48,9 @@ internal sealed record Fault(FaultKind Kind, string Subject)
 
     public Fault With(string name, long value) => With(name, value.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>Adds nothing for zero or less.</summary>
+    public Fault WithPositive(string name, long value) => value > 0 ? With(name, value) : this;
+
     /// <summary>Stores the duration in whole seconds.</summary>
     public Fault With(string name, TimeSpan value) => With(name, (long)Math.Round(value.TotalSeconds));
 

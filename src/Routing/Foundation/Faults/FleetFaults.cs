@@ -1,5 +1,101 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults that writers detect in a fleet.</summary>
 internal static class FleetFaults
 {
+    public static readonly FaultKind HostMissing = new("fleet.host_missing", FaultLevel.Error)
+    {
+        Meaning = "An enrolled host stopped reporting without a normal stop.",
+        Cause = "nothing is heard from the node: it crashed, or its host or network is down[[; its last reported "
+            + "backlog was {backlog:bytes}]]",
+        Remedy = "start Weir on the host, which then sends its backlog; if the host is gone for good, `weir cluster "
+            + "forget {id}` acknowledges the loss",
+        Runbook = "WeirHostMissing",
+    };
+
+    public static readonly FaultKind HostStopped = new("fleet.host_stopped", FaultLevel.Error)
+    {
+        Meaning = "A host was stopped before it had delivered its backlog.",
+        Cause = "the host stopped with {backlog:bytes} of undelivered data in its spool",
+        Remedy = "start Weir on the host, which then sends its backlog; if the host is gone for good, `weir cluster "
+            + "forget {id}` acknowledges the loss",
+        Runbook = "WeirHostMissing",
+    };
+
+    public static readonly FaultKind HostRejected = new("fleet.host_rejected", FaultLevel.Error)
+    {
+        Meaning = "A running host has an outdated certificate, so the writers accept none of its data.",
+        Cause = "the certificate of {subject}[[ and {others} more]] has expired or predates the key rotation, so no "
+            + "lines are accepted",
+        Remedy = "on each such host, stop Weir and run `weir cluster join` with a new token",
+        Runbook = "WeirWriterRefusesHosts",
+    };
+
+    public static readonly FaultKind WriterIsolated = new("fleet.writer_isolated", FaultLevel.Error)
+    {
+        Meaning = "A writer has not been able to join or form a cluster of writers.",
+        Cause = "this writer is not connected to a cluster, but still serves hosts",
+        Remedy = "check that its actor port {port} is free and that it can reach the other writers' actor ports[[: "
+            + "trying {subject}]]",
+        Runbook = "WeirWritersSplit",
+    };
+
+    public static readonly FaultKind WriterLeftOut = new("fleet.writer_left_out", FaultLevel.Error)
+    {
+        Meaning = "A writer was not confirmed in a key rotation.",
+        Cause = "the cluster key was rotated without this writer, so it serves no host",
+        Remedy = "stop it, run `weir cluster leave --force`, and then `weir cluster join` with a new writer token",
+        Runbook = "WeirWritersSplit",
+    };
+
+    public static readonly FaultKind RotationUnfinished = new("fleet.rotation_unfinished", FaultLevel.Warning)
+    {
+        Meaning = "A key rotation was started and has not been finished.",
+        Cause = "the key rotation is not finished, so the old key still works",
+        Remedy = "run `weir cluster rotate --finish` on a writer",
+    };
+
+    public static readonly FaultKind DecisionsMissing = new("fleet.decisions_missing", FaultLevel.Error)
+    {
+        Meaning = "A new writer reaches no other writer.",
+        Cause = "this new writer serves no host until another writer has sent it the cluster's revocations",
+        Remedy = "start another writer, or if all are gone for good, stop this one and run `weir cluster create`",
+        Runbook = "WeirWritersSplit",
+    };
+
+    public static readonly FaultKind DatabaseFailing = new("fleet.database_failing", FaultLevel.Error)
+    {
+        Meaning = "A writer cannot read or store operator decisions. Delivery continues, but this writer knows only "
+            + "the pauses and revocations that it has in memory or receives from other writers.",
+        Cause = "this writer's database is failing: {error}",
+        Remedy = "[[if this persists, check the disk of {path} for free space and errors]][[check that PostgreSQL is "
+            + "running at {server}, and check --cluster.database]]; delivery continues",
+        Runbook = "WeirWriterDatabaseFails",
+    };
+
+    public static readonly FaultKind EndpointsDiffer = new("fleet.endpoints_differ", FaultLevel.Error)
+    {
+        Meaning = "Two writers have different endpoints, tenants or backlog limits.",
+        Cause = "the writer {subject} has [[{policy:if}different tenants or a different backlog limit for ]]the "
+            + "endpoint {endpoint} in {destination}[[{lacking:if}, but this one does not]]",
+        Remedy = "give all writers the same endpoints[[, and start that one, or if it is gone for good: `weir cluster "
+            + "forget {stopped_id}`]]",
+        Runbook = "WeirWriterRefusesHosts",
+    };
+
+    public static readonly FaultKind OlderWriter = new("fleet.older_writer", FaultLevel.Error)
+    {
+        Meaning = "Tokens were revoked, but a writer of 0.2.0 still accepts them.",
+        Cause = "the writer {subject} runs a release without named tokens and token revocation, so revoked tokens "
+            + "still work there",
+        Remedy = "upgrade it, or if it is gone for good, run `weir cluster forget {id}`",
+    };
+
+    public static readonly FaultKind OlderHosts = new("fleet.older_hosts", FaultLevel.Warning)
+    {
+        Meaning = "An endpoint has a policy that nodes of 0.2.0 do not apply.",
+        Cause = "nodes of an older release ignore backlog limits and other_tenants = \"skip\", and block when their "
+            + "spool is full",
+        Remedy = "upgrade {subject}[[ and {others} more]]",
+    };
 }

@@ -1,5 +1,84 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of a node's process, storage and clock.</summary>
 internal static class NodeFaults
 {
+    public static readonly FaultKind CrashLoop = new("node.crash_loop", FaultLevel.Error)
+    {
+        Meaning = "The process exited uncleanly three times in ten minutes. The problem ends with a normal stop, or "
+            + "after ten minutes without an unclean exit.",
+        Cause = "the process crashed or was killed {exits:time|times} in a row",
+        Remedy = "look for the exit status or an out-of-memory kill in `journalctl -u weir`, `docker inspect` or "
+            + "`kubectl describe pod`, and raise the memory limit if it was reached; report a crash with a `weir "
+            + "support` bundle",
+        Summary = "{count:node keeps|nodes keep} crashing",
+        Effect = HealthEffect.None,
+        Runbook = "WeirCrashLoop",
+    };
+
+    public static readonly FaultKind TaskFailed = new("node.task_failed", FaultLevel.Error)
+    {
+        Meaning = "A background task ended with an unexpected error, and the node runs without it.",
+        Cause = "the task {subject} failed with {exception}",
+        Remedy = "report it with a `weir support` bundle, then restart the node",
+        Effect = HealthEffect.Degraded,
+        Runbook = "WeirRestartsOften",
+    };
+
+    public static readonly FaultKind Silent = new("node.silent", FaultLevel.Error)
+    {
+        Meaning = "A node stopped reporting without a normal stop.",
+        Cause = "nothing is heard from the node: it crashed, or its host or network is down[[; its last reported "
+            + "backlog was {backlog:bytes}]]",
+        Remedy = "check that the host is up and that Weir runs there; it sends its backlog when it is back[[; if it is "
+            + "gone for good, run `weir cluster forget {id}`]]",
+        Runbook = "WeirNodeSilent",
+    };
+
+    public static readonly FaultKind DuplicateId = new("node.duplicate_id", FaultLevel.Error)
+    {
+        Meaning = "Two nodes have the same id, usually because a storage folder was copied.",
+        Cause = "another node has this node's id: was its storage folder copied?",
+        Remedy = "stop one, remove its spool/node-id, and start it",
+    };
+
+    public static readonly FaultKind TemporaryStorage = new("node.temporary_storage", FaultLevel.Warning)
+    {
+        Meaning = "The spool is beside a Promtail positions file in a folder that does not survive a reboot.",
+        Cause = "the spool is in the temporary folder {subject}, so a reboot can delete undelivered lines",
+        Remedy = "stop Weir, [[run `mv -T {subject} {durable}`, and start Weir again]][[{no_durable:if}move that "
+            + "folder to a persistent disk, and start Weir with --storage.path=NEW_FOLDER]]",
+    };
+
+    public static readonly FaultKind OtherVersion = new("node.other_version", FaultLevel.Warning)
+    {
+        Meaning = "Only in `weir doctor`: the running node has a different version than the binary.",
+        Cause = "the node runs {running}, and this binary is {installed}",
+        Remedy = "after an upgrade, restart the node",
+    };
+
+    public static readonly FaultKind UnsharedWork = new("node.unshared_work", FaultLevel.Warning)
+    {
+        Meaning = "The node was started with Alloy's `--cluster.enabled`, but is not in a fleet.",
+        Cause = "--cluster.enabled has no effect outside a fleet, so every replica collects all targets of clustered "
+            + "components and sends duplicates",
+        Remedy = "join the replicas to a fleet with --cluster.token-file, or run one replica without --cluster.enabled",
+    };
+
+    public static readonly FaultKind ClockSetBack = new("clock.set_back", FaultLevel.Warning)
+    {
+        Meaning = "The node's clock was set back by at least 5 s in the last hour.",
+        Cause = "it was set back by {step:time}: new lines appear older than earlier ones, and endpoints may reject "
+            + "them",
+        Remedy = "check its time synchronisation (`timedatectl`, `chronyc tracking`)",
+        Runbook = "WeirEntriesRefused",
+    };
+
+    public static readonly FaultKind ClockDiffers = new("clock.differs", FaultLevel.Warning)
+    {
+        Meaning = "The node's clock differs from the clocks of other nodes by at least 30 s.",
+        Cause = "it is [[{ahead:time} ahead of]][[{behind:time} behind]] that of {subject}",
+        Remedy = "check its time synchronisation (`timedatectl`, `chronyc tracking`)",
+        Runbook = "WeirEntriesRefused",
+    };
 }

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>The outcome of a message for the broker.</summary>
@@ -55,6 +57,20 @@ public sealed record BrokerStatus(bool IsConnected, string Node, string BlockedB
 
     /// <summary>Queues from which the broker discards messages, or may do so, with the reason.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
+
+    /// <summary>The fault behind <see cref="LastError"/>.</summary>
+    internal Fault? ConnectionFault { get; init; }
+
+    /// <summary>The fault behind <see cref="Refusal"/>.</summary>
+    internal Fault? ShardFault { get; init; }
+
+    /// <summary>The faults behind <see cref="Risks"/>.</summary>
+    internal IReadOnlyList<Fault> QueueFaults { get; init; } = [];
+
+    /// <summary>Why the broker accepts nothing, while it is disconnected or blocked.</summary>
+    internal Fault CreateOutageFault() => IsConnected
+        ? BrokerFaults.Blocked.Create().With("error", BlockedBy)
+        : ConnectionFault ?? BrokerFaults.Unreachable.Create().With("error", LastError);
 }
 
 /// <summary>The replicated queues between agents and writers. It connects, and reconnects, by itself.</summary>

@@ -58,5 +58,5 @@ public sealed record ComponentState(
     /// <summary>Shows a fault of the node itself beside its components.</summary>
     /// <param name="id">Such as <c>cluster.writers</c>.</param>
     internal static ComponentState Create(string id, Fault fault, DateTimeOffset since) =>
-        new(id, id, Health.Create([fault], "", since), [], null, null, null);
+        new(id, id, Health.Create([fault], fault.Message, since), [], null, null, null);
 }

@@ -169,7 +169,8 @@ public sealed class WriterActorsTests() : TestKit("akka.test.single-expect-defau
         async slot => (await asked.Region.Ask<SlotLocated>(
             new SlotKey(DeliveryFixture.Id, "a", "", slot).ToQuestion(), TimeSpan.FromSeconds(2))).Address));
 
-    private static JournalHealth HealthOf(RecordingLog log) => new("", new(log, new()), TimeProvider.System);
+    private static JournalHealth HealthOf(RecordingLog log) =>
+        new(new("path", "decisions.db"), new(log, new()), TimeProvider.System);
 
     private Writer Start(string name)
     {

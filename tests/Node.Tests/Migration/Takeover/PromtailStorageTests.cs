@@ -1,6 +1,7 @@
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Spool;
 using Weir.Node.Tests.Terminal;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Migration.Takeover;
 
@@ -19,12 +20,13 @@ public sealed class PromtailStorageTests : CommandTrial
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task An_existing_spool_there_stays_in_use_with_a_remedy_that_works()
     {
         await CreateSpoolAsync("tmp/weir", "tmp/positions.yaml");
 
         var before = Choose("tmp/positions.yaml");
-        var move = before.Warning!.Split('`')[1].Split(' ');
+        var move = before.Warning!.Remedy.Split('`')[1].Split(' ');
         Directory.Move(move[2], move[3]);
 
         Assert.Equal((At("tmp/weir"), false), (before.Path, before.IsScratch));
@@ -32,6 +34,7 @@ public sealed class PromtailStorageTests : CommandTrial
     }
 
     [Fact]
+    [Provokes("node.temporary_storage")]
     public void Without_a_usable_state_directory_there_is_a_warning()
     {
         Write("state", "a file");
@@ -39,7 +42,7 @@ public sealed class PromtailStorageTests : CommandTrial
         var choice = Choose("tmp/positions.yaml");
 
         Assert.Equal(At("tmp/weir"), choice.Path);
-        Assert.Contains("--storage.path", choice.Warning, StringComparison.Ordinal);
+        Assert.Equal(("node.temporary_storage", ""), (choice.Warning?.Code, choice.Warning?["durable"]));
     }
 
     [Fact]

@@ -29,6 +29,7 @@ public sealed class DirectoryTests
     }
 
     [Fact]
+    [Provokes("fleet.endpoints_differ")]
     public async Task The_endpoint_of_a_stopped_writer_counts_until_the_writer_is_forgotten()
     {
         await _one.ApplyAsync(Settings("a"));
@@ -38,7 +39,8 @@ public sealed class DirectoryTests
         await _other.Intake.RemoveAsync(Id, default);
 
         Assert.Equal(["@a", "@b"], Routes().Select(route => route.Name));
-        Assert.Contains("`weir cluster forget other`", _one.Directories.Disagreement?.Text);
+        Assert.Equal("fleet.endpoints_differ", _one.Directories.Disagreement?.Code);
+        Assert.Equal("other", _one.Directories.Disagreement?["stopped_id"]);
         _one.Directories.Known.Forget(_other.Directories.Known.Self);
         Assert.Equal("@a", Assert.Single(Routes()).Name);
         Assert.Null(_one.Directories.Disagreement);
@@ -91,7 +93,7 @@ public sealed class DirectoryTests
         Assert.DoesNotContain("payroll", _one.Directories.For([]).ToString());
         Assert.Null(_one.Directories.Disagreement);
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.Contains("different tenants", _one.Directories.Disagreement?.Text);
+        Assert.Equal("true", _one.Directories.Disagreement?["policy"]);
     }
 
     [Fact]

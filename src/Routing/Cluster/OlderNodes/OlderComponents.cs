@@ -1,0 +1,84 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Cluster.OlderNodes;
+
+/// <summary>Interprets the health texts of components on nodes of 0.3.0 and earlier, which send no codes. The phrases
+/// here are those of the released versions, and do not follow the catalogue.</summary>
+internal static class OlderComponents
+{
+    private const string Separator = "; ";
+    private const string DefaultRemedy =
+        "correct its arguments, then `weir reload`; `weir nodes NODE` shows its details";
+
+    // These parts of a text are not remedies.
+    private static readonly string[] Reassurances =
+        ["retrying", "nothing is lost", "the other collectors are running", "it is tried again", "all others run"];
+
+    // For texts without a remedy. The first match applies.
+    private static readonly string[][] Remedies =
+    [
+        ["it faulted", ComponentFaults.Crashed.Remedy],
+        ["be scraped:", "check that the target is running and reachable; `weir nodes NODE` lists all targets"],
+        ["ddress already in use", "another process uses this port: stop it, or give the component another port"],
+        ["cannot listen", "check the address, and that Weir's user may bind the port"],
+        [" engine at ", "check that Docker is running and that Weir's user can access its socket (group docker)"],
+        ["drop every one", "compare its rules with the labels of its targets (`weir nodes NODE`)"],
+        ["no more samples", "fix the spool or lane problem first; scraping then resumes automatically"],
+        ["ermission denied", "give Weir's user read permission"],
+        ["was set back by", NodeFaults.ClockSetBack.Remedy],
+    ];
+
+    /// <returns>The node's texts as unclassified faults, for <see cref="Interpret"/>.</returns>
+    public static IEnumerable<FaultState> ReadTexts(NodeState state) =>
+        state.Unhealthy.Select((text, i) => ReadText(text, FaultLevel.Error, state.UnhealthySinceMs, i))
+            .Concat(state.Degraded.Select((text, i) => ReadText(text, FaultLevel.Warning, state.DegradedSinceMs, i)));
+
+    /// <param name="fault">An unclassified one, whose cause is the whole text.</param>
+    /// <param name="endpoints">Of the component, if it is a destination.</param>
+    /// <returns>Null if the text only repeats the problem of a spool, lane or shard.</returns>
+    public static Fault? Interpret(Fault fault, string component, BrokerState? broker, IEnumerable<string> endpoints)
+    {
+        var text = fault["cause"];
+        if (component.StartsWith("lane.", StringComparison.Ordinal) || endpoints.Append("held back by")
+            .Append("no live writer").Any(start => text.StartsWith(start, StringComparison.Ordinal))) return null;
+        var known = component switch
+        {
+            "configuration" => (fault.Level == FaultLevel.Error
+                ? ConfigurationFaults.LoadFailed : ConfigurationFaults.Suspect).Create().With("error", text),
+            "cluster.broker" when broker is not null => broker.BlockedBy.Length > 0
+                ? BrokerFaults.Blocked.Create().With("error", broker.BlockedBy)
+                : BrokerFaults.Unreachable.Create().With("error", broker.LastError),
+            _ => Split(text, fault.Level),
+        };
+        return known with { Since = fault.Since };
+    }
+
+    private static Fault Split(string text, FaultLevel level)
+    {
+        foreach (var part in Reassurances) text = text.Replace(Separator + part, "", StringComparison.Ordinal);
+        var parts = text.Split(Separator, 2);
+        var remedy = parts.ElementAtOrDefault(1)
+            ?? Array.Find(Remedies, one => text.Contains(one[0], StringComparison.Ordinal))?[1] ?? DefaultRemedy;
+        // A file that was removed is reported until the next scan of its folder.
+        if (parts[0].EndsWith("there is no such file", StringComparison.Ordinal)) level = FaultLevel.Warning;
+        return ComponentFaults.Unclassified.Create().With("cause", parts[0]).With("remedy", remedy) with
+        {
+            Level = level,
+        };
+    }
+
+    /// <param name="text">As <c>id: message</c>.</param>
+    private static FaultState ReadText(string text, FaultLevel level, IReadOnlyList<long> since, int index)
+    {
+        var parts = text.Split(": ", 2);
+        return new FaultState
+        {
+            Code = ComponentFaults.Unclassified.Code,
+            Component = parts.Length > 1 ? parts[0] : "",
+            Level = (int)level,
+            SinceMs = since.ElementAtOrDefault(index),
+            Facts = { ["cause"] = parts[^1] },
+        };
+    }
+}
