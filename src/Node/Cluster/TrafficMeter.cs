@@ -11,11 +11,15 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
 
     private readonly Rate _readLines = new(metrics, "weir_read_lines_total");
     private readonly Rate _readBytes = new(metrics, "weir_read_bytes_total");
+    private readonly Rate _readSamples = new(metrics, "weir_read_samples_total");
+    private readonly Rate _readSpans = new(metrics, "weir_read_spans_total");
+    private readonly Rate _deliveredSpans = new(metrics, "otelcol_exporter_sent_spans_total");
 
     private readonly Rate _deliveredLines = new(
-        metrics, "loki_write_sent_entries_total", "prometheus_remote_storage_samples_total",
-        "otelcol_exporter_sent_log_records_total", "otelcol_exporter_sent_metric_points_total",
-        "otelcol_exporter_sent_spans_total");
+        metrics, "loki_write_sent_entries_total", "otelcol_exporter_sent_log_records_total");
+
+    private readonly Rate _deliveredSamples = new(
+        metrics, "prometheus_remote_storage_samples_total", "otelcol_exporter_sent_metric_points_total");
 
     private readonly Rate _deliveredBytes = new(
         metrics, "loki_write_sent_bytes_total", "prometheus_remote_storage_bytes_total",
@@ -27,11 +31,16 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
     {
         var elapsed = time.GetElapsedTime(_readAt);
         _readAt = time.GetTimestamp();
+        var (samples, spans) = (_deliveredSamples.Read(elapsed), _deliveredSpans.Read(elapsed));
         return new TrafficState
         {
             ReadLines = _readLines.Read(elapsed),
             ReadBytes = _readBytes.Read(elapsed),
-            DeliveredLines = _deliveredLines.Read(elapsed),
+            ReadSamples = _readSamples.Read(elapsed),
+            ReadSpans = _readSpans.Read(elapsed),
+            DeliveredLines = _deliveredLines.Read(elapsed) + samples + spans,
+            DeliveredSamples = samples,
+            DeliveredSpans = spans,
             DeliveredBytes = _deliveredBytes.Read(elapsed),
         };
     }

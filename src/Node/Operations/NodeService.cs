@@ -176,8 +176,10 @@ internal sealed class NodeService(
             json.WritePropertyName("spool");
             JsonText.Write(json, delivery.SpoolUsage);
             json.WriteStartArray("components");
-            foreach (var component in running()) ComponentRoutes.Write(json, component);
+            var components = running();
+            foreach (var component in components) ComponentRoutes.Write(json, component);
             json.WriteEndArray();
+            ComponentEdges.Write(json, components);
             json.WriteEndObject();
         }
 

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
@@ -19,6 +20,12 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     private readonly Metric _readLines = metrics.Counter(
         "weir_read_lines_total", "Lines, samples and spans from all sources, counted when their position is durable.")
         .With();
+
+    private readonly Metric _readSamples =
+        metrics.Counter("weir_read_samples_total", "The metric samples among weir_read_lines_total.").With();
+
+    private readonly Metric _readSpans =
+        metrics.Counter("weir_read_spans_total", "The spans among weir_read_lines_total.").With();
 
     private readonly Metric _readBytes =
         metrics.Counter("weir_read_bytes_total", "Bytes of these lines; of samples and spans, as encoded.").With();
@@ -109,7 +116,10 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
         var (lines, bytes) = (0L, 0L);
         foreach (var note in notes)
         {
-            if (note.Outcome == LedgerOutcome.Read) (lines, bytes) = (lines + note.Lines, bytes + note.Bytes);
+            if (note.Outcome != LedgerOutcome.Read) continue;
+            (lines, bytes) = (lines + note.Lines, bytes + note.Bytes);
+            var signal = SignalNames.Of(note.Destination);
+            if (signal != SignalNames.Lines) (signal == SignalNames.Spans ? _readSpans : _readSamples).Add(note.Lines);
         }
 
         _readLines.Add(lines);

@@ -30,5 +30,26 @@ public sealed class TrafficMeterTests : IAsyncDisposable
         Assert.InRange(traffic.ReadBytes, 990, 1000);
     }
 
+    [Theory]
+    [InlineData("otelcol.exporter.otlp.traces.logs", 0, 0)]
+    [InlineData("prometheus.remote_write.x", 10, 0)]
+    [InlineData("otelcol.exporter.otlp.x.metrics", 10, 0)]
+    [InlineData("module.m/otelcol.exporter.otlp.x.traces", 0, 10)]
+    public async Task Samples_and_spans_are_also_counted_separately(string destination, double samples, double spans)
+    {
+        var time = new ManualTime();
+        var meter = new TrafficMeter(_rig.Metrics, time);
+        await _rig.Open().CommitAsync(
+            new SpoolTransaction { Notes = [new LedgerNote("in", destination, "", LedgerOutcome.Read, 600, 0)] },
+            default);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        var traffic = meter.Read();
+
+        Assert.Equal(
+            (10.0, samples, spans),
+            (Math.Round(traffic.ReadLines), Math.Round(traffic.ReadSamples), Math.Round(traffic.ReadSpans)));
+    }
+
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 }

@@ -31,9 +31,10 @@ internal sealed record CountedNode(string Id, string Name, DateTimeOffset SpoolC
 /// <param name="Missing">Whose lines are not in it, and why.</param>
 /// <param name="Began">When the first node began to count.</param>
 /// <param name="Departed">Names of the hosts that are counted as of their last report, by id.</param>
+/// <param name="ByDestination">The rows before their destinations were added up.</param>
 internal sealed record WholeLedger(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Rows, IReadOnlyList<string> Missing, DateTimeOffset Began,
-    IReadOnlyDictionary<string, string> Departed);
+    IReadOnlyDictionary<string, string> Departed, IReadOnlyList<LedgerBalance> ByDestination);
 
 /// <summary>Adds up the ledgers of all nodes.</summary>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
@@ -70,7 +71,7 @@ internal sealed class ClusterLedger(Participation cluster)
                         writer => $"writer {second.Writers[writer]} is unreachable: "
                             + "the lines that it delivered are counted as still in the broker"),
             ],
-            first.Began, departed.Names);
+            first.Began, departed.Names, [.. rows, .. departed.Rows]);
     }
 
     private async Task<Reading> AskAsync(

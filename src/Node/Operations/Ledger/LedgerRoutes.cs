@@ -11,10 +11,15 @@ namespace Weir.Node.Operations.Ledger;
 /// <param name="Samples">The total of samples; null where there are none.</param>
 /// <param name="Missing">Nodes whose lines are not in it, and why.</param>
 /// <param name="Departed">As in <see cref="WholeLedger"/>; null from an older node.</param>
+/// <param name="Signals">Null from an older node, as is <paramref name="Reads"/>.</param>
 internal sealed record LedgerAnswer(
     DateTimeOffset Since, DateTimeOffset Until, LedgerGrouping By, IReadOnlyList<LedgerBalance> Rows,
     LedgerBalance Total, LedgerBalance? Samples, IReadOnlyList<string> Missing,
-    IReadOnlyDictionary<string, string>? Departed = null);
+    IReadOnlyDictionary<string, string>? Departed = null, IReadOnlyList<SignalBalance>? Signals = null,
+    IReadOnlyList<SignalRead>? Reads = null);
+
+/// <summary>How much of one signal was read, for the key and node of a row.</summary>
+internal sealed record SignalRead(string? Key, string? Node, string Signal, long Count);
 
 /// <summary><c>/api/v1/ledger</c>: every line read is delivered, waiting, dropped by a rule, a dead letter or
 /// discarded.</summary>
@@ -52,7 +57,12 @@ internal sealed class LedgerRoutes(Participation cluster, TimeProvider time) : I
             .ReadAsync(since, by, cancel);
         return new LedgerAnswer(
             ledger.Since, now, by, [.. ledger.Rows.Select(row => row.As(by))], TotalOf(LedgerKind.Lines)!,
-            TotalOf(LedgerKind.Samples), ledger.Missing, ledger.Departed);
+            TotalOf(LedgerKind.Samples), ledger.Missing, ledger.Departed, SignalBalance.Sum(ledger.ByDestination),
+            [
+                .. ledger.ByDestination.GroupBy(
+                    row => new SignalRead(row.Key, row.Node, SignalBalance.GetSignal(row), 0),
+                    (read, same) => read with { Count = same.Sum(row => row.As(by).Read.Lines) }),
+            ]);
 
         LedgerBalance? TotalOf(LedgerKind kind)
         {

@@ -21,7 +21,7 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         var order = new SearchLines
         {
             Filter = this["filter"], Tenant = this["tenant"], From = ReadTime("since") ?? 0,
-            To = ReadTime("until") ?? long.MaxValue,
+            To = ReadTime("until") ?? long.MaxValue, SkipsSpool = this["spool"] == "false",
         };
         try
         {

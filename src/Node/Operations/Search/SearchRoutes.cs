@@ -67,7 +67,6 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             start = Math.Max(0, Math.Min(start, end - Minute));
         }
 
-        order.SkipsSpool = asked["spool"] == "false";
         order.Step = StepOf(end - start);
         order.BucketsFrom = start / order.Step * order.Step;
         order.Buckets = (int)(Math.Max(0, end - 1 - order.BucketsFrom) / order.Step) + 1;

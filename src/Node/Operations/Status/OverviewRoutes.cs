@@ -58,6 +58,9 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         if (ledger.Missing.Count > 0) return null;
         // It counts by the hour, and a new node has not run for so long.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
-        return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))]);
+        return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])
+        {
+            Signals = SignalBalance.Sum(ledger.ByDestination),
+        };
     }
 }

@@ -33,6 +33,8 @@ internal sealed class StateNews(TimeProvider time)
         {
             (rates.ReadLines, rates.ReadBytes) = (Round(rates.ReadLines), Round(rates.ReadBytes));
             (rates.DeliveredLines, rates.DeliveredBytes) = (Round(rates.DeliveredLines), Round(rates.DeliveredBytes));
+            (rates.ReadSamples, rates.DeliveredSamples) = (Round(rates.ReadSamples), Round(rates.DeliveredSamples));
+            (rates.ReadSpans, rates.DeliveredSpans) = (Round(rates.ReadSpans), Round(rates.DeliveredSpans));
         }
 
         return plain;

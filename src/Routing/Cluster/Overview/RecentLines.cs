@@ -7,6 +7,9 @@ namespace Weir.Routing.Cluster.Overview;
 /// <param name="Sources">The ledger's rows, one a source component.</param>
 public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IReadOnlyList<LedgerBalance> Sources)
 {
+    /// <summary>The same counts by signal; empty if the caller has only <see cref="Sources"/>.</summary>
+    internal IReadOnlyList<SignalBalance> Signals { get; init; } = [];
+
     // Samples are no lines, and too many to be news.
     private List<LedgerBalance> OfLines =>
         [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
@@ -17,7 +20,8 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     /// <param name="isAllDelivered">Nothing waits, neither in spools nor in the broker.</param>
     public string Describe(bool isAllDelivered)
     {
-        var lines = OfLines;
+        var signals = Signals.Where(one => one.Total.Read.Lines > 0).ToList();
+        var lines = signals.Count > 0 ? signals.ConvertAll(one => one.Total) : OfLines;
         var (read, time) = (lines.Sum(one => one.Read.Lines), Amount.Time(Until - Since));
         var sources = lines.Select(one => one.Key);
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";
@@ -26,8 +30,9 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
         if (lines.Exists(one => one.Discarded.Lines > 0)) fates.Add("discarded by an operator");
         if (!isAllDelivered || lines.Exists(one => one.Waiting.Lines > 0)) fates.Add("in transit");
         var last = fates.Count > 1 ? $" or {fates[^1]}" : "";
-        return (read == 1 ? $"The only {Counted.One(sources)} of the last {time} is "
-                : $"All {Counted.Of(read, sources)} of the last {time} are ")
+        var (unit, amount) = signals.Count > 0 ? (signals[0].Signal[..^1], SignalBalance.DescribeRead(signals))
+            : (Counted.One(sources), Counted.Of(read, sources));
+        return (read == 1 ? $"The only {unit} of the last {time} is " : $"All {amount} of the last {time} are ")
             + $"{string.Join(", ", fates.Take(Math.Max(fates.Count - 1, 1)))}{last}.";
     }
 }

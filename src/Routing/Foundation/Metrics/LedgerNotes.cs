@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Otlp;
 
 namespace Weir.Routing.Foundation.Metrics;
 
@@ -24,7 +26,7 @@ public sealed class LedgerNotes
     public void Dropped(IBatch batch, string at, string tenant, string reason, long lines, long bytes)
     {
         if (lines == 0) return;
-        var came = new LedgerNote(batch.Source, at, tenant, batch.Arrival, lines, bytes);
+        var came = new LedgerNote(batch.Source, AddSignal(at, batch), tenant, batch.Arrival, lines, bytes);
         var dropped = came with { Outcome = LedgerOutcome.DroppedPrefix + reason };
         if (batch.Checkpoint is { } checkpoint)
         {
@@ -63,6 +65,20 @@ public sealed class LedgerNotes
                 _notes, note with { Lines = 0, Bytes = 0 }, out _);
             sum = (sum.Lines + note.Lines, sum.Bytes + note.Bytes);
         }
+    }
+
+    /// <summary>The ledger tells signals apart by this id. An OpenTelemetry processor handles all of them, so it gets
+    /// the suffix that an exporter has.</summary>
+    private static string AddSignal(string id, IBatch batch)
+    {
+        var (signal, suffix) = batch switch
+        {
+            TelemetryBatch { Signal: OtlpSignal.Traces } => (SignalNames.Spans, FragmentKinds.TracesSuffix),
+            TelemetryBatch { Signal: OtlpSignal.Metrics } or SampleBatch =>
+                (SignalNames.Samples, FragmentKinds.MetricsSuffix),
+            _ => (SignalNames.Lines, FragmentKinds.LogsSuffix),
+        };
+        return SignalNames.Of(id) == signal || FragmentKinds.Of(id) == FragmentKind.LokiPush ? id : id + suffix;
     }
 
     private void Ended(string source, string outcome, long lines)

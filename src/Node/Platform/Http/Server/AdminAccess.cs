@@ -22,6 +22,9 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     public const string ShutText = "this node listens on a public address and has no token, so it answers little but "
         + $"probes: start it with --server.http.token-file or {AdminToken.Variable}, or let it listen on 127.0.0.1";
 
+    /// <summary>Set on a 401 response if no token is configured, so that clients need not read the text.</summary>
+    internal const string TokenHeader = "X-Weir-Token-Source";
+
     private const string MetricsHint =
         "; --server.http.metrics-public opens /metrics to everybody who reaches this address";
 
@@ -192,6 +195,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
     {
         var isBasic = _options.Auth?.Basic is not null;
         context.Response.Headers.WWWAuthenticate = isBasic ? "Basic realm=\"weir\"" : "Bearer realm=\"weir\"";
+        if (IsShut) context.Response.Headers[TokenHeader] = "generated";
         var text = IsShut ? $"unauthorized: {ShutText}"
             : isBasic ? "unauthorized: this path needs the user name and password of the http block, or the token"
             : "unauthorized: send the node's token, Authorization: Bearer …";
