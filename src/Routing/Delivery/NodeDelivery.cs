@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Auditing;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
@@ -14,7 +15,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery;
 
 /// <summary>The delivery path of a node: destinations, the committer, the spool, and the lanes after it.</summary>
-/// <remarks>One for each process. A reload replaces writers, but not the lanes and what waits in them.</remarks>
+/// <remarks>A process has one. A reload replaces runners, but keeps the lanes and their backlogs. The lock protects
+/// only the list of destinations: the lanes belong to <see cref="LaneSet"/>.</remarks>
 public sealed class NodeDelivery : IAsyncDisposable
 {
     private static readonly TimeSpan OrphansEvery = TimeSpan.FromMinutes(1);
@@ -29,13 +31,10 @@ public sealed class NodeDelivery : IAsyncDisposable
     private readonly LabelSets _labels;
     private readonly DeliveryContext _context;
     private readonly CommitterLoop _committer;
-    private readonly LaneRunners _runners;
-    private readonly TenantGates _gates;
-    private readonly SpoolLanes _lanes;
-    private readonly BacklogRouter _router;
-    private readonly BacklogLimiter _limiter;
+    private readonly LaneSet _lanes;
+    private readonly BacklogGate _backpressure;
+    private readonly BacklogController _backlogs;
     private readonly Dictionary<string, Destination> _destinations = new(StringComparer.Ordinal);
-    private readonly HashSet<LaneKey> _orphans = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly IDisposable[] _gauges;
     private Task _committing = Task.CompletedTask;
@@ -49,17 +48,14 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         _spool = spool;
         _labels = labels;
-        _gates = new TenantGates(time);
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
-        _lanes = new SpoolLanes(_gate, spool, _context, _gates, GetRoutes, StartWriter);
-        _runners = new LaneRunners(_gate, _lanes.All, _lanes.SetAside, _context, _gates, random);
-        _router = new BacklogRouter(_gate, spool, _lanes, _runners, _context, GetRoutes, StartWriter);
-        _limiter = new BacklogLimiter(_gate, spool, _lanes.All, _runners, _destinations, _router.Turn, _context);
-        _context.Backlogs.FindFull = _limiter.FindFull;
-        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, TakeStored, events, time)
+        _lanes = new LaneSet(spool, _context.Committer, _context, cluster, random);
+        _backpressure = new BacklogGate(spool, _context.Committer, _lanes);
+        _backlogs = new BacklogController(spool, _context.Committer, _lanes, _backpressure, events, time);
+        _committer = new CommitterLoop(_context.Committer, _context.Barrier, spool, _lanes.Add, events, time)
         {
             Storing = _lanes.Assign,
-            Turned = _limiter.Wake,
+            Turned = _backpressure.Wake,
         };
         _gauges =
         [
@@ -74,33 +70,16 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>The positions and checkpoints of sources.</summary>
     public ISourcePositions Positions => _context.Committer;
 
-    /// <summary>The state of all lanes that have a writer or something waiting.</summary>
-    public IReadOnlyList<LaneStatus> Lanes
-    {
-        get
-        {
-            lock (_gate) return [.. _limiter.DescribeLanes()];
-        }
-    }
+    /// <summary>The state of all lanes that have a runner or a backlog.</summary>
+    public IReadOnlyList<LaneStatus> Lanes =>
+        _lanes.Describe().ConvertAll(lane => lane with { BlockedSources = _backlogs.GetBlockedSources(lane.Lane) });
 
     /// <summary>The labels that <c>cardinality_guard</c> counts, in all destinations that have one.</summary>
-    public IReadOnlyList<LabelCardinality> Cardinality
-    {
-        get
-        {
-            lock (_gate) return [.. _destinations.Values.SelectMany(destination => destination.Guard?.Labels ?? [])];
-        }
-    }
+    public IReadOnlyList<LabelCardinality> Cardinality =>
+        [.. ListDestinations().SelectMany(destination => destination.Guard?.Labels ?? [])];
 
-    /// <summary>Tenants with something waiting.</summary>
-    public IReadOnlySet<string> TenantsOwed
-    {
-        get
-        {
-            lock (_gate)
-                return _lanes.All.Values.Where(lane => !lane.IsEmpty).Select(lane => lane.Key.Tenant).ToHashSet();
-        }
-    }
+    /// <summary>The tenants that have a backlog.</summary>
+    public IReadOnlySet<string> TenantsOwed => _lanes.ListBacklogged().Select(lane => lane.Tenant).ToHashSet();
 
     public SpoolUsage SpoolUsage => _spool.Usage;
 
@@ -126,8 +105,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Readers that follow the lines of this node.</summary>
     public LineTaps Taps => _context.Taps;
 
-    /// <summary>Shown each fragment when it is durable. It must not wait, and must not keep it.</summary>
-    internal Action<Fragment>? Stored { get; set; }
+    /// <inheritdoc cref="CommitterLoop.Stored"/>
+    internal Action<Fragment>? Stored { get => _committer.Stored; set => _committer.Stored = value; }
 
     /// <summary>Where lines were sent, for audits. Replace it before the first destination is applied.</summary>
     internal DeliveryHistory History { get; set; } = new();
@@ -136,13 +115,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     internal void WatchDeadLetters(Action<DeadLetter> note) => _context.Committer.DeadLettered += note;
 
     /// <summary>Destinations of the configuration.</summary>
-    public IReadOnlyList<(string Id, DestinationSettings Settings)> Destinations
-    {
-        get
-        {
-            lock (_gate) return [.. _destinations.Values.Select(one => (one.Id, one.Settings))];
-        }
-    }
+    public IReadOnlyList<(string Id, DestinationSettings Settings)> Destinations =>
+        [.. ListDestinations().Select(one => (one.Id, one.Settings))];
 
     /// <summary>Whether sources wait because the destination has no endpoint.</summary>
     public bool IsHeld(string destination) => Find(destination)?.IsHeld ?? false;
@@ -150,15 +124,16 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Whether the destination lately had more tenants than it may have.</summary>
     public bool HasTooManyTenants(string destination) => Find(destination)?.Tenants.IsFull ?? false;
 
-    /// <summary>Takes over what the spool has from earlier processes. Call it once, before the graph runs.</summary>
+    /// <summary>Loads the backlogs of earlier processes. Call it once, before the graph runs.</summary>
     public async Task StartAsync(CancellationToken cancel)
     {
-        await _lanes.TakeOverAsync(cancel);
+        await _lanes.LoadAsync([], cancel);
         _committing = Supervisor.CreateChild("committer", "committer")
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
         _watching = Task.WhenAll(
             WatchOrphansAsync(_stop.Token),
-            Supervisor.CreateChild("limiter", "loop").RunAsync(_limiter.RunAsync, RestartPolicy.Forever, _stop.Token));
+            Supervisor.CreateChild("limiter", "loop")
+                .RunAsync(_backlogs.EnforceLimitsAsync, RestartPolicy.Forever, _stop.Token));
     }
 
     /// <summary>The receiver for lines of a destination. It stays the same object until the
@@ -174,33 +149,30 @@ public sealed class NodeDelivery : IAsyncDisposable
     public ITelemetryReceiver TelemetryReceiverOf(string destination) => DestinationOf(destination);
 
     /// <summary>Applies settings. Writers of unchanged endpoints keep running.</summary>
-    public ValueTask ApplyAsync(string destination, DestinationSettings settings) => _router.TryFollowAsync(async () =>
-    {
-        var before = DestinationOf(destination).Settings;
-        _context.Cluster?.Declare(destination, settings);
-        DestinationOf(destination).Apply(settings);
-        History.Record(destination, settings, _context.Time.GetUtcNow());
-        await _runners.FollowAsync(destination, before, settings);
-        // A commit that is under way still has the old routes.
-        if (before.Endpoints.Count > 0 && settings.Successors.Count + before.Tenants.Count > 0)
-            await _context.Committer.RunBetweenCommitsAsync(() => default, _stop.Token);
-    }, _stop.Token);
+    public ValueTask ApplyAsync(string destination, DestinationSettings settings) =>
+        _backlogs.RerouteOrLogAsync(async () =>
+        {
+            var before = DestinationOf(destination).Settings;
+            _context.Cluster?.Declare(destination, settings);
+            _lanes.Configure(destination, settings);
+            DestinationOf(destination).Apply(settings);
+            History.Record(destination, settings, _context.Time.GetUtcNow());
+            await _lanes.StopOutdatedAsync(destination, before, settings);
+            // Wait for the commit in progress, which still uses the old routes.
+            if (before.Endpoints.Count > 0 && settings.Successors.Count + before.Tenants.Count > 0)
+                await _context.Committer.RunBetweenCommitsAsync(() => default, _stop.Token);
+        }, _stop.Token);
 
     /// <summary>Accepts nothing more, makes everything durable, and gives writers that make
     /// progress time to finish.</summary>
     public async ValueTask RemoveAsync(string destination, CancellationToken cancel)
     {
-        Destination? removed;
-        lock (_gate)
-        {
-            if (!_destinations.TryGetValue(destination, out removed)) return;
-        }
-
+        if (Find(destination) is not { } removed) return;
         var timeout = removed.Settings.DrainTimeout;
         await StoreAsync(removed, timeout, cancel);
         await DrainAsync(destination, timeout, cancel);
-        lock (_gate) _destinations.Remove(destination); // its lanes get no writer from now on
-        await _runners.StopAsync((lane, _) => lane.Destination == destination);
+        Forget(destination);
+        await _lanes.StopAsync(lane => lane.Destination == destination);
     }
 
     /// <summary>Sends dead letters again, to the endpoints that refused them.</summary>
@@ -210,7 +182,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
         var count = 0;
-        await _router.FollowAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
+        await _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
         {
             try
             {
@@ -218,26 +190,25 @@ public sealed class NodeDelivery : IAsyncDisposable
             }
             finally
             {
-                await _lanes.TakeOverAsync(_stop.Token); // also the part that found room
+                await _lanes.LoadAsync([], _stop.Token); // some letters may have been stored before a failure
             }
         }, cancel), _stop.Token);
-        lock (_gate) letters.ForEach(letter => _lanes.All.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter));
+        letters.ForEach(_lanes.NoteResent);
         return count;
     }
 
-    /// <summary>Changes what the route of a fleet knows, between two commits. What waits for a destination as a whole
-    /// goes to the lanes of its endpoints.</summary>
+    /// <summary>Changes the route of the fleet between two commits, and moves the backlogs accordingly.</summary>
     /// <exception cref="IOException">The disk failed or has no room: call it again.</exception>
     internal ValueTask RerouteAsync(Action change, CancellationToken cancel) =>
-        _router.FollowAsync(() => _context.Committer.RunBetweenCommitsAsync(() =>
+        _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(() =>
         {
             change();
-            return _runners.FollowAsync(_context.Cluster!);
+            return _lanes.StopMisroutedAsync();
         }, cancel), cancel);
 
-    /// <inheritdoc cref="BacklogRouter.MoveAsync"/>
+    /// <inheritdoc cref="BacklogController.MoveAsync"/>
     internal ValueTask<long?> MoveAsync(string destination, string from, string? tenant, string to) =>
-        _router.MoveAsync(destination, from, tenant, to, _stop.Token);
+        _backlogs.MoveAsync(destination, from, tenant, to, _stop.Token);
 
     /// <summary>Discards what waits for an endpoint that is not configured. When it is
     /// cancelled, the rest stays.</summary>
@@ -252,10 +223,10 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         var entries = 0L;
         bool IsMeant(LaneKey key) => LanePauses.IdOf(key) == lane && (key.IsSetAside || !onlySetAside);
-        await _router.TryFollowAsync(async () =>
+        await _backlogs.RerouteOrLogAsync(async () =>
         {
-            if (isForced || onlySetAside) await _runners.StopAsync((key, _) => IsMeant(key));
-            entries = await _runners.DiscardAsync(IsMeant, cancel);
+            if (isForced || onlySetAside) await _lanes.StopAsync(IsMeant);
+            entries = await _lanes.DiscardAsync(IsMeant, cancel);
         }, _stop.Token);
         return entries;
     }
@@ -263,20 +234,15 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Commits the rest and stops all writers. What is not delivered stays in the spool.</summary>
     public async ValueTask DisposeAsync()
     {
-        Destination[] destinations;
-        lock (_gate)
-        {
-            destinations = [.. _destinations.Values];
-            _destinations.Clear();
-        }
-
+        var destinations = ListDestinations();
+        foreach (var destination in destinations) Forget(destination.Id);
         foreach (var destination in destinations)
         {
             using var late = new CancellationTokenSource(destination.Settings.DrainTimeout, _context.Time);
             await destination.StopAsync(late.Token);
         }
 
-        await _runners.StopAsync((_, _) => true);
+        await _lanes.StopAsync(_ => true);
         _context.Refusals.Dispose();
         _context.Committer.Stop();
         await _committing;
@@ -287,10 +253,9 @@ public sealed class NodeDelivery : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private void TakeStored(Fragment fragment)
+    private Destination[] ListDestinations()
     {
-        Stored?.Invoke(fragment);
-        _lanes.Add(fragment);
+        lock (_gate) return [.. _destinations.Values];
     }
 
     private Destination? Find(string destination)
@@ -302,20 +267,21 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (!_destinations.TryGetValue(id, out var destination))
-                _destinations[id] = destination = new Destination(id, _labels, _context);
+            if (_destinations.TryGetValue(id, out var destination)) return destination;
+            _destinations[id] = destination = new Destination(id, _labels, _context, _backpressure);
+            _lanes.Configure(id, destination.Settings);
+            _backpressure.Register(id, destination.Gate);
             return destination;
         }
     }
 
-    private IReadOnlyList<EndpointRoute> GetRoutes(string destination) => Find(destination)?.Routes ?? [];
-
-    /// <summary>Call it under the lock. Does nothing when the lane has a writer or its endpoint
-    /// is not configured.</summary>
-    private void StartWriter(Lane lane)
+    private void Forget(string destination)
     {
-        if (!_router.IsMoving && _destinations.TryGetValue(lane.Key.Destination, out var destination)
-            && _runners.TryStart(lane, destination.Settings)) _orphans.Remove(lane.Key);
+        lock (_gate)
+        {
+            _destinations.Remove(destination);
+            _lanes.Unconfigure(destination);
+        }
     }
 
     /// <summary>Makes durable what was accepted. A spool that accepts nothing must not block a stop. The sources then
@@ -340,12 +306,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     {
         for (var started = _context.Time.GetTimestamp(); _context.Time.GetElapsedTime(started) < timeout;)
         {
-            lock (_gate)
-            {
-                if (!_runners.IsDraining(destination) && !(IsLastChance
-                    && _lanes.All.Values.Any(lane => lane.Key.Destination == destination && !lane.IsEmpty))) return;
-            }
-
+            if (!_lanes.IsDraining(destination)
+                && !(IsLastChance && _lanes.ListBacklogged().Exists(lane => lane.Destination == destination))) return;
             await Task.Delay(DrainPoll, _context.Time, cancel);
         }
     }
@@ -356,42 +318,18 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             await Task.Delay(OrphansEvery, _context.Time, cancel);
             await ExpireAsync(cancel);
-            if (_router.IsBehind) await _router.TryFollowAsync(() => default, cancel);
-            foreach (var status in Lanes)
-            {
-                if (status.State != LaneState.Orphaned || status.BacklogFragments == 0) continue;
-                bool isNew;
-                lock (_gate) isNew = _orphans.Add(status.Lane);
-                if (isNew) _context.LaneEvents.LaneOrphaned(status.Lane, status.BacklogFragments, status.BacklogBytes);
-            }
+            if (_backlogs.IsBehind) await _backlogs.RerouteOrLogAsync(() => default, cancel);
+            _lanes.LogOrphans();
         }
     }
 
-    /// <summary>Forgets tenants that send nothing and have nothing waiting, because their names use memory.</summary>
+    /// <summary>Frees the builders, lanes and names of tenants that are idle and have no backlog.</summary>
     private async ValueTask ExpireAsync(CancellationToken cancel)
     {
-        Destination[] destinations;
-        lock (_gate) destinations = [.. _destinations.Values];
+        var destinations = ListDestinations();
         foreach (var destination in destinations) await destination.RetireAsync(IdleMax, cancel);
-        HashSet<LaneKey> expired;
-        lock (_gate)
-        {
-            expired = [.. _lanes.All.Values.Where(lane => lane.IdleFor >= IdleMax).Select(lane => lane.Key)];
-            foreach (var key in expired) _lanes.All.Remove(key);
-            foreach (var one in destinations)
-                one.KeepTenants(_lanes.All.Keys.Where(key => key.Destination == one.Id).Select(key => key.Tenant));
-        }
-
-        if (expired.Count == 0) return;
-        await _runners.StopAsync((lane, _) => expired.Contains(lane));
-        lock (_gate)
-        {
-            // New fragments got a lane, but the old writer was still there.
-            foreach (var lane in _lanes.All.Values) if (expired.Contains(lane.Key)) StartWriter(lane);
-        }
-
-        (string, string)[] ended = [.. expired.Select(key => (key.Destination, key.Tenant))];
-        _context.Events.Lanes.Remove(ended);
-        _gates.Lanes.Remove(ended);
+        await _lanes.ExpireAsync(IdleMax);
+        var tenants = _lanes.ListAll().ToLookup(lane => lane.Destination, lane => lane.Tenant);
+        foreach (var destination in destinations) destination.KeepTenants(tenants[destination.Id]);
     }
 }

@@ -18,7 +18,7 @@ public sealed partial class TidyTests
     {
         var long_ = CodeFiles()
             .Select(file => (file, Lines: File.ReadAllLines(file).Length))
-            .Where(entry => entry.Lines > FileLinesMax)
+            .Where(entry => entry.Lines > FileLinesMax && !TypeParts(entry.file).Any(part => part.IsExempt))
             .Select(entry => $"{Relative(entry.file)}: {entry.Lines} lines, at most {FileLinesMax}");
 
         Assert.Empty(long_);
@@ -29,12 +29,21 @@ public sealed partial class TidyTests
     {
         var long_ =
             from part in CodeFiles().SelectMany(TypeParts)
-            group part.Lines by part.Type into parts
-            where parts.Sum() > TypeLinesMax
-            select $"{parts.Key}: {parts.Sum()} lines in {parts.Count()} parts, at most {TypeLinesMax}";
+            group part by part.Type into parts
+            let lines = parts.Sum(part => part.Lines)
+            where lines > TypeLinesMax && !parts.Any(part => part.IsExempt)
+            select $"{parts.Key}: {lines} lines in {parts.Count()} parts, at most {TypeLinesMax}. If a split would "
+                + "share its state, put \"// Not split: REASON\" above the type";
 
         Assert.Empty(long_);
     }
+
+    [Theory]
+    [InlineData("// Not split: one lock protects all fields.\n/// <summary>A.</summary>\nclass A;", true)]
+    [InlineData("// Not split:\nclass A;", false)]
+    [InlineData("// Not split: one lock protects all fields.\nclass Other;\n\nclass A;", false)]
+    public void A_type_may_exceed_the_limit_only_with_its_own_stated_reason(string code, bool isExempt) =>
+        Assert.Equal(isExempt, TypeParts("src", code.Split('\n')).Last().IsExempt);
 
     [Fact]
     public void No_line_is_wider_than_it_should_be()
@@ -107,18 +116,20 @@ public sealed partial class TidyTests
         where !Relative(file).Split('/').Any(part => part is "obj" or "bin")
         select file;
 
-    /// <summary>The types of a file that stand at the margin: from the name to the closing brace.</summary>
-    private static IEnumerable<(string Type, int Lines)> TypeParts(string file)
+    private static IEnumerable<(string Type, int Lines, bool IsExempt)> TypeParts(string file) =>
+        TypeParts(Path.GetDirectoryName(Relative(file))!, File.ReadAllLines(file));
+
+    /// <summary>Measures the top-level types of a file, from the name to the closing brace.</summary>
+    private static IEnumerable<(string Type, int Lines, bool IsExempt)> TypeParts(string folder, string[] lines)
     {
-        var lines = File.ReadAllLines(file);
-        var folder = Path.GetDirectoryName(Relative(file)); // a namespace
         for (var i = 0; i < lines.Length; i++)
         {
             if (TypeHead().Match(lines[i]) is not { Success: true } head) continue;
             // Without a body it ends on its own line: the head of a record, a short enum.
             var body = Array.FindIndex(lines, i, line => line == "{" || line.EndsWith(';') || line.EndsWith('}'));
             var end = lines[body] == "{" ? Array.IndexOf(lines, "}", body) : body;
-            yield return ($"{folder}/{head.Groups["name"].Value}", end - i + 1);
+            var isExempt = Enumerable.Reverse(lines[..i]).TakeWhile(line => line.Length > 0).Any(Exemption().IsMatch);
+            yield return ($"{folder}/{head.Groups["name"].Value}", end - i + 1, isExempt);
         }
     }
 
@@ -151,6 +162,9 @@ public sealed partial class TidyTests
     // "when (it is A or B)" names the types that are caught, or "when (SomeFault.IsOne(it)" where they are listed once.
     [GeneratedRegex(@"catch\s*(\(Exception\b(?!\s+(\w+)\)\s+when\s+\((\2\s+is\s|\w+Fault\.IsOne\(\2\)))|\{)")]
     private static partial Regex CatchAll();
+
+    [GeneratedRegex(@"^// Not split: \S")]
+    private static partial Regex Exemption();
 
     [GeneratedRegex(@"^(?! )[a-z ]*\b(class|struct|interface|record|enum) (?<name>\w+(<[^>]+>)?)")]
     private static partial Regex TypeHead();

@@ -1,6 +1,5 @@
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
-using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
@@ -14,8 +13,6 @@ internal sealed record DeliveryContext(Committer Committer, NodeEvents Events, T
 {
     /// <summary>Where sources, builders and the committer meet.</summary>
     public SealBarrier Barrier { get; } = new();
-
-    public BacklogGate Backlogs { get; } = new();
 
     public CardinalityEvents CardinalityEvents { get; } = new(Events);
 

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
@@ -19,7 +20,7 @@ internal sealed record DestinationLimits(
 
 /// <summary>The entry to the lanes of one <c>loki.write</c> or <c>prometheus.remote_write</c>, or of one signal of an
 /// exporter of OpenTelemetry, with its builders and limits.</summary>
-internal sealed class Destination(string id, LabelSets labels, DeliveryContext context)
+internal sealed class Destination(string id, LabelSets labels, DeliveryContext context, BacklogGate backlogs)
     : ILogsReceiver, ISamplesReceiver, ITelemetryReceiver
 {
     /// <summary>Most batches that wait, however little they hold.</summary>
@@ -35,7 +36,6 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     private CardinalityGuard? _guard;
     private SampleMetrics? _sampleMetrics;
     private EndpointWait? _wait;
-    private volatile EndpointRoute[] _routes = [];
     private bool _isHeld = true; // under the lock, as the next field
     private bool _isStopped;
 
@@ -65,10 +65,6 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     }
 
     public DestinationLimits Limits => Volatile.Read(ref _limits);
-
-    /// <summary>The endpoints that its fragments are stored for; empty while they are unknown.</summary>
-    public IReadOnlyList<EndpointRoute> Routes =>
-        context.Cluster is { } cluster && !Settings.IsLocal ? cluster.GetRoutes(id) : _routes;
 
     public bool IsStopped => Volatile.Read(ref _isStopped);
 
@@ -122,7 +118,6 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
             names.Length > 0 ? names : Limits.Endpoints, batchBytes, batchWait, settings.StreamsMax,
             settings.EntriesMax));
         Gate.Resize(settings.CapacityBytes);
-        _routes = EndpointRoute.CreateAll(settings);
         if (Guard?.Options != settings.CardinalityGuard)
         {
             Volatile.Write(ref _guard, settings.CardinalityGuard is { } options
@@ -170,13 +165,13 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// <summary>Returns when the backlogs of a key may grow. Call it before any part of the batch is posted.</summary>
     public async ValueTask AwaitRoomAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
     {
-        if (Settings.BlockOnOverflow && await context.Backlogs.PassAsync(batch, key, cancel))
+        if (Settings.BlockOnOverflow && await backlogs.PassAsync(batch, key, cancel))
             await Barrier.PassAsync(batch.Checkpoint, cancel);
     }
 
     /// <summary>Whether batches are dropped because a backlog is full and sources must not wait.</summary>
     public bool IsShedding(FragmentKey key) =>
-        !Settings.BlockOnOverflow && context.Backlogs.FindFull(key) is { IsStalled: true };
+        !Settings.BlockOnOverflow && backlogs.FindFull(key) is { IsStalled: true };
 
     /// <summary>Gives a batch to its builder. Waits for room, unless the configuration drops batches instead.</summary>
     /// <returns>The builder that took the batch. It is another one when the given one was idle and has ended. Null:
@@ -229,6 +224,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
             _builders.Clear();
         }
 
+        backlogs.Unregister(id);
         Wait.Note(hasEndpoint: false); // sources that wait for an endpoint get an exception
         foreach (var builder in builders)
         {

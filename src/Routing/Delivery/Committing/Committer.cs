@@ -44,6 +44,10 @@ internal sealed class Committer : ISourcePositions
     /// <summary>Positions and checkpoints of all sources.</summary>
     public PositionLedger Positions { get; }
 
+    /// <summary>Fragments that the running <see cref="Step"/> has stored, which the loop then passes to their lanes.
+    /// Only steps and the loop may use it.</summary>
+    public Queue<(Fragment Fragment, bool IsInDoubt)> StoredByStep { get; } = new();
+
     /// <summary>Bytes of the fragments that wait for a commit.</summary>
     public long PendingBytes => _room.Bytes;
 

@@ -14,9 +14,10 @@ namespace Weir.Routing.Delivery.Committing;
 /// its positions can be (<see cref="CommitCut"/>). When several builders share the lines of a source, all of them seal
 /// at once. The state survives a fault of the loop.
 /// </remarks>
-/// <param name="stored">Called for each fragment, in order, when it is durable.</param>
+/// <param name="output">Receives each durable fragment in id order, and whether it is in doubt.</param>
 internal sealed class CommitterLoop(
-    Committer inbox, SealBarrier barrier, ISpool spool, Action<Fragment> stored, NodeEvents events, TimeProvider time)
+    Committer inbox, SealBarrier barrier, ISpool spool, Action<Fragment, bool> output, NodeEvents events,
+    TimeProvider time)
 {
     /// <summary>Shortest time between two commits of fragments when no sender waits for them. The first one after a
     /// quiet time is committed at once.</summary>
@@ -65,6 +66,9 @@ internal sealed class CommitterLoop(
 
     /// <summary>Called for each fragment before it is stored; it may give it other endpoints.</summary>
     public Action<Fragment>? Storing { get; init; }
+
+    /// <summary>Observes each fragment of a builder once it is durable. It must not block or keep it.</summary>
+    public Action<Fragment>? Stored { get; set; }
 
     /// <summary>Called after each round, in which backlogs may have grown or shrunk.</summary>
     public Action? Turned { get; init; }
@@ -144,6 +148,7 @@ internal sealed class CommitterLoop(
             {
                 if (step.AfterAcknowledgements) await CommitAcknowledgedAsync(cancel);
                 await step.RunAsync();
+                while (inbox.StoredByStep.TryDequeue(out var stored)) output(stored.Fragment, stored.IsInDoubt);
                 step.Done.TrySetResult();
             }
             catch (IOException failure)
@@ -323,7 +328,8 @@ internal sealed class CommitterLoop(
         {
             var fragment = _round[i].Fragment;
             Debug.Assert(i == 0 || _round[i - 1].Fragment.Id < fragment.Id, "lanes would change the order of lines");
-            stored(fragment);
+            Stored?.Invoke(fragment);
+            output(fragment, false);
             inbox.Free(fragment);
             fragment.Release();
         }

@@ -8,9 +8,9 @@ namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>The queue of one endpoint, tenant and partition: the next fragments in memory, the rest in the
 /// spool.</summary>
-/// <remarks>Committed fragments stay in memory while the window has room. After the first that does not fit, the lane
-/// reads all from the spool until the writer has caught up. So the order stays the same. The committer adds, and one
-/// writer takes.</remarks>
+/// <remarks>New fragments stay in memory while the window has room. Once one does not fit, the lane reads from the
+/// spool until its runner has caught up, which preserves the order. The committer adds fragments, and one runner takes
+/// them. A private lock protects the queue, the counts and the <see cref="LaneCursors"/>.</remarks>
 internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Window window, TimeProvider time)
     : ILaneQueue
 {
@@ -26,16 +26,10 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private readonly Queue<Fragment> _ready = new();
     private readonly AgeMarks _ages = new(time);
     private readonly Signal _more = new();
-    private readonly PauseGate _empty = new(); // closed while something waits
+    private readonly PauseGate _empty = new(); // closed while there is a backlog
     private SpilledStreams _spilled = new();
-    private long _taken; // the last id that went into the window or to the writer
-    private long _readTo; // the last id read from the spool; fragments with higher ids count in the window
-    private long _begunTo; // ids up to here were taken before, and may have reached the endpoint
-    private long _acknowledged;
-    private long _handedTo; // the highest id that a writer has ever taken
-    private (long After, long To) _dropped; // the spool may still return these ids
+    private LaneCursors _cursors = new();
     private long _droppedEntries;
-    private long _spilledTo; // ids up to here that are above _taken have to be read from the spool
     private long _fragments;
     private long _bytes;
     private bool _hasLargeRead; // until the last fragment of it is released
@@ -58,14 +52,12 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments > 0 && Math.Max(_spilledTo, _taken) > DropAfter;
+            lock (_gate) return _fragments > 0 && _cursors.LastId > _cursors.DropAfter;
         }
     }
 
     /// <inheritdoc cref="LaneStatus.DroppedEntries"/>
     public long DroppedEntries => IsEmpty ? 0 : Volatile.Read(ref _droppedEntries);
-
-    private long DropAfter => Math.Max(Math.Max(_handedTo, _begunTo), _dropped.To);
 
     /// <summary>Its status while it has no writer.</summary>
     public LaneStatus StatusAsOrphan
@@ -86,22 +78,20 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <summary>Takes the fragments that the spool has from an earlier process, or that reached it without
-    /// <see cref="Add"/>. The lane reads them from there.</summary>
+    /// <summary>Adds the fragments that are in the spool but did not arrive through <see cref="Add"/>, such as those
+    /// of an earlier process.</summary>
     public void TakeOver(LaneBacklog backlog)
     {
         lock (_gate)
         {
-            var known = Math.Max(_spilledTo, _taken);
-            if (backlog.LastId <= known) return;
-            if (known == 0)
+            if (backlog.LastId <= _cursors.LastId) return;
+            if (_cursors.LastId == 0)
             {
-                _acknowledged = _taken = backlog.FirstId - 1;
-                _begunTo = backlog.BegunTo;
+                _cursors.Restore(backlog.FirstId, backlog.BegunTo);
                 _ages.AddStored(backlog.FirstId, backlog.OldestAt);
             }
 
-            _spilledTo = backlog.LastId;
+            _cursors.AddSpilled(backlog.LastId);
             _fragments = backlog.Fragments;
             _bytes = backlog.Bytes;
             _empty.Lower();
@@ -110,25 +100,25 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         _more.Set();
     }
 
-    /// <summary>Forgets all fragments, because the spool has moved some between lanes. It has no writer.</summary>
+    /// <summary>Forgets all fragments after a move between lanes. The lane must have no runner.</summary>
     public void Clear()
     {
         lock (_gate)
         {
             Spill();
             _ages.Clear();
-            _acknowledged = _taken = _readTo = _spilledTo = _begunTo = _handedTo = _fragments = _bytes = 0;
-            (_dropped, _spilled) = (default, new SpilledStreams());
+            _fragments = _bytes = 0;
+            (_cursors, _spilled) = (new LaneCursors(), new SpilledStreams());
             _empty.Raise();
         }
     }
 
-    /// <summary>A fragment became durable. Never fails, never waits.</summary>
+    /// <summary>Appends a durable fragment. Never fails or waits.</summary>
     public void Add(Fragment fragment)
     {
         lock (_gate)
         {
-            if (fragment.Id <= Math.Max(_spilledTo, _taken)) return; // TakeOver has counted it already
+            if (fragment.Id <= _cursors.LastId) return; // TakeOver has counted it already
             if (_fragments == 0)
             {
                 _ages.Clear();
@@ -140,16 +130,16 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _ages.Add(fragment.Id);
             _fragments++;
             _bytes += fragment.Body.Length;
-            if (_spilledTo <= _taken && window.TryTake(fragment.BytesHeld))
+            if (!_cursors.IsSpilled && window.TryTake(fragment.BytesHeld))
             {
                 fragment.Retain();
                 _ready.Enqueue(fragment);
-                _taken = fragment.Id;
+                _cursors.AddLoaded(fragment.Id);
                 _spilled.EndRun();
             }
             else
             {
-                _spilledTo = fragment.Id;
+                _cursors.AddSpilled(fragment.Id);
                 _spilled.Add(fragment);
             }
         }
@@ -166,7 +156,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             lock (_gate)
             {
                 isInDoubt = Take(taken, lineBytesMax);
-                (after, until) = (_taken, _spilledTo);
+                (after, until) = (_cursors.LoadedTo, _cursors.LastId);
             }
 
             if (taken.Count > 0)
@@ -194,32 +184,32 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             foreach (var fragment in fragments)
             {
-                Debug.Assert(fragment.Id > _acknowledged, "a fragment was acknowledged twice or out of order");
+                Debug.Assert(fragment.Id > _cursors.AcknowledgedTo, "acknowledged twice or out of order");
                 _fragments = Math.Max(_fragments - 1, 0);
                 _bytes = Math.Max(_bytes - fragment.Body.Length, 0);
-                _acknowledged = Math.Max(_acknowledged, fragment.Id);
+                _cursors.Acknowledge(fragment.Id);
                 Release(fragment);
             }
 
             // Fragments that the disk has lost are never acknowledged.
-            if (_ready.Count == 0 && _acknowledged >= Math.Max(_taken, _spilledTo)) _fragments = _bytes = 0;
+            if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId) _fragments = _bytes = 0;
             if (_fragments == 0) _empty.Raise();
         }
     }
 
-    /// <summary>Drops the oldest fragments that no writer has taken, because those may still be delivered.</summary>
+    /// <summary>Drops the oldest fragments, except those that a runner has taken and may still deliver.</summary>
     /// <param name="bytesMax">Compressed; one fragment is dropped even if it is larger.</param>
     public async ValueTask<(int Entries, long LineBytes)> DropOldestAsync(long bytesMax, CancellationToken cancel)
     {
         long after, until;
-        lock (_gate) (after, until) = (DropAfter, Math.Max(_spilledTo, _taken));
+        lock (_gate) (after, until) = (_cursors.DropAfter, _cursors.LastId);
         var read = await spool.ReadAsync(key, after, ReadFragmentsMax, bytesMax, cancel);
         List<Fragment> dropped;
         lock (_gate)
         {
-            dropped = [.. read.Where(fragment => fragment.Id > DropAfter && fragment.Id <= until)];
+            dropped = [.. read.Where(fragment => fragment.Id > _cursors.DropAfter && fragment.Id <= until)];
             Release();
-            _dropped = (Math.Max(_handedTo, _begunTo), read.Count == 0 ? until : Math.Min(read[^1].Id, until));
+            _cursors.Drop(read.Count == 0 ? until : Math.Min(read[^1].Id, until));
             _droppedEntries += dropped.Sum(fragment => fragment.Facts.Entries);
             _fragments = Math.Max(_fragments - dropped.Count, 0);
             _bytes = Math.Max(_bytes - dropped.Sum(fragment => fragment.Body.Length), 0);
@@ -235,7 +225,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public void NoteBegun(long to)
     {
-        lock (_gate) _begunTo = to;
+        lock (_gate) _cursors.SetBegun(to);
         spool.NoteSending(key, to);
     }
 
@@ -248,9 +238,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             foreach (var fragment in fragments) Release(fragment);
             Spill();
-            EndLargeRead(); // one that has failed
-            _spilledTo = Math.Max(_spilledTo, _taken);
-            _taken = _acknowledged;
+            EndLargeRead(); // a failed read may still hold the permit
+            _cursors.Rewind();
         }
     }
 
@@ -259,10 +248,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         lock (_gate)
         {
             if (_ready.Count == 0) return;
-            var first = _ready.Peek().Id;
+            _cursors.Unload(_ready.Peek().Id);
             Spill();
-            _spilledTo = Math.Max(_spilledTo, _taken);
-            _taken = first - 1;
         }
     }
 
@@ -271,26 +258,25 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         lock (_gate)
         {
             if (_fragments == 0) return (0, 0, TimeSpan.Zero);
-            return (_fragments, _bytes, _ages.AgeAfter(_acknowledged));
+            return (_fragments, _bytes, _ages.AgeAfter(_cursors.AcknowledgedTo));
         }
     }
 
-    /// <returns>Whether the fragments were taken before.</returns>
+    /// <returns>Whether the fragments are in doubt.</returns>
     private bool Take(List<Fragment> taken, int lineBytesMax)
     {
         if (!_ready.TryPeek(out var first)) return false;
-        var isInDoubt = first.Id <= _begunTo;
+        var isInDoubt = _cursors.IsInDoubt(first.Id);
         var bytes = 0L;
         while (_ready.TryPeek(out var fragment))
         {
             bytes += fragment.Facts.LineBytes;
-            if (taken.Count > 0 && (bytes > lineBytesMax || (fragment.Id <= _begunTo) != isInDoubt)) break;
+            if (taken.Count > 0 && (bytes > lineBytesMax || _cursors.IsInDoubt(fragment.Id) != isInDoubt)) break;
             Debug.Assert(taken.Count == 0 || taken[^1].Id < fragment.Id, "a lane would change the order of its lines");
             taken.Add(_ready.Dequeue());
         }
 
-        _begunTo = Math.Max(_begunTo, taken[^1].Id);
-        _handedTo = Math.Max(_handedTo, taken[^1].Id);
+        _cursors.Take(taken[^1].Id);
         return isInDoubt;
     }
 
@@ -309,20 +295,19 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             var before = _ready.Count;
             foreach (var fragment in read)
             {
-                if (fragment.Id <= until && (fragment.Id <= _dropped.After || fragment.Id > _dropped.To))
+                if (fragment.Id <= until && _cursors.TryLoad(fragment.Id))
                 {
                     _spilled.Recall(fragment);
                     _ready.Enqueue(fragment);
-                    _readTo = fragment.Id;
                 }
-                else fragment.Release(); // it was dropped, or committed meanwhile: then Add will bring it
+                else fragment.Release(); // dropped, or committed during the read and left for the next one
             }
 
-            // Nothing was left: these fragments were acknowledged before a restart.
+            // An empty result means that the fragments were acknowledged before a restart.
             var isNone = read.Count == 0 || read[0].Id > until;
-            _taken = isNone ? until : Math.Min(read[^1].Id, until);
+            _cursors.FinishLoad(isNone ? until : Math.Min(read[^1].Id, until));
             if (_ready.Count == before) EndLargeRead();
-            if (!isNone || _spilledTo != until) return;
+            if (!isNone || _cursors.IsSpilled) return;
             _fragments = _bytes = 0;
             _empty.Raise();
         }
@@ -336,8 +321,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     private void Release(Fragment fragment)
     {
-        if (fragment.Id > _readTo) window.Return(fragment.BytesHeld);
-        else if (fragment.Id == _readTo) EndLargeRead();
+        if (_cursors.IsInWindow(fragment.Id)) window.Return(fragment.BytesHeld);
+        else if (_cursors.IsLastRead(fragment.Id)) EndLargeRead();
         fragment.Release();
     }
 

@@ -16,10 +16,8 @@ internal sealed record SetAsideStream(LaneKey Key, string? Stream, Lane? Lane);
 /// and the writers treat its entries like any other backlog. Any thread.</summary>
 /// <remarks>Every set-aside lane that has fragments is listed here. The spool is the only durable state: a stream's
 /// name is read from its fragments.</remarks>
-/// <param name="stored">Called for each new fragment when it is durable, with whether it may have been pushed.</param>
 /// <seealso href="docs/formats/spool.md"/>
-internal sealed class SetAsideLanes(
-    ISpool spool, Committer committer, SnappyEncoders encoders, Action<Fragment, bool> stored)
+internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEncoders encoders)
 {
     private const int ReadFragmentsMax = 256;
     private const int ReadBytesMax = 512 * 1024;
@@ -117,7 +115,7 @@ internal sealed class SetAsideLanes(
         {
             if (Interlocked.Increment(ref claims) > 1) return;
             await spool.CommitAsync(transaction, CancellationToken.None);
-            foreach (var fragment in transaction.Fragments) stored(fragment, isInDoubt);
+            foreach (var fragment in transaction.Fragments) committer.StoredByStep.Enqueue((fragment, isInDoubt));
             committer.AnnounceDeadLetters(transaction.DeadLetters);
         }, CancellationToken.None).AsTask();
         try

@@ -1,34 +1,72 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Backlogs;
 
-/// <summary>A lane whose backlog may not grow.</summary>
-/// <param name="IsStalled">The lane makes too little progress. Otherwise the wait is ordinary backpressure, and ends
-/// in a moment.</param>
-/// <param name="IsAtReserve">The cause is the spool's budget, not the endpoint's own limit.</param>
-/// <param name="IsUrgent">The reserve is in use already.</param>
-internal readonly record struct FullLane(LaneKey Lane, bool IsStalled, bool IsAtReserve, bool IsUrgent);
-
-/// <summary>Where sources wait while a lane that they feed is full. Any thread.</summary>
-internal sealed class BacklogGate
+/// <summary>Applies backpressure: sources wait here while a lane that they feed is full. Thread-safe.</summary>
+/// <remarks>The lock protects the three dictionaries, and is not held during calls to the lane set.</remarks>
+internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lanes)
 {
     private readonly Lock _gate = new();
+    private readonly Dictionary<string, ByteGate> _intakes = [];
     private readonly Dictionary<FragmentKey, Waiters> _waiting = [];
 
     // Sources that were let through a full lane, and wait for it before their next batch.
     private readonly Dictionary<SourceKey, FragmentKey> _deferred = [];
     private volatile bool _isInUse;
-
-    /// <summary>Finds a full lane among those that get the fragments of a key. Not called under the lock.</summary>
-    public Func<FragmentKey, FullLane?> FindFull { get; set; } = _ => null;
+    private volatile LimitPlan _plan = new([], null);
+    private long _limitMin = long.MaxValue; // the lowest max_bytes of all endpoints
 
     /// <summary>Set when <see cref="Review"/> is due.</summary>
     public Signal Changed { get; } = new();
 
     public bool IsInUse => _isInUse;
+
+    public bool IsNearLimit => new SpoolRoom(spool.Usage) is var room && (room.Free < room.Margin
+        || room.Used >= Volatile.Read(ref _limitMin) || _plan.OverLimit.Count > 0 || _isInUse);
+
+    /// <param name="intake">Measures the batches that have passed this gate and are not encoded yet.</param>
+    public void Register(string destination, ByteGate intake)
+    {
+        lock (_gate) _intakes[destination] = intake;
+    }
+
+    /// <summary>Stops blocking the sources of a destination.</summary>
+    public void Unregister(string destination)
+    {
+        lock (_gate) _intakes.Remove(destination);
+    }
+
+    /// <summary>Requests a review if a limit is near. Call it when backlogs may have changed.</summary>
+    public void Wake()
+    {
+        if (IsNearLimit) Changed.Set();
+    }
+
+    /// <summary>Measures the backlogs of the endpoints that have a limit. One caller at a time.</summary>
+    public LimitPlan UpdatePlan()
+    {
+        var room = new SpoolRoom(spool.Usage);
+        var (limited, limitMin) = lanes.CaptureLimited();
+        Volatile.Write(ref _limitMin, limitMin);
+        return _plan = BacklogLimiter.Plan(limited, room);
+    }
+
+    /// <summary>Finds a full lane among those that receive the fragments of a key.</summary>
+    public FullLane? FindFull(FragmentKey key)
+    {
+        ByteGate? intake;
+        lock (_gate) intake = _intakes.GetValueOrDefault(key.Destination);
+        if (intake is null) return null;
+        var (room, plan) = (new SpoolRoom(spool.Usage), _plan);
+        // Batches that are not encoded yet count with their full size, so that they cannot overrun the reserve.
+        var free = room.Free - committer.PendingBytes - intake.Bytes;
+        return free > 0 && plan.OverLimit.Count == 0 ? null
+            : BacklogLimiter.FindFull(lanes.Capture(key), plan, room, free);
+    }
 
     /// <summary>Returns when the lanes of a key have room for a batch.</summary>
     /// <remarks>If another destination has the batch already, its fragment cannot be committed before this one, and

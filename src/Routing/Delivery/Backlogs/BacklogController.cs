@@ -1,0 +1,174 @@
+using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Backlogs;
+
+/// <summary>Carries out the moves that <see cref="BacklogRouter"/> plans and the drops that
+/// <see cref="BacklogLimiter"/> plans, one at a time. Thread-safe.</summary>
+/// <seealso href="docs/decisions/0066-backlogs.md"/>
+internal sealed class BacklogController(
+    ISpool spool, Committer committer, LaneSet lanes, BacklogGate gate, NodeEvents events, TimeProvider time)
+{
+    // An inherited copy can be skipped, then become unrouted, and then be accepted by a new endpoint.
+    private const int RoundsMax = 4;
+
+    // The most that one drop reads from the spool.
+    private const long DropBytesMax = 2L << 20;
+
+    private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(1);
+
+    private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // an asynchronous mutex
+    private readonly BlockedSources _blocked = new(events, time);
+
+    /// <summary>The last reroute did not finish, and has to be repeated.</summary>
+    public bool IsBehind { get; private set; }
+
+    public IReadOnlyList<string> GetBlockedSources(LaneKey lane) => _blocked.Get(lane);
+
+    /// <summary>Runs a change while no runner can start, and then moves the backlogs to match the routes.</summary>
+    /// <exception cref="IOException">The disk failed or is full. The change itself is in effect.</exception>
+    public async ValueTask RerouteAsync(Func<ValueTask> change, CancellationToken cancel)
+    {
+        await _turn.EnterAsync(0, cancel);
+        try
+        {
+            IsBehind = true;
+            lanes.SuspendStarts();
+            await change();
+            for (var round = 0; round < RoundsMax && await PlanAsync(cancel) is [_, ..] actions; round++)
+                await ExecuteAsync(actions, cancel);
+            IsBehind = false;
+        }
+        finally
+        {
+            lanes.ResumeStarts();
+            _turn.Exit(0);
+            gate.Changed.Set();
+        }
+    }
+
+    /// <summary>Like <see cref="RerouteAsync"/>, but logs a disk failure instead of throwing.</summary>
+    public async ValueTask RerouteOrLogAsync(Func<ValueTask> change, CancellationToken cancel)
+    {
+        try
+        {
+            await RerouteAsync(change, cancel);
+        }
+        catch (IOException failure)
+        {
+            events.Log.Write(LogSeverity.Warn, "spool",
+                "cannot move a backlog to its endpoint; check the disk; Weir retries every minute",
+                new LogField("error", failure.Message));
+        }
+    }
+
+    /// <summary>Moves a backlog to another endpoint at an operator's request.</summary>
+    /// <param name="tenant">Null for all tenants.</param>
+    /// <returns>The number of fragments, or null if the destination has no endpoint <paramref name="to"/>.</returns>
+    /// <exception cref="IOException">The disk failed or is full.</exception>
+    public async ValueTask<long?> MoveAsync(
+        string destination, string from, string? tenant, string to, CancellationToken cancel)
+    {
+        if (lanes.GetRoutes(destination).FirstOrDefault(route => route.Name == to) is not { } target) return null;
+        var fragments = 0L;
+        await RerouteAsync(() =>
+        {
+            var moved = lanes.Describe().FindAll(one => from != to && one.BacklogFragments > 0
+                && one.Lane.Destination == destination && one.Lane.Endpoint == from
+                && (tenant is null || one.Lane.Tenant == tenant));
+            fragments = moved.Sum(one => one.BacklogFragments);
+            return ExecuteAsync([.. moved.Select(one => BacklogRouter.PlanSuccession(one.Lane, target))], cancel);
+        }, cancel);
+        return fragments;
+    }
+
+    /// <summary>Drops fragments and releases blocked sources until it is cancelled. Sleeps while no limit is
+    /// near.</summary>
+    public async Task EnforceLimitsAsync(CancellationToken cancel)
+    {
+        for (var measuredAt = time.GetTimestamp(); ;)
+        {
+            if (gate.IsInUse && time.GetElapsedTime(measuredAt) >= ReviewEvery)
+            {
+                spool.MeasureBudget(); // an operator may have freed disk space
+                measuredAt = time.GetTimestamp();
+            }
+
+            var hasDropped = gate.UpdatePlan().Drop is not null && await TryDropAsync(cancel);
+            _blocked.Report(gate.Review(), spool.Usage);
+            if (hasDropped) continue;
+            await gate.Changed.WaitAsync(gate.IsNearLimit ? ReviewEvery : Timeout.InfiniteTimeSpan, time, cancel);
+        }
+    }
+
+    private async ValueTask<List<BacklogAction>> PlanAsync(CancellationToken cancel)
+    {
+        var moves = lanes.ListBacklogged()
+            .Select(lane => BacklogRouter.PlanMove(lane, lanes.GetRoutes(lane.Destination), lanes.IsInFleet))
+            .OfType<BacklogAction>().ToList();
+        if (moves.Count > 0) return moves;
+        var revisions = (await spool.ListUnlistedAsync(cancel))
+            .Select(copies => BacklogRouter.PlanRevision(copies, lanes.GetRoutes(copies.Lane.Destination)));
+        return [.. revisions.OfType<BacklogAction>()];
+    }
+
+    /// <summary>Lanes send in id order, so the affected lanes are stopped and then reloaded from the spool.</summary>
+    private async ValueTask ExecuteAsync(List<BacklogAction> actions, CancellationToken cancel)
+    {
+        var affected = actions.SelectMany(action => action.Affected).ToHashSet();
+        await lanes.StopAsync(affected.Contains);
+        await committer.RunBetweenCommitsAsync(async () =>
+        {
+            try
+            {
+                foreach (var action in actions) await ExecuteAsync(action);
+            }
+            finally
+            {
+                await lanes.LoadAsync(affected, CancellationToken.None);
+            }
+        }, cancel, afterAcknowledgements: true);
+    }
+
+    private async ValueTask ExecuteAsync(BacklogAction action)
+    {
+        switch (action)
+        {
+            case BacklogAction.Move(var lane, var targets, var isSuccession):
+                if (isSuccession)
+                {
+                    events.Log.Write(LogSeverity.Info, lane.Destination, "moving a backlog to another endpoint",
+                        new("from", lane.Endpoint), new("to", targets[0].Endpoint), new("tenant", lane.Tenant));
+                }
+
+                await spool.MoveAsync(lane, targets, CancellationToken.None);
+                break;
+            case BacklogAction.Revise revise:
+                await spool.ReviseUnlistedAsync(revise.Lane, revise.Rule, CancellationToken.None);
+                break;
+        }
+    }
+
+    private async ValueTask<bool> TryDropAsync(CancellationToken cancel)
+    {
+        await _turn.EnterAsync(0, cancel);
+        try
+        {
+            // Commit earlier drops first. Otherwise the spool's usage is too high, and this drop would go too far.
+            await committer.RunBetweenCommitsAsync(() => default, cancel, afterAcknowledgements: true);
+            return gate.UpdatePlan().Drop is var (lane, bytes)
+                && await lanes.TryDropOldestAsync(lane, Math.Min(bytes, DropBytesMax), cancel);
+        }
+        catch (IOException)
+        {
+            return false; // the committer and the lane's runner report a failing disk
+        }
+        finally
+        {
+            _turn.Exit(0);
+        }
+    }
+}

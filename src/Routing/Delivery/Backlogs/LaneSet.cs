@@ -1,0 +1,388 @@
+using Weir.Protocol.Fragments;
+using Weir.Routing.Delivery.Balancing;
+using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Backlogs;
+
+/// <summary>Owns the lanes of a node, their runners, and the settings that the runners are created from.
+/// Thread-safe.</summary>
+/// <remarks>
+/// One private lock protects all of this state. It is never held during I/O, and lanes and runners never call this
+/// type. Invariants:
+/// <list type="bullet">
+/// <item>A lane has at most one runner. The next runner starts only after the previous one has ended.</item>
+/// <item>A lane is removed only while it is empty.</item>
+/// <item>While starts are suspended, only discarders start, because a move may still add older fragments.</item>
+/// </list>
+/// </remarks>
+/// <param name="fleet">Null on a standalone node.</param>
+/// <param name="random">Seeds the runners.</param>
+internal sealed class LaneSet(
+    ISpool spool, Committer committer, WriterContext context, FragmentRoute? fleet, Random random)
+{
+    private static readonly EndpointRoute[] Placeholders =
+    [
+        .. Carrier.Placeholders.Concat([LaneKey.Unrouted, RecordRouter.NoBackend])
+            .Select(name => new EndpointRoute(name, _ => TenantRule.Hold, default)),
+    ];
+
+    private readonly TenantGates _tenants = new(context.Time);
+    private readonly SetAsideLanes _aside = new(spool, committer, context.Encoders);
+    private readonly Window _window = new();
+    private readonly Window _noWindow = new(0); // for lanes that wait long and would take memory from the others
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, (DestinationSettings Settings, EndpointRoute[] Routes)> _destinations = [];
+    private readonly Dictionary<LaneKey, Lane> _lanes = [];
+    private readonly Dictionary<LaneKey, Running> _running = [];
+    private readonly HashSet<LaneKey> _loggedOrphans = [];
+    private bool _areStartsSuspended;
+
+    public bool IsInFleet => fleet is not null;
+
+    /// <summary>Sets the settings for new runners and fragments. Existing runners are not affected.</summary>
+    public void Configure(string destination, DestinationSettings settings)
+    {
+        lock (_gate) _destinations[destination] = (settings, EndpointRoute.CreateAll(settings));
+    }
+
+    /// <summary>The destination's lanes keep their backlog, but get no new runner.</summary>
+    public void Unconfigure(string destination)
+    {
+        lock (_gate) _destinations.Remove(destination);
+    }
+
+    /// <summary>Returns the endpoints that a destination's fragments are stored for, if they are known.</summary>
+    public IReadOnlyList<EndpointRoute> GetRoutes(string destination)
+    {
+        lock (_gate)
+        {
+            if (!_destinations.TryGetValue(destination, out var own)) return [];
+            return fleet is null || own.Settings.IsLocal ? own.Routes : fleet.GetRoutes(destination);
+        }
+    }
+
+    public List<LaneKey> ListAll()
+    {
+        lock (_gate) return [.. _lanes.Keys];
+    }
+
+    public List<LaneKey> ListBacklogged()
+    {
+        lock (_gate) return [.. _lanes.Values.Where(lane => !lane.IsEmpty).Select(lane => lane.Key)];
+    }
+
+    public List<LaneStatus> Describe()
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _lanes.Values.Where(lane => lane.Key.Endpoint != LaneKey.Unrouted || !lane.IsEmpty)
+                    .Select(lane => GetStatus(lane) with { DroppedEntries = lane.DroppedEntries })
+                    .Where(status => !status.Lane.IsSetAside || status.BacklogFragments + status.RefusedLately > 0),
+            ];
+        }
+    }
+
+    /// <summary>Captures the backlogged lanes that receive the fragments of a key.</summary>
+    public List<LaneSnapshot> Capture(FragmentKey key)
+    {
+        List<LaneSnapshot> found = [];
+        lock (_gate)
+        {
+            foreach (var route in GetRoutes(key.Destination).Concat(Placeholders))
+                if (FindBacklogged(key, route.Name) is { } lane) found.Add(Capture(lane, route));
+        }
+
+        return found;
+    }
+
+    /// <summary>Captures the backlogged lanes of the destinations in which an endpoint has a limit.</summary>
+    /// <returns>The lanes, and the lowest <c>max_bytes</c> of all endpoints.</returns>
+    public (List<LaneSnapshot> Lanes, long LimitMin) CaptureLimited()
+    {
+        var (found, limitMin) = (new List<LaneSnapshot>(), long.MaxValue);
+        lock (_gate)
+        {
+            foreach (var id in _destinations.Keys)
+            {
+                var routes = GetRoutes(id);
+                if (routes.All(route => route.Limit == default)) continue;
+                foreach (var route in routes)
+                {
+                    if (route.Limit.BytesMax > 0) limitMin = Math.Min(limitMin, route.Limit.BytesMax);
+                    found.AddRange(_lanes.Values
+                        .Where(lane => lane.Key.Destination == id && lane.Key.Endpoint == route.Name && !lane.IsEmpty)
+                        .Select(lane => Capture(lane, route)));
+                }
+            }
+        }
+
+        return (found, limitMin);
+    }
+
+    /// <summary>Whether a lane of the destination has a backlog and makes progress.</summary>
+    public bool IsDraining(string destination)
+    {
+        lock (_gate) return _running.Any(one => one.Key.Destination == destination && one.Value.Runner.IsDraining);
+    }
+
+    /// <summary>Sets the endpoints of a fragment that is about to be stored.</summary>
+    public void Assign(Fragment fragment)
+    {
+        var key = fragment.Key;
+        bool hasUnassigned, hasUnrouted;
+        lock (_gate)
+        {
+            hasUnassigned = IsInFleet && Carrier.Placeholders.Any(name => FindBacklogged(key, name) is not null);
+            hasUnrouted = FindBacklogged(key, LaneKey.Unrouted) is not null;
+        }
+
+        (fragment.Endpoints, fragment.UnlistedAt) =
+            BacklogRouter.ChooseEndpoints(fragment, GetRoutes(key.Destination), hasUnassigned, hasUnrouted);
+    }
+
+    /// <summary>Adds a durable fragment to the lane of each of its endpoints.</summary>
+    /// <param name="isInDoubt">Its entries may have been pushed as part of another fragment.</param>
+    public void Add(Fragment fragment, bool isInDoubt)
+    {
+        var (destination, tenant, partition) = fragment.Key;
+        lock (_gate)
+        {
+            foreach (var endpoint in fragment.Endpoints)
+            {
+                var key = new LaneKey(destination, endpoint, tenant, partition);
+                if (!_lanes.TryGetValue(key, out var lane)) EnsureRunner(lane = Create(key));
+                if (isInDoubt) lane.NoteBegun(fragment.Id);
+                lane.Add(fragment);
+                _aside.Track(lane);
+            }
+        }
+    }
+
+    /// <summary>Loads the backlogs that did not arrive through <see cref="Add"/>. Call it between commits.</summary>
+    /// <param name="reset">Lanes without a runner whose fragments were moved. They are rebuilt from the spool.</param>
+    public async ValueTask LoadAsync(IReadOnlyCollection<LaneKey> reset, CancellationToken cancel)
+    {
+        lock (_gate)
+            foreach (var key in reset) _lanes.GetValueOrDefault(key)?.Clear();
+        var backlogs = await spool.ListBacklogsAsync(cancel);
+        lock (_gate)
+        {
+            foreach (var backlog in backlogs)
+            {
+                var lane = _lanes.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane);
+                lane.TakeOver(backlog);
+                _aside.Track(lane);
+            }
+
+            foreach (var key in reset)
+                if (_lanes.GetValueOrDefault(key) is { IsEmpty: true } && _lanes.Remove(key)) ReleaseTenants([key]);
+            // Runners start last, because each looks up the lanes of its endpoint's former names.
+            foreach (var lane in _lanes.Values) EnsureRunner(lane);
+        }
+    }
+
+    public void SuspendStarts()
+    {
+        lock (_gate) _areStartsSuspended = true;
+    }
+
+    /// <summary>Starts a runner for every lane that needs one.</summary>
+    public void ResumeStarts()
+    {
+        lock (_gate)
+        {
+            _areStartsSuspended = false;
+            foreach (var lane in _lanes.Values) EnsureRunner(lane);
+        }
+    }
+
+    /// <summary>Stops the runners of some lanes, and waits until they have ended.</summary>
+    public ValueTask StopAsync(Func<LaneKey, bool> which) => StopRunnersAsync((lane, _) => which(lane));
+
+    /// <summary>Stops the runners that no longer match the route of the fleet.</summary>
+    public ValueTask StopMisroutedAsync() => StopRunnersAsync((lane, runner) =>
+        runner is not (LaneDiscarder or LaneMover) && fleet!.Forwards(lane) != (runner.Endpoint is null));
+
+    /// <summary>Stops the runners of a destination that do not match its new settings.</summary>
+    public async ValueTask StopOutdatedAsync(string id, DestinationSettings before, DestinationSettings settings)
+    {
+        await StopRunnersAsync((lane, runner) => lane.Destination == id && (runner is LaneMover
+            ? settings.EndpointOf(lane.Endpoint) is not null
+            : runner.Endpoint is { } endpoint && !settings.Endpoints.Contains(endpoint)));
+        if (settings.Router is null) return;
+
+        LaneRunner[] runners;
+        lock (_gate) runners = [.. _running.Where(one => one.Key.Destination == id).Select(one => one.Value.Runner)];
+        foreach (var mover in runners.OfType<LaneMover>()) mover.Follow(settings);
+        // Backends are often pods, so the state of removed ones would grow without bound.
+        var gone = before.Endpoints.Where(one => settings.EndpointOf(one.Name) is null).ToList();
+        foreach (var backend in gone) _tenants.Remove(id, backend.Name);
+        context.Events.Metrics.RemoveSeries("component_id", "host", gone.Select(one => (id, one.Host)).ToHashSet());
+    }
+
+    /// <summary>Discards the backlog of those lanes that have no runner. Cancellation keeps the rest.</summary>
+    /// <returns>The number of discarded entries.</returns>
+    public async ValueTask<long> DiscardAsync(Func<LaneKey, bool> which, CancellationToken cancel)
+    {
+        var discarding = new Dictionary<Lane, LaneDiscarder>();
+        lock (_gate)
+        {
+            foreach (var lane in _lanes.Values)
+            {
+                if (lane.IsEmpty || _running.ContainsKey(lane.Key) || !which(lane.Key)) continue;
+                Start(lane, discarding[lane] = new LaneDiscarder(lane, context));
+            }
+        }
+
+        foreach (var lane in discarding.Keys) await Supervision.EndedAsync(lane.EmptiedAsync(cancel).AsTask());
+        await StopRunnersAsync((_, runner) => runner is LaneDiscarder one && discarding.ContainsValue(one));
+        return discarding.Values.Sum(one => one.Entries);
+    }
+
+    /// <summary>Drops the oldest fragments of a lane, and counts their entries as dropped.</summary>
+    public async ValueTask<bool> TryDropOldestAsync(LaneKey key, long bytesMax, CancellationToken cancel)
+    {
+        Lane? lane;
+        string? host;
+        lock (_gate) (lane, host) = (_lanes.GetValueOrDefault(key), FindRunner(key)?.Endpoint?.Host);
+        if (lane is null) return false;
+        var (entries, lineBytes) = await lane.DropOldestAsync(bytesMax, cancel);
+        if (entries == 0) return false;
+        context.LaneEvents.EntriesDropped(
+            key.Destination, host ?? key.Endpoint, key.Tenant, DropReason.BacklogFull, entries, lineBytes);
+        return true;
+    }
+
+    /// <summary>Stops counting a dead letter as rejected, because it is being resent.</summary>
+    public void NoteResent(RefusedLetter letter)
+    {
+        lock (_gate) _lanes.GetValueOrDefault(letter.Lane)?.Refusals.TakeBack(letter);
+    }
+
+    /// <summary>Logs each backlog once when it has lost its endpoint.</summary>
+    public void LogOrphans()
+    {
+        var orphans = Describe().FindAll(lane => lane is { State: LaneState.Orphaned, BacklogFragments: > 0 });
+        lock (_gate) orphans.RemoveAll(lane => !_loggedOrphans.Add(lane.Lane));
+        foreach (var one in orphans) context.LaneEvents.LaneOrphaned(one.Lane, one.BacklogFragments, one.BacklogBytes);
+    }
+
+    /// <summary>Removes the lanes that have been empty for a time, with their runners and metrics.</summary>
+    public async ValueTask ExpireAsync(TimeSpan idle)
+    {
+        HashSet<LaneKey> expired;
+        lock (_gate)
+        {
+            expired = [.. _lanes.Values.Where(lane => lane.IdleFor >= idle).Select(lane => lane.Key)];
+            foreach (var key in expired) _lanes.Remove(key);
+        }
+
+        if (expired.Count == 0) return;
+        await StopAsync(expired.Contains);
+        lock (_gate)
+        {
+            // A new fragment may have recreated a lane while its old runner was still stopping.
+            foreach (var key in expired) if (_lanes.TryGetValue(key, out var lane)) EnsureRunner(lane);
+        }
+
+        ReleaseTenants(expired);
+    }
+
+    private async ValueTask StopRunnersAsync(Func<LaneKey, LaneRunner, bool> which)
+    {
+        KeyValuePair<LaneKey, Running>[] stopping;
+        lock (_gate) stopping = [.. _running.Where(one => which(one.Key, one.Value.Runner))];
+        // The token source is not disposed, because a reload and a fleet change may stop the same runner.
+        foreach (var (_, running) in stopping) running.Stop.Cancel();
+        foreach (var (key, running) in stopping)
+        {
+            await Supervision.EndedAsync(running.Run);
+            lock (_gate)
+                if (_running.GetValueOrDefault(key) == running) _running.Remove(key);
+        }
+    }
+
+    private async Task RunAfterAsync(Lane[] former, LaneRunner runner, CancellationToken cancel)
+    {
+        foreach (var lane in former) await lane.EmptiedAsync(cancel);
+        await runner.RunAsync(context.Supervisor, cancel);
+    }
+
+    private void ReleaseTenants(IEnumerable<LaneKey> removed)
+    {
+        (string, string)[] tenants = [.. removed.Select(key => (key.Destination, key.Tenant))];
+        context.Events.Lanes.Remove(tenants);
+        _tenants.Lanes.Remove(tenants);
+    }
+
+    // The methods below require the lock.
+
+    private LaneRunner? FindRunner(LaneKey lane) => _running.GetValueOrDefault(lane)?.Runner;
+
+    private Lane? FindBacklogged(FragmentKey key, string endpoint) =>
+        _lanes.GetValueOrDefault(new(key.Destination, endpoint, key.Tenant, key.Partition)) is { IsEmpty: false } lane
+            ? lane : null;
+
+    private LaneSnapshot Capture(Lane lane, EndpointRoute route) =>
+        new(GetStatus(lane), route, lane.CanDrop, IsRunning: FindRunner(lane.Key) is { MayBePaused: false });
+
+    private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status
+        ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan : lane.StatusAsOrphan with
+        {
+            State = LaneState.Misconfigured,
+            LastError = "every endpoint skips this tenant; add a tenant entry for it to an endpoint",
+        }));
+
+    private Lane Create(LaneKey key)
+    {
+        context.Events.Lanes.Add(key.Destination, key.Tenant);
+        _tenants.Lanes.Add(key.Destination, key.Tenant);
+        var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted || key.IsSetAside ? _noWindow : _window;
+        return _lanes[key] = new Lane(key, spool, committer, window, context.Time);
+    }
+
+    private void EnsureRunner(Lane lane)
+    {
+        if (_areStartsSuspended || _running.ContainsKey(lane.Key)
+            || !_destinations.TryGetValue(lane.Key.Destination, out var destination)
+            || CreateRunner(lane, destination.Settings) is not { } runner) return;
+        Start(lane, runner);
+        _loggedOrphans.Remove(lane.Key);
+    }
+
+    /// <returns>Null if the lane's endpoint is not configured.</returns>
+    private LaneRunner? CreateRunner(Lane lane, DestinationSettings settings)
+    {
+        var seeded = new Random(random.Next());
+        var endpoint = settings.EndpointOf(lane.Key.Endpoint);
+        if (settings.Router is not null && endpoint is null)
+            return new LaneMover(lane, settings, context, _tenants, seeded);
+        ILaneQueue queue = !lane.Key.IsUnassigned
+            && FragmentKinds.Of(lane.Key.Destination) is FragmentKind.LokiPush or FragmentKind.RemoteWrite
+            ? new SetAsideQueue(lane, _aside, context.Time) : lane;
+        if (fleet is not null && fleet.Forwards(lane.Key)) return fleet.CreateForwarder(queue, context, seeded);
+        // A node in a fleet also pushes directly, for fragments that it stored before it joined.
+        return endpoint is null ? null : new LaneWriter(
+            queue, endpoint, context, _tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded);
+    }
+
+    /// <summary>The runner first waits until the lanes of its endpoint's former names are empty.</summary>
+    private void Start(Lane lane, LaneRunner runner)
+    {
+        var names = runner.Endpoint is not { } endpoint ? fleet?.FormerNamesOf(lane.Key) ?? []
+            : lane.Key.Endpoint == endpoint.Name ? endpoint.FormerNames : [];
+        Lane[] former =
+            [.. names.Select(name => _lanes.GetValueOrDefault(lane.Key with { Endpoint = name })).OfType<Lane>()];
+        var stop = new CancellationTokenSource();
+        _running[lane.Key] = new Running(runner, stop, RunAfterAsync(former, runner, stop.Token));
+    }
+
+    private sealed record Running(LaneRunner Runner, CancellationTokenSource Stop, Task Run);
+}

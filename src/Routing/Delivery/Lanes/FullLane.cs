@@ -1,0 +1,10 @@
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>A lane whose backlog may not grow.</summary>
+/// <param name="IsStalled">The lane makes too little progress. Otherwise the wait is ordinary backpressure, and ends
+/// in a moment.</param>
+/// <param name="IsAtReserve">The cause is the spool's budget, not the endpoint's own limit.</param>
+/// <param name="IsUrgent">The reserve is in use already.</param>
+internal readonly record struct FullLane(LaneKey Lane, bool IsStalled, bool IsAtReserve, bool IsUrgent);
