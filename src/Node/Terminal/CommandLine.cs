@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using System.Globalization;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
@@ -48,6 +49,7 @@ internal static class CommandLine
     private static string? FindMistake(ParseResult parsed)
     {
         var of = parsed.CommandResult;
+        if (FindMissingValue(parsed) is { } missing) return missing;
         if (UnknownOption(parsed) is { } option) return ForeignFlags.RemedyFor(of.Command.Name, option) ?? WithNearest(
             $"{PathOf(of)} has no option {option}", option, VisibleNamesOf(of));
         if (of.Command.Arguments.Count == 0 && of.Command.Subcommands.Count > 0)
@@ -65,6 +67,24 @@ internal static class CommandLine
         return parsed.UnmatchedTokens.Count > 0
             ? $"unexpected argument {parsed.UnmatchedTokens[0]} for {PathOf(of)}"
             : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
+    }
+
+    /// <summary>Finds an option without its value. The parser takes the next option for that value.</summary>
+    private static string? FindMissingValue(ParseResult parsed)
+    {
+        var of = parsed.CommandResult;
+        foreach (var option in OptionsOf(of).Where(option => option.Arity.MinimumNumberOfValues > 0))
+        {
+            if (parsed.GetResult(option) is not { IdentifierToken.Value: var name } given) continue;
+            var value = given.Tokens.Count > 0 ? given.Tokens[^1].Value : "";
+            if ((option is Option<int> or Option<int?> or Option<long> or Option<double> or Option<double?>)
+                && !double.TryParse(value, CultureInfo.InvariantCulture, out _))
+                return Readable.Line($"{name} needs a number{(value.Length > 0 ? $", found {value}" : "")}");
+            if (value is ['-', '-', ..] && NamesOf(of).Contains(value) && !ForeignFlags.TakesFlags(name))
+                return $"{name} needs a value, found {value}";
+        }
+
+        return null;
     }
 
     /// <summary>What looks like an option and is none: the parser takes it for an argument or the value of the option

@@ -102,6 +102,8 @@ internal sealed class LogsCommand
             ["node"] = node, ["tenant"] = tenant, ["limit"] = Readable.Count(skipsStored ? 1 : parsed.GetValue(_limit)),
         }.Where(parameter => parameter.Value is not null));
         var printer = new LinePrinter(client, parsed.GetValue(_json), zone);
+        foreach (var note in (parsed.GetValue(_filter) ?? []).Select(ExplainExclusion).OfType<string>())
+            printer.Say(note);
         var showsHints = client.Errors == Console.Error && !Console.IsErrorRedirected;
         if (showsHints && zone is null && Array.Find([since, until], LacksZone) is { } time)
             printer.Say($"{time} is read as UTC. For local time, add --timezone local.");
@@ -125,6 +127,13 @@ internal sealed class LogsCommand
             && await FindContainsHintAsync(client, PathOf(wider), answer, cancel) is { } hint) printer.Say(hint);
         return missing.Count > 0 ? ExitCodes.Undecided : answer.Lines.Count > 0 ? ExitCodes.Done : ExitCodes.Failed;
     }
+
+    /// <summary>Scripts get this note too, because <c>-n1</c> is hardly ever meant as an exclusion.</summary>
+    private static string? ExplainExclusion(string term) =>
+        term is ['-', ('n' or 'C' or 'A' or 'B' or 'm') and var letter, _, ..] && term[2..].All(char.IsAsciiDigit)
+            ? $"{term} is not an option: it excludes lines with the word {term[1..]}. "
+                + $"Did you mean -{(letter is 'n' or 'm' ? 'n' : 'C')} {term[2..]}?"
+            : null;
 
     /// <summary>Explains grep syntax that is valid in a filter but has another meaning there.</summary>
     private static string? FindGrepHint(string filter, bool isEmpty)
