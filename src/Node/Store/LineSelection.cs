@@ -24,6 +24,13 @@ internal sealed class LineSelection(bool isForward, int limit)
 
     public bool IsForward => isForward;
 
+    public int Limit => limit;
+
+    public bool IsFull => _kept.Count == limit;
+
+    /// <summary>In the order of the direction.</summary>
+    public IEnumerable<FoundEntry> Entries => _kept.Select(selected => selected.Entry);
+
     /// <summary>Whether an entry of this time could still be among them.</summary>
     public bool Wants(long timestamp) => _kept.Count < limit || _sign * timestamp <= _kept.Max!.Rank;
 

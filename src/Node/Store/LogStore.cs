@@ -112,7 +112,8 @@ internal sealed class LogStore : IDisposable
     /// <summary>Stores a push that <see cref="PushDecoder"/> has checked.</summary>
     /// <remarks>On a full disk the newest are kept too: the oldest make room.</remarks>
     /// <exception cref="DatabaseException">The disk is full or failed; nothing of it is stored.</exception>
-    public void Add(string tenant, DecodedPush push)
+    /// <returns>The id of the push. Later pushes have higher ids.</returns>
+    public long Add(string tenant, DecodedPush push)
     {
         long id;
         lock (_gate)
@@ -130,6 +131,7 @@ internal sealed class LogStore : IDisposable
         }
 
         Index.Add(new StoredPush(id, tenant, push.Oldest, push.Newest, push.Body.Length), push.Body.Span);
+        return id;
     }
 
     private long Insert(string tenant, DecodedPush push)

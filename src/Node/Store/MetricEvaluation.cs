@@ -21,7 +21,7 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
     private int _values;
 
     /// <param name="steps">Instants, ns since the epoch, rising.</param>
-    /// <exception cref="StoreLimitException">The answer has too many series.</exception>
+    /// <exception cref="StoreLimitException">The answer has too many series, or a match is ambiguous.</exception>
     public IReadOnlyList<StoreSeries> Evaluate(LogQlQuery query, IReadOnlyList<long> steps) => query switch
     {
         RangeQuery { Function: "absent_over_time" } range => EvaluateAbsence(range, steps),
@@ -33,6 +33,7 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
         AggregateQuery aggregate => SeriesAggregation.Apply(aggregate, Evaluate(aggregate.Inner, steps), steps.Count),
         LabelReplaceQuery replace => SeriesAggregation.Replace(replace, Evaluate(replace.Inner, steps)),
         VectorQuery vector => [Constant(vector.Value, steps.Count)],
+        NumberQuery number => [Constant(number.Value, steps.Count)],
         BinaryQuery binary => EvaluateBinary(binary, steps),
         _ => throw new InvalidOperationException("expected a metric query, found a log query"),
     };
@@ -88,64 +89,11 @@ internal sealed class MetricEvaluation(Action<EntryQuery, Action<FoundEntry>> re
 
     private List<StoreSeries> EvaluateBinary(BinaryQuery query, IReadOnlyList<long> steps)
     {
-        if (query.Left is NumberQuery left)
-            return Combine(query, Evaluate(query.Right, steps), right => (Constant(left.Value, steps.Count), right));
-        if (query.Right is NumberQuery number)
-            return Combine(query, Evaluate(query.Left, steps), series => (series, Constant(number.Value, steps.Count)));
-        var (ours, theirs) = (Evaluate(query.Left, steps), Evaluate(query.Right, steps));
-        var none = StoreSeries.Empty(NoLabels, steps.Count);
-        var others = theirs.ToDictionary(series => StoreSeries.KeyOf(series.Labels), StringComparer.Ordinal);
-        var combined = Combine(query, ours, series =>
-            (series, others.GetValueOrDefault(StoreSeries.KeyOf(series.Labels), none)));
-        if (query.Operator != "or") return combined;
-        var known = ours.Select(series => StoreSeries.KeyOf(series.Labels)).ToHashSet(StringComparer.Ordinal);
-        return [.. combined, .. theirs.Where(series => !known.Contains(StoreSeries.KeyOf(series.Labels)))];
+        var operation = new BinaryOperation(query, steps.Count, Reserve);
+        return query.Left is NumberQuery left ? operation.Apply(Evaluate(query.Right, steps), left.Value)
+            : query.Right is NumberQuery right ? operation.Apply(Evaluate(query.Left, steps), right.Value)
+            : operation.Apply(Evaluate(query.Left, steps), Evaluate(query.Right, steps));
     }
-
-    private static List<StoreSeries> Combine(
-        BinaryQuery query, IReadOnlyList<StoreSeries> series,
-        Func<StoreSeries, (StoreSeries Left, StoreSeries Right)> pair)
-    {
-        var results = new List<StoreSeries>(series.Count);
-        foreach (var one in series)
-        {
-            var (left, right) = pair(one);
-            var result = StoreSeries.Empty(one.Labels, one.Values.Length);
-            for (var i = 0; i < result.Values.Length; i++)
-                result.Values[i] = Apply(query, left.Values[i], right.Values[i], one.Values[i]);
-            if (result.HasValues) results.Add(result);
-        }
-
-        return results;
-    }
-
-    /// <param name="own">The value that a comparison keeps: that of the series, whichever side a number is on.</param>
-    /// <returns>NaN: there is no value.</returns>
-    private static double Apply(BinaryQuery query, double left, double right, double own) => query.Operator switch
-    {
-        "+" => left + right,
-        "-" => left - right,
-        "*" => left * right,
-        "/" => left / right,
-        "%" => left % right,
-        "^" => Math.Pow(left, right),
-        "and" => double.IsNaN(right) ? double.NaN : left,
-        "unless" => double.IsNaN(right) ? left : double.NaN,
-        "or" => double.IsNaN(left) ? right : left,
-        _ when double.IsNaN(left) || double.IsNaN(right) => double.NaN,
-        _ when query.IsBool => Holds(query.Operator, left, right) ? 1 : 0,
-        _ => Holds(query.Operator, left, right) ? own : double.NaN,
-    };
-
-    private static bool Holds(string comparison, double left, double right) => comparison switch
-    {
-        "==" => left.Equals(right),
-        "!=" => !left.Equals(right),
-        ">" => left > right,
-        ">=" => left >= right,
-        "<" => left < right,
-        _ => left <= right,
-    };
 
     private static StoreSeries Constant(double value, int steps)
     {

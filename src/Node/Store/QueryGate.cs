@@ -46,6 +46,7 @@ internal sealed class QueryGate(TimeProvider time)
         }
         finally
         {
+            context.RequestAborted = left;
             Interlocked.Decrement(ref _admitted);
         }
     }

@@ -29,6 +29,9 @@ internal sealed class QueryRequest
 
     public long Step { get; private init; }
 
+    /// <summary>The least time between two lines of the result; 0: all lines.</summary>
+    public long Interval { get; private init; }
+
     public bool IsForward => _direction == "forward";
 
     public int Limit { get; private set; }
@@ -50,7 +53,8 @@ internal sealed class QueryRequest
             Query = await OneAsync(context, "query"),
             To = to,
             From = span < 0 ? -1 : from,
-            Step = StepOf(await OneAsync(context, "step"), to - from),
+            Step = Duration(await OneAsync(context, "step"), Math.Max((to - from) / StepsDefault / Second, 1) * Second),
+            Interval = Duration(await OneAsync(context, "interval"), 0),
             _direction = (await OneAsync(context, "direction")).ToLowerInvariant(),
             _limit = await OneAsync(context, "limit"),
         };
@@ -69,14 +73,20 @@ internal sealed class QueryRequest
     /// <summary>Whether all of it can be used.</summary>
     public bool TryCheck(int limitDefault, int limitMax, out string fault)
     {
-        Limit = limitDefault;
         if (!TryCheckRange(out fault)) return false;
         fault = Step <= 0 ? "step must be a positive number of seconds or duration"
             : (To - From) / Step > MetricEvaluation.StepsMax
                 ? $"the range has more than {MetricEvaluation.StepsMax} steps"
+            : Interval < 0 ? "interval must be a number of seconds or a duration, and not negative"
             : _direction is not ("" or "forward" or "backward") ? "direction must be forward or backward"
             : "";
-        if (fault.Length > 0 || _limit.Length == 0) return fault.Length == 0;
+        return fault.Length == 0 && TryCheckLimit(limitDefault, limitMax, out fault);
+    }
+
+    public bool TryCheckLimit(int limitDefault, int limitMax, out string fault)
+    {
+        (Limit, fault) = (limitDefault, "");
+        if (_limit.Length == 0) return true;
         if (int.TryParse(_limit, NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
             && limit > 0 && limit <= limitMax) Limit = limit;
         else fault = $"limit must be a number up to {limitMax}";
@@ -92,9 +102,9 @@ internal sealed class QueryRequest
         return values.Count > 0 ? values[0] : "";
     }
 
-    private static long StepOf(string text, long span)
+    private static long Duration(string text, long otherwise)
     {
-        if (text.Length == 0) return Math.Max(span / StepsDefault / Second, 1) * Second;
+        if (text.Length == 0) return otherwise;
         if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds))
             return Nanoseconds(seconds);
         return LogQlQuantity.TryDuration(text, out var duration) ? UnixNanoseconds.Of(duration) : -1;

@@ -8,12 +8,12 @@ namespace Weir.Node.Store;
 /// <summary>Loki's <c>query</c> and <c>query_range</c>.</summary>
 internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdminRoutes
 {
-    private const int LimitDefault = 100;
+    public const int LimitDefault = 100;
 
     /// <summary>Entries of one answer, as Loki has it.</summary>
-    private const int LimitMax = 5000;
+    public const int LimitMax = 5000;
 
-    private const long HourNanoseconds = 3600 * UnixNanoseconds.PerSecond;
+    public const long HourNanoseconds = 3600 * UnixNanoseconds.PerSecond;
 
     /// <summary>Grafana asks for the labels of a line apart from those of its stream.</summary>
     private const string EncodingFlags = "X-Loki-Response-Encoding-Flags";
@@ -68,8 +68,10 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
         // An instant query looks back as far as there is something: it asks for the newest lines.
         var (from, to) = isRange ? (request.From, request.To) : (0, QueryRequest.Behind(request.To));
         var selection = new LineSelection(request.IsForward, request.Limit);
-        reader.Select(StoreRoutes.TenantOf(context), new(query, from, to) { DetectsLevel = request.DetectsLevel },
-            selection, context.RequestAborted);
+        var entries = new EntryQuery(query, from, to) { DetectsLevel = request.DetectsLevel };
+        var (tenant, cancel) = (StoreRoutes.TenantOf(context), context.RequestAborted);
+        if (isRange && request.Interval > 0) reader.SelectSpaced(tenant, entries, request.Interval, selection, cancel);
+        else reader.Select(tenant, entries, selection, cancel);
         var isCategorized = context.Request.Headers[EncodingFlags].ToString()
             .Contains(Categorize, StringComparison.Ordinal);
         return LokiAnswer.WriteResultAsync(context, "streams", json =>
@@ -80,6 +82,12 @@ internal sealed class QueryRoutes(StoreReader reader, TimeProvider time) : IAdmi
 
     private Task AnswerNumbersAsync(HttpContext context, LogQlQuery query, QueryRequest request, bool isRange)
     {
+        if (query is NumberQuery number && !isRange)
+        {
+            return LokiAnswer.WriteResultAsync(
+                context, "scalar", json => StoreSeries.WriteSample(json, request.To, number.Value));
+        }
+
         var steps = isRange ? MetricEvaluation.Steps(request.From, request.To, request.Step) : [request.To];
         var tenant = StoreRoutes.TenantOf(context);
         var evaluation = new MetricEvaluation((entries, found) =>

@@ -57,6 +57,28 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     public void Select(string tenant, EntryQuery query, LineSelection selection, CancellationToken cancel) =>
         Read(tenant, query, selection, selection.Add, cancel);
 
+    /// <summary>Selects entries that are at least an interval (ns) apart, over all streams. Reads page by page, and
+    /// skips the rest of an interval without reading it.</summary>
+    public void SelectSpaced(
+        string tenant, EntryQuery query, long interval, LineSelection selection, CancellationToken cancel)
+    {
+        LineSelection page;
+        do
+        {
+            page = new LineSelection(selection.IsForward, selection.Limit);
+            Select(tenant, query, page, cancel);
+            foreach (var entry in page.Entries)
+            {
+                var time = entry.Timestamp;
+                if (time < query.From || time >= query.To) continue;
+                selection.Add(entry);
+                query = selection.IsForward ? query with { From = time + Math.Min(interval, query.To - time) }
+                    : query with { To = time - interval + 1 };
+            }
+        }
+        while (page.IsFull && !selection.IsFull);
+    }
+
     /// <summary>Counts what a selector finds in a time range. A push may hold more than that.</summary>
     public StoreStatistics Measure(string tenant, StreamSelector selector, long from, long to, CancellationToken cancel)
     {
@@ -71,11 +93,11 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
             store.Streams(tenant).Count(stream => selector.IsMatch(stream.Labels)), pushes, bytes, entries);
     }
 
-    /// <summary>Runs a log query over a push as it arrives.</summary>
-    public void ReadPush(ReadOnlySpan<byte> body, LogQuery query, Action<FoundEntry> found)
+    /// <summary>Runs a log query over a push as it arrives, whatever its timestamps.</summary>
+    public void ReadPush(ReadOnlySpan<byte> body, EntryQuery query, Action<FoundEntry> found)
     {
         using var request = StoredRequest.Unpack(body);
-        Walk(request.Bytes, 0, new EntryQuery(query, long.MinValue, long.MaxValue), null, found, default);
+        Walk(request.Bytes, 0, query with { From = long.MinValue, To = long.MaxValue }, null, found, default);
     }
 
     private void Read(

@@ -55,7 +55,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         new VolumeRoutes(reader, time).Map(queries);
         new DetectionRoutes(store, reader, time).Map(queries);
         new LokiPatternRoutes(new StoreSearch(store, labelSets), time).Map(queries);
-        new TailRoutes(_tails, reader).Map(routes);
+        new TailRoutes(_tails, reader, gate, time).Map(routes);
         routes.Map("/loki/{**rest}", context => AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
             $"the embedded store does not support {context.Request.Path}: query Loki for it"));
     }
@@ -82,12 +82,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
             var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
             var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.Ordinal) == true;
             var push = isJson ? _decoder.DecodeJson(body.Span) : _decoder.DecodeProtobuf(body);
-            if (push.Entries > 0)
-            {
-                store.Add(tenant, push);
-                _tails.Publish(tenant, push);
-            }
-
+            if (push.Entries > 0) _tails.Publish(tenant, store.Add(tenant, push), push);
             if (push.Refusal.Length > 0) await LokiAnswer.RefuseAsync(context, push.Refusal);
             else context.Response.StatusCode = StatusCodes.Status204NoContent;
         }

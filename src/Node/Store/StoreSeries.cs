@@ -42,13 +42,18 @@ internal sealed record StoreSeries(IReadOnlyDictionary<string, string> Labels, d
         {
             if (double.IsNaN(Values[i])) continue;
             json.WriteStartArray();
-            // Seconds, with milliseconds as a fraction where there are some.
-            json.WriteNumberValue(steps[i] / UnixNanoseconds.PerMillisecond / 1000m);
-            json.WriteStringValue(MetricText.Number(Values[i]));
+            WriteSample(json, steps[i], Values[i]);
             json.WriteEndArray();
         }
 
         if (isMatrix) json.WriteEndArray();
         json.WriteEndObject();
+    }
+
+    /// <summary>Writes two array elements: the time in seconds, to the millisecond, and the value.</summary>
+    public static void WriteSample(Utf8JsonWriter json, long time, double value)
+    {
+        json.WriteNumberValue(time / UnixNanoseconds.PerMillisecond / 1000m);
+        json.WriteStringValue(MetricText.Number(value));
     }
 }

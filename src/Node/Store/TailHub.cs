@@ -13,10 +13,10 @@ internal sealed class TailHub
 
     private readonly ConcurrentDictionary<Follower, string> _followers = new();
 
-    public void Publish(string tenant, DecodedPush push)
+    public void Publish(string tenant, long id, DecodedPush push)
     {
         foreach (var (follower, of) in _followers)
-            if (of == tenant) follower.Offer(push);
+            if (of == tenant) follower.Offer(id, push);
     }
 
     /// <summary>Follows a tenant until disposed.</summary>
@@ -30,23 +30,23 @@ internal sealed class TailHub
     internal sealed class Follower : IDisposable
     {
         private readonly TailHub _hub;
-        private readonly Channel<DecodedPush> _pushes;
+        private readonly Channel<(long Id, DecodedPush Push)> _pushes;
         private int _dropped;
 
         public Follower(TailHub hub)
         {
             _hub = hub;
-            _pushes = Channel.CreateBounded<DecodedPush>(
+            _pushes = Channel.CreateBounded<(long Id, DecodedPush Push)>(
                 new BoundedChannelOptions(PushesMax) { FullMode = BoundedChannelFullMode.DropOldest },
-                push => Interlocked.Add(ref _dropped, push.Entries));
+                lost => Interlocked.Add(ref _dropped, lost.Push.Entries));
         }
 
-        public ChannelReader<DecodedPush> Pushes => _pushes.Reader;
+        public ChannelReader<(long Id, DecodedPush Push)> Pushes => _pushes.Reader;
 
         /// <summary>Entries that this follower has not got since it was asked last.</summary>
         public int TakeDropped() => Interlocked.Exchange(ref _dropped, 0);
 
-        public void Offer(DecodedPush push) => _pushes.Writer.TryWrite(push);
+        public void Offer(long id, DecodedPush push) => _pushes.Writer.TryWrite((id, push));
 
         public void Dispose() => _hub._followers.TryRemove(this, out _);
     }

@@ -32,9 +32,14 @@ internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdm
         try
         {
             var selector = LogQlParser.ParseSelectorAlone(request.Query);
-            var names = await LokiAnswer.ParametersAsync(context, "targetLabels") is [{ Length: > 0 } targets, ..]
-                ? targets.Split(',') : [.. selector.Matchers.Select(matcher => matcher.Name)];
+            var targets = string.Join(',', await LokiAnswer.ParametersAsync(context, "targetLabels"))
+                .Split(',', StringSplitOptions.RemoveEmptyEntries);
             var isByLabel = await LokiAnswer.ParametersAsync(context, "aggregateBy") is ["labels", ..];
+            string[] matched = [.. selector.Matchers.Select(matcher => matcher.Name)];
+            var names = targets.Length > 0 || isByLabel ? targets : matched;
+            // As in Loki, a stream must have each target label that the selector does not mention.
+            var required = targets.Except(matched).Select(name => new LabelMatcher(name, MatchKind.NotEqual, "", null));
+            selector = new StreamSelector([.. selector.Matchers, .. required]);
             var steps = isRange ? MetricEvaluation.Steps(request.From, request.To, request.Step) : [request.To];
             var span = TimeSpan.FromTicks(
                 (isRange ? request.Step : request.To - request.From) / TimeSpan.NanosecondsPerTick);
@@ -56,15 +61,17 @@ internal sealed class VolumeRoutes(StoreReader reader, TimeProvider time) : IAdm
     }
 
     /// <summary>Counts an entry for the labels asked for: once, or once for the name of each label.</summary>
+    /// <param name="names">Empty: all labels of the stream.</param>
     private static void Regroup(FoundEntry entry, string[] names, bool isByLabel, Action<FoundEntry> found)
     {
-        if (!isByLabel)
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value) in entry.Stream!.Labels)
         {
-            found(entry with { Labels = StoreSeries.Group(entry.Labels, names, isWithout: false) });
-            return;
+            if (names.Length > 0 && !names.Contains(name)) continue;
+            if (isByLabel) found(entry with { Labels = new Dictionary<string, string> { [name] = "" } });
+            else labels[name] = value;
         }
 
-        foreach (var (name, _) in entry.Stream!.Labels)
-            found(entry with { Labels = new Dictionary<string, string> { [name] = "" } });
+        if (!isByLabel) found(entry with { Labels = labels });
     }
 }

@@ -130,7 +130,7 @@ public sealed class LogStoreTests : IDisposable
         using var slow = hub.Follow("t");
         using var other = hub.Follow("u");
 
-        for (var i = 0; i < TailHub.PushesMax + 10; i++) hub.Publish("t", Push("{service_name=\"web\"}", i));
+        for (var i = 0; i < TailHub.PushesMax + 10; i++) hub.Publish("t", i, Push("{service_name=\"web\"}", i));
         var (dropped, again) = (slow.TakeDropped(), slow.TakeDropped());
 
         Assert.Equal((10, 0), (dropped, again));

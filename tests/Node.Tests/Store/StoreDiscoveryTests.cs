@@ -119,6 +119,30 @@ public sealed class StoreDiscoveryTests
         Assert.Equal(WebSocketState.Closed, socket.State);
     }
 
+    [Theory]
+    [InlineData("", "a b c new")]
+    [InlineData("limit=2", "b c new")]
+    [InlineData("start=1704164645", "c new")]
+    [InlineData("start=1704164999", "new")]
+    public async Task A_tail_begins_with_the_latest_stored_lines(string parameters, string expected)
+    {
+        await using var server = await StartAsync();
+        await server.PushAsync("""{"app":"web"}""", "a", "b", "c");
+        using var socket = new ClientWebSocket();
+        await socket.ConnectAsync(
+            new Uri($"ws://{server.Client.BaseAddress!.Authority}/loki/api/v1/tail?query={{}}&{parameters}"), default);
+
+        await server.PushAsync("""{"app":"web"}""", "new");
+        var lines = new List<string?>();
+        while (!lines.Contains("new"))
+        {
+            lines.AddRange(System.Text.Json.JsonElement.Parse(await ReceiveAsync(socket)).GetProperty("streams")
+                .EnumerateArray().Select(stream => stream.GetProperty("values")[0][1].GetString()));
+        }
+
+        Assert.Equal(expected, string.Join(' ', lines));
+    }
+
     [Fact]
     public async Task A_form_that_is_none_is_refused()
     {

@@ -41,6 +41,9 @@ public sealed class StoreDrilldownTests : IAsyncLifetime
     [InlineData("""{service_name="db"}""", "", "labels",
         """[{"metric":{"job":""},"value":[1704164645,"26"]},"""
         + """{"metric":{"service_name":""},"value":[1704164645,"26"]}]""")]
+    [InlineData("""{service_name=~".+"}""", "env", "series",
+        """[{"metric":{"env":"prod"},"value":[1704164645,"82"]}]""")]
+    [InlineData("""{service_name=~".+"}""", "job", "labels", """[{"metric":{"job":""},"value":[1704164645,"26"]}]""")]
     public async Task Volumes_are_bytes_by_what_was_asked_for_the_most_first(
         string query, string targets, string by, string expected)
     {

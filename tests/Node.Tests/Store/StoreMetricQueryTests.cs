@@ -19,6 +19,12 @@ public sealed class StoreMetricQueryTests
     [InlineData("""sum(count_over_time({app="x"}[1m])) or vector(7)""", "7")]
     [InlineData("""sum(count_over_time({app="web"}[1m])) and vector(7)""", "4")]
     [InlineData("""sum(count_over_time({app="web"}[1m])) unless sum(rate({app="x"}[1m]))""", "4")]
+    [InlineData("""count_over_time(({app="web"} |= "b")[1m])""", "1")]
+    [InlineData("""count_over_time((({app="web"})[2s] offset 1s != "b"))""", "1")]
+    [InlineData("""count_over_time({app="web"}[3s] offset -2s)""", "1")]
+    [InlineData("""SUM(Count_Over_Time({app="web"}[1m])) BY (app) / (2 * 4) > 1 / 60""", "0.5")]
+    [InlineData("""vector(.5) * 2e-1 /* a comment */ * +1E+1 + (2 > 1) // another""", "2")]
+    [InlineData("""vector(1) / 0 > 1 OR vector(7)""", "7")]
     public async Task Ranges_are_counted_at_an_instant(string query, string expected)
     {
         await using var server = await StartAsync();
@@ -192,8 +198,7 @@ public sealed class StoreMetricQueryTests
     }
 
     [Theory]
-    [InlineData("1")]
-    [InlineData("1 + 1")]
+    [InlineData("1 or 1")]
     [InlineData("""{app="web"} + 1""")]
     [InlineData("sum(1)")]
     [InlineData("vector(x)")]

@@ -6,6 +6,23 @@ namespace Weir.Node.Tests.Store;
 
 public sealed class StoreQueryTests
 {
+    [Theory]
+    [InlineData("forward", "3s", "100", "0 3 6 9")]
+    [InlineData("forward", "2.5", "3", "0 3 6")]
+    [InlineData("backward", "4s", "2", "9 5")]
+    [InlineData("backward", "1h", "2", "9")]
+    [InlineData("backward", "0", "2", "9 8")]
+    public async Task An_interval_skips_lines_before_the_limit_applies(
+        string direction, string interval, string limit, string expected)
+    {
+        await using var server = await StartAsync();
+        await server.PushAsync("""{"app":"web"}""", "0 1 2 3 4 5 6 7 8 9".Split(' '));
+
+        var lines = await server.LinesAsync("{}", ("direction", direction), ("interval", interval), ("limit", limit));
+
+        Assert.Equal(expected, string.Join(' ', lines));
+    }
+
     [Fact]
     public async Task A_range_query_answers_streams_in_Loki_s_shape_newest_first()
     {

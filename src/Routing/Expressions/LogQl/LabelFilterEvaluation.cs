@@ -12,7 +12,8 @@ public static class LabelFilterEvaluation
         BothFilter both => both.Left.IsMatch(valueOf) && both.Right.IsMatch(valueOf),
         EitherFilter either => either.Left.IsMatch(valueOf) || either.Right.IsMatch(valueOf),
         TextFilter text => text.Matcher.IsMatch(valueOf(text.Matcher.Name)),
-        NumberFilter number => TryRead(valueOf(number.Label), number.Unit, out var value) && Compares(value, number),
+        NumberFilter number => TryRead(valueOf(number.Label), number.Unit, out var value)
+            && BinaryOperators.Compare(number.Comparison, value, number.Value),
         AddressFilter address => valueOf(address.Label) is { Length: > 0 } text
             && address.Range.IsIn(Encoding.UTF8.GetBytes(text)) != address.IsNegated,
         _ => false,
@@ -32,14 +33,4 @@ public static class LabelFilterEvaluation
                 return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out value);
         }
     }
-
-    private static bool Compares(double value, NumberFilter filter) => filter.Comparison switch
-    {
-        ">" => value > filter.Value,
-        ">=" => value >= filter.Value,
-        "<" => value < filter.Value,
-        "<=" => value <= filter.Value,
-        "!=" => !value.Equals(filter.Value),
-        _ => value.Equals(filter.Value),
-    };
 }

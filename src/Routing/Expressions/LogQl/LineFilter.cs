@@ -22,6 +22,8 @@ public sealed class LineFilter
 
     internal AddressRange[] Addresses { get; init; } = [];
 
+    internal PatternFilter[] PatternFilters { get; init; } = [];
+
     /// <summary>What each line that matches holds; empty when there is no such text.</summary>
     internal ReadOnlySpan<byte> Required =>
         !IsNegated && _texts.Length == 1 && _patterns.Length + Addresses.Length == 0 ? _texts[0] : [];
@@ -33,6 +35,8 @@ public sealed class LineFilter
         foreach (var text in _texts)
             if (line.IndexOf(text) >= 0) return true;
         foreach (var pattern in _patterns)
+            if (pattern.IsMatch(line)) return true;
+        foreach (var pattern in PatternFilters)
             if (pattern.IsMatch(line)) return true;
         foreach (var range in Addresses)
             if (range.IsIn(line)) return true;

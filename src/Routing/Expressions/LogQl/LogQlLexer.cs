@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Weir.Routing.Expressions.LogQl;
 
@@ -10,7 +11,12 @@ internal readonly record struct LogQlToken(LogQlTokenKind Kind, string Text, int
 {
     public bool Is(string sign) => Kind == LogQlTokenKind.Sign && Text == sign;
 
-    public bool IsName(string name) => Kind == LogQlTokenKind.Name && Text == name;
+    /// <summary>A name in lower case, or a sign; otherwise empty. Keywords ignore case, label names do not.</summary>
+    public string Keyword => Kind is LogQlTokenKind.Name or LogQlTokenKind.Sign ? Text.ToLowerInvariant() : "";
+
+    public bool IsComparison => Keyword is "=" or "==" or "!=" or "=~" or "!~" or ">" or ">=" or "<" or "<=";
+
+    public bool IsName(string name) => Keyword == name;
 
     public override string ToString() => Kind == LogQlTokenKind.End ? "the end of the query" : $"\"{Text}\"";
 }
@@ -35,12 +41,13 @@ internal static class LogQlLexer
         var tokens = new List<LogQlToken>();
         for (var at = 0; at < query.Length;)
         {
-            var c = query[at];
+            var (c, next) = (query[at], at + 1 < query.Length ? query[at + 1] : '\0');
             if (char.IsWhiteSpace(c)) at++;
-            else if (c == '#') at = EndOfLine(query, at);
+            else if (c == '#' || (c, next) is ('/', '/')) at = EndOfLine(query, at);
+            else if ((c, next) is ('/', '*')) at = EndOfComment(query, at);
             else if (c is '"' or '`') tokens.Add(ScanText(query, ref at));
-            else if (char.IsAsciiDigit(c)) tokens.Add(ScanNumber(query, ref at));
-            else if (char.IsAsciiLetter(c) || c == '_') tokens.Add(ScanName(query, ref at));
+            else if (char.IsAsciiDigit(c == '.' ? next : c)) tokens.Add(ScanNumber(query, ref at));
+            else if (char.IsLetter(c) || c == '_') tokens.Add(ScanName(query, ref at));
             else tokens.Add(ScanSign(query, ref at));
         }
 
@@ -54,10 +61,14 @@ internal static class LogQlLexer
         return end < 0 ? query.Length : end;
     }
 
+    private static int EndOfComment(string query, int at) =>
+        query.IndexOf("*/", at + 2, StringComparison.Ordinal) is >= 0 and var end
+            ? end + 2 : throw new LogQlException(query, at, "the comment is not closed");
+
     private static LogQlToken ScanName(string query, ref int at)
     {
         var start = at;
-        while (at < query.Length && (char.IsAsciiLetterOrDigit(query[at]) || query[at] is '_' or ':' or '.')) at++;
+        while (at < query.Length && (char.IsLetterOrDigit(query[at]) || query[at] is '_' or ':' or '.')) at++;
         return new LogQlToken(LogQlTokenKind.Name, query[start..at], start);
     }
 
@@ -65,15 +76,10 @@ internal static class LogQlLexer
     private static LogQlToken ScanNumber(string query, ref int at)
     {
         var start = at;
-        var hasUnit = false;
-        while (at < query.Length && (char.IsAsciiLetterOrDigit(query[at]) || query[at] is '.' or 'µ'))
-        {
-            hasUnit |= char.IsAsciiLetter(query[at]) || query[at] == 'µ';
-            at++;
-        }
-
+        while (at < query.Length && (char.IsAsciiLetterOrDigit(query[at]) || query[at] is '.' or 'µ'
+            || (query[at] is '+' or '-' && query[at - 1] is 'e' or 'E'))) at++;
         var text = query[start..at];
-        var isNumber = !hasUnit || double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
+        var isNumber = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
         return new LogQlToken(isNumber ? LogQlTokenKind.Number : LogQlTokenKind.Quantity, text, start);
     }
 
@@ -119,12 +125,37 @@ internal static class LogQlLexer
             case 'f': text.Append('\f'); break;
             case 'v': text.Append('\v'); break;
             case '\\' or '"' or '\'': text.Append(c); break;
-            case 'x': text.Append((char)ScanHex(query, ref at, 2, start)); break;
+            case 'x' or (>= '0' and <= '7'):
+                at = start;
+                text.Append(ScanBytes(query, ref at));
+                break;
             case 'u': text.Append((char)ScanHex(query, ref at, 4, start)); break;
+            case 'U':
+                text.Append(Rune.TryCreate(ScanHex(query, ref at, 8, start), out var rune)
+                    ? rune.ToString() : throw new LogQlException(query, start, "the escape is not a code point"));
+                break;
             default:
                 throw new LogQlException(
                     query, start, $"unknown escape \\{c}: write \\\\ for a backslash, or use `…`");
         }
+    }
+
+    /// <summary>A run of hexadecimal and octal escapes. They are bytes of UTF-8 as in Go, or else Latin-1.</summary>
+    private static string ScanBytes(string query, ref int at)
+    {
+        var run = new List<byte>();
+        while (query.AsSpan(at) is ['\\', 'x' or (>= '0' and <= '7'), ..])
+        {
+            var start = at;
+            var isOctal = query.AsSpan(at) is [_, <= '3', >= '0' and <= '7', >= '0' and <= '7', ..];
+            if (!isOctal && query[at + 1] != 'x')
+                throw new LogQlException(query, at, @"expected an octal escape, \000 to \377: a backslash is \\");
+            at += isOctal ? 4 : 2;
+            run.Add(isOctal ? Convert.ToByte(query[(start + 1)..at], 8) : (byte)ScanHex(query, ref at, 2, start));
+        }
+
+        var bytes = run.ToArray();
+        return (Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
     }
 
     private static int ScanHex(string query, ref int at, int digits, int start)

@@ -27,8 +27,7 @@ public sealed class LogQlParser : LogStageParser
     private static readonly string[] Aggregations =
         ["sum", "avg", "min", "max", "count", "stddev", "stdvar", "topk", "bottomk", "sort", "sort_desc"];
 
-    private static readonly string[] LeftOut =
-        ["rate_counter", "approx_topk", "variants", "on", "ignoring", "group_left", "group_right"];
+    private static readonly string[] LeftOut = ["rate_counter", "approx_topk", "variants"];
 
     private LogQlParser(string query) : base(query)
     {
@@ -41,8 +40,7 @@ public sealed class LogQlParser : LogStageParser
         var parser = new LogQlParser(query);
         var parsed = parser.ParseQuery();
         parser.ExpectEnd();
-        return parsed is NumberQuery
-            ? throw parser.Fault("a plain number is not a valid query: use vector()") : parsed;
+        return parsed;
     }
 
     /// <summary>A selector with line filters alone: what <c>stage.match</c> takes.</summary>
@@ -84,40 +82,50 @@ public sealed class LogQlParser : LogStageParser
     {
         if (level == Operators.Length) return ParseOperand();
         var query = ParseBinary(level + 1);
-        while (Current.Kind is LogQlTokenKind.Sign or LogQlTokenKind.Name && Operators[level].Contains(Current.Text))
-            query = ParseOperator(query, level);
+        while (Operators[level].Contains(Current.Keyword)) query = ParseOperator(query, level);
         return query;
     }
 
-    private BinaryQuery ParseOperator(LogQlQuery left, int level)
+    private LogQlQuery ParseOperator(LogQlQuery left, int level)
     {
         CountOperator();
         var sign = Take();
-        var isBool = level == ComparisonLevel && Current.IsName("bool");
-        if (isBool) Take();
+        var isBool = TryTake("bool");
+        var matching = ParseMatching();
         // 2 ^ 3 ^ 2 is 2 ^ 9.
         var right = ParseBinary(sign.Is("^") ? level : level + 1);
         if (left is LogQuery || right is LogQuery)
             throw Fault($"{sign.Text} requires metric queries: wrap the log query in count_over_time or rate", sign);
-        if (left is NumberQuery && right is NumberQuery)
-            throw Fault("both sides are plain numbers: one must be a metric query or vector()", sign);
         if (level < ComparisonLevel && (left is NumberQuery || right is NumberQuery))
             throw Fault($"{sign.Text} requires series on both sides", sign);
-        return new BinaryQuery(sign.Text, left, right, isBool);
+        return left is NumberQuery one && right is NumberQuery other
+            ? new NumberQuery(BinaryOperators.Apply(sign.Text, one.Value, other.Value))
+            : new BinaryQuery(sign.Keyword, left, right, isBool) { Matching = matching };
     }
 
-    private LogQlQuery ParseOperand() => Current.Kind switch
+    private VectorMatching ParseMatching()
     {
-        LogQlTokenKind.Sign when Current.Is("{") => ParseLogQuery(),
-        LogQlTokenKind.Sign when Current.Is("(") => ParseParenthesized(),
-        LogQlTokenKind.Number => new NumberQuery(ParseNumber()),
-        LogQlTokenKind.Sign when Current.Is("-") && Next.Kind == LogQlTokenKind.Number => ParseNegative(),
-        LogQlTokenKind.Name when Current.IsName("label_replace") => ParseLabelReplace(),
-        LogQlTokenKind.Name when LeftOut.Contains(Current.Text) =>
-            throw Fault($"{Current.Text} is not supported: query Loki directly"),
-        LogQlTokenKind.Name when Current.IsName("vector") => ParseVector(),
-        LogQlTokenKind.Name when RangeFunctions.Contains(Current.Text) => ParseRangeQuery(),
-        LogQlTokenKind.Name when Aggregations.Contains(Current.Text) => ParseAggregate(),
+        var isOn = TryTake("on");
+        if (!isOn && !TryTake("ignoring")) return VectorMatching.AllLabels;
+        var labels = ParseLabelNames();
+        var cardinality = TryTake("group_left") ? MatchCardinality.ManyToOne
+            : TryTake("group_right") ? MatchCardinality.OneToMany : MatchCardinality.OneToOne;
+        var hasIncluded = cardinality != MatchCardinality.OneToOne && Current.Is("(");
+        return new VectorMatching(isOn, labels, cardinality, hasIncluded ? ParseLabelNames() : []);
+    }
+
+    private LogQlQuery ParseOperand() => Current.Keyword switch
+    {
+        "{" => ParseLogQuery(),
+        "(" => ParseParenthesized(),
+        "+" or "-" => new NumberQuery(TakeSign() * ParseNumber()),
+        "" when Current.Kind == LogQlTokenKind.Number => new NumberQuery(ParseNumber()),
+        "label_replace" => ParseLabelReplace(),
+        "vector" => ParseVector(),
+        "group_left" or "group_right" => throw Fault($"{Current.Text} requires on (…) or ignoring (…) before it"),
+        var name when LeftOut.Contains(name) => throw Fault($"{name} is not supported: query Loki directly"),
+        var name when RangeFunctions.Contains(name) => ParseRangeQuery(),
+        var name when Aggregations.Contains(name) => ParseAggregate(),
         _ => throw Fault($"unexpected {Current}: a query begins with {{, or with one of "
             + string.Join(", ", RangeFunctions.Concat(Aggregations).Append("vector"))),
     };
@@ -131,15 +139,9 @@ public sealed class LogQlParser : LogStageParser
         return new VectorQuery(value);
     }
 
-    private NumberQuery ParseNegative()
-    {
-        Take();
-        return new NumberQuery(-ParseNumber());
-    }
-
     private LabelReplaceQuery ParseLabelReplace()
     {
-        var function = Take().Text;
+        var function = Take().Keyword;
         Expect("(");
         var inner = ParseSeries(function);
         var texts = new string[3];
@@ -182,38 +184,48 @@ public sealed class LogQlParser : LogStageParser
         var function = Take();
         Expect("(");
         var quantile = 0.0;
-        if (function.Text == "quantile_over_time")
+        if (function.Keyword == "quantile_over_time")
         {
             quantile = ParseNumber();
             Expect(",");
         }
 
-        var selector = ParseSelector();
-        // The range may stand behind the selector or behind the stages.
-        var range = Current.Is("[") ? ParseRange() : TimeSpan.Zero;
-        var stages = ParseStages();
-        if (range == TimeSpan.Zero) range = ParseRange();
-        var offset = TimeSpan.Zero;
-        if (Current.IsName("offset"))
-        {
-            Take();
-            offset = ParseDuration();
-        }
-
+        var query = ParseLogRange(function.Keyword) with { Quantile = quantile };
+        if (query.Range == TimeSpan.Zero) throw Fault($"expected a range such as [5m], found {Current}");
         Expect(")");
-        var lines = new LogQuery(selector, stages);
-        var query = new RangeQuery(function.Text, lines, range, offset) { Quantile = quantile };
-        if (query.IsUnwrapped && !NumberFunctions.Contains(function.Text))
-            throw Fault($"{function.Text} counts lines: remove unwrap", function);
-        if (!query.IsUnwrapped && !LineFunctions.Contains(function.Text))
-            throw Fault($"{function.Text} requires numeric values: put | unwrap LABEL before the range", function);
+        if (query.IsUnwrapped && !NumberFunctions.Contains(function.Keyword))
+            throw Fault($"{function.Keyword} counts lines: remove unwrap", function);
+        if (!query.IsUnwrapped && !LineFunctions.Contains(function.Keyword))
+            throw Fault($"{function.Keyword} requires numeric values: put | unwrap LABEL before the range", function);
         var grouping = query.IsUnwrapped ? ParseGrouping() : null;
         return query with { By = grouping?.Names, IsWithout = grouping?.IsWithout ?? false };
     }
 
+    /// <summary>The range follows the selector, the stages, or parentheses around them.</summary>
+    /// <returns>Its range is zero if there was none yet.</returns>
+    private RangeQuery ParseLogRange(string function)
+    {
+        Enter();
+        var isNested = TryTake("(");
+        var query = isNested ? ParseLogRange(function)
+            : new RangeQuery(function, new LogQuery(ParseSelector(), []), TimeSpan.Zero, TimeSpan.Zero);
+        if (isNested) Expect(")");
+        Leave();
+        query = ParseWindow(query);
+        var lines = query.Lines with { Stages = [.. query.Lines.Stages, .. ParseStages()] };
+        return ParseWindow(query with { Lines = lines });
+    }
+
+    private RangeQuery ParseWindow(RangeQuery query)
+    {
+        if (query.Range == TimeSpan.Zero && Current.Is("[")) query = query with { Range = ParseRange() };
+        return query.Range != TimeSpan.Zero && query.Offset == TimeSpan.Zero && TryTake("offset")
+            ? query with { Offset = TryTake("-") ? -ParseDuration() : ParseDuration() } : query;
+    }
+
     private AggregateQuery ParseAggregate()
     {
-        var function = Take().Text;
+        var function = Take().Keyword;
         var grouping = ParseGrouping();
         Expect("(");
         var count = 0;
@@ -232,10 +244,11 @@ public sealed class LogQlParser : LogStageParser
         return new AggregateQuery(function, inner, grouping?.Names, grouping?.IsWithout ?? false, count);
     }
 
-    private (IReadOnlyList<string> Names, bool IsWithout)? ParseGrouping()
+    private (IReadOnlyList<string> Names, bool IsWithout)? ParseGrouping() =>
+        TryTake("by") ? (ParseLabelNames(), false) : TryTake("without") ? (ParseLabelNames(), true) : null;
+
+    private List<string> ParseLabelNames()
     {
-        if (!Current.IsName("by") && !Current.IsName("without")) return null;
-        var isWithout = Take().Text == "without";
         Expect("(");
         var names = new List<string>();
         while (!Current.Is(")"))
@@ -245,7 +258,7 @@ public sealed class LogQlParser : LogStageParser
         }
 
         Expect(")");
-        return (names, isWithout);
+        return names;
     }
 
     private StreamSelector ParseSelector()

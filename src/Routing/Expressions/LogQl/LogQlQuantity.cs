@@ -19,8 +19,8 @@ public static class LogQlQuantity
 
     private static readonly (string Unit, double Bytes)[] Sizes =
     [
-        ("b", 1), ("kb", 1e3), ("mb", 1e6), ("gb", 1e9), ("tb", 1e12),
-        ("kib", 1024), ("mib", 1048576), ("gib", 1073741824), ("tib", 1099511627776),
+        ("", 1), ("k", 1e3), ("m", 1e6), ("g", 1e9), ("t", 1e12), ("p", 1e15),
+        ("ki", 1L << 10), ("mi", 1L << 20), ("gi", 1L << 30), ("ti", 1L << 40), ("pi", 1L << 50),
     ];
 
     /// <summary><c>1h30m</c>, <c>1.5s</c>: numbers and units in a row.</summary>
@@ -41,12 +41,14 @@ public static class LogQlQuantity
         return true;
     }
 
-    /// <summary><c>10KB</c>, <c>1.5MiB</c>.</summary>
+    /// <summary><c>10KB</c>, <c>1.5MiB</c>, <c>2 Gi</c>.</summary>
     public static bool TryBytes(string text, out double bytes)
     {
         var rest = text.ToLowerInvariant().AsSpan();
         bytes = 0;
-        if (!TryNumber(ref rest, out var number) || !TryUnit(ref rest, Sizes, out var factor)) return false;
+        if (!TryNumber(ref rest, out var number) || rest.IsEmpty) return false;
+        rest = (rest is [.. var prefix, 'b'] ? prefix : rest).TrimStart(' ');
+        if (!TryUnit(ref rest, Sizes, out var factor)) return false;
         bytes = number * factor;
         return rest.IsEmpty;
     }

@@ -45,6 +45,17 @@ public abstract class LogQlReader
         return token;
     }
 
+    /// <param name="keyword">In lower case, or a sign.</param>
+    private protected bool TryTake(string keyword)
+    {
+        if (Current.Keyword != keyword) return false;
+        _next++;
+        return true;
+    }
+
+    /// <returns>-1 after a minus; 1 after a plus, or without a sign.</returns>
+    private protected int TakeSign() => TryTake("+") || !TryTake("-") ? 1 : -1;
+
     private protected string TakeName(string what) =>
         Current.Kind == LogQlTokenKind.Name ? Take().Text : throw Fault($"expected {what}, found {Current}");
 

@@ -16,7 +16,8 @@ internal static class LogQlText
         {
             var token = tokens[i];
             isInSelector = token.Is("{") || (isInSelector && !token.Is("}"));
-            if (i > 0 && HasBlank(tokens[i - 1], token, isInSelector)) text.Append(' ');
+            var isSigned = token.Kind == LogQlTokenKind.Quantity && tokens[i - 1].Is("-");
+            if (i > 0 && !isSigned && HasBlank(tokens[i - 1], token, isInSelector)) text.Append(' ');
             text.Append(token.Kind == LogQlTokenKind.Text ? Quote(token.Text) : token.Text);
         }
 
@@ -28,8 +29,8 @@ internal static class LogQlText
         if (before.Is("(") || before.Is("[") || before.Is("{") || before.Is("=") || before.Is("=~")) return false;
         if (token.Is(")") || token.Is("[") || token.Is("]") || token.Is("}") || token.Is(",")) return false;
         if (token.Is("=") || token.Is("=~")) return false;
-        if (token.Is("(")) return before.Kind != LogQlTokenKind.Name || before.Text
-            is "by" or "without" or "and" or "or" or "unless" or "bool";
+        if (token.Is("(")) return before.Kind != LogQlTokenKind.Name || before.Keyword
+            is "by" or "without" or "and" or "or" or "unless" or "bool" or "on" or "ignoring";
         return !isInSelector || token.Is("{") || before.Is(",");
     }
 

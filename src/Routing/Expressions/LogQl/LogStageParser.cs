@@ -62,33 +62,24 @@ public abstract class LogStageParser : LogQlReader
         return range;
     }
 
-    /// <summary><c>|> "&lt;_> took &lt;_>"</c>: texts with anything between them, over the whole line.</summary>
     private LineFilterStage ParsePatternFilter()
     {
         var isNegated = Take().Text == "!>";
-        var patterns = new List<GoRegex>();
-        do
-        {
-            if (patterns.Count > 0) Take();
-            var value = Current;
-            var texts = TakeText().Split("<_>").Select(text => string.Concat(text.Select(Quote)));
-            if (!GoRegex.TryCompileAnchored(string.Join(".*", texts), out var pattern, out var error))
-                throw Fault(error, value);
-            patterns.Add(pattern);
-        }
-        while (Current.IsName("or"));
-        return new LineFilterStage(new LineFilter(isNegated, [], patterns));
+        var patterns = new List<PatternFilter>();
+        do patterns.Add(new PatternFilter(TakeText()));
+        while (TryTake("or"));
+        return new LineFilterStage(new LineFilter(isNegated, [], []) { PatternFilters = [.. patterns] });
     }
-
-    private static string Quote(char unit) => char.IsAscii(unit) && !char.IsAsciiLetterOrDigit(unit)
-        ? $"\\{unit}" : $"{unit}";
 
     private LogStage ParsePipeStage()
     {
         Expect("|");
         if (Current.Is("(")) return new LabelFilterStage(ParseEither());
         if (Current.Kind != LogQlTokenKind.Name) throw Fault($"expected a pipeline stage, found {Current}");
-        var name = Current.Text;
+        var name = Current.Keyword;
+        // A label may be named like a stage. After a stage without arguments, != and !~ are line filters.
+        var precedesLineFilter = name is "json" or "logfmt" or "unpack" or "decolorize" && Next.Text is "!=" or "!~";
+        if (Next.IsComparison && !precedesLineFilter) return new LabelFilterStage(ParseEither());
         switch (name)
         {
             case "json":
@@ -234,7 +225,7 @@ public abstract class LogStageParser : LogQlReader
     {
         var label = TakeName("a label name");
         if (!Current.Is("(")) return new UnwrapStage(label, NumberUnit.None);
-        var unit = label switch
+        var unit = label.ToLowerInvariant() switch
         {
             "duration" or "duration_seconds" => NumberUnit.Duration,
             "bytes" => NumberUnit.Bytes,
@@ -248,7 +239,6 @@ public abstract class LogStageParser : LogQlReader
 
     private LabelFilter ParseEither()
     {
-        Enter();
         var left = ParseBoth();
         while (Current.IsName("or"))
         {
@@ -257,21 +247,23 @@ public abstract class LogStageParser : LogQlReader
             left = new EitherFilter(left, ParseBoth());
         }
 
-        Leave();
         return left;
     }
 
     private LabelFilter ParseBoth()
     {
         var left = ParseCondition();
-        while (Current.IsName("and") || Current.Is(","))
+        while (TryTake("and"))
         {
             CountOperator();
-            Take();
             left = new BothFilter(left, ParseCondition());
         }
 
-        return left;
+        // In Loki's grammar, a comma or a space joins everything that follows: a, b or c is a and (b or c).
+        if (!TryTake(",") && !Current.Is("(") && !(Current.Kind == LogQlTokenKind.Name && Next.IsComparison))
+            return left;
+        CountOperator();
+        return new BothFilter(left, ParseEither());
     }
 
     private LabelFilter ParseCondition()
@@ -279,7 +271,9 @@ public abstract class LogStageParser : LogQlReader
         if (Current.Is("("))
         {
             Take();
+            Enter();
             var inner = ParseEither();
+            Leave();
             Expect(")");
             return inner;
         }
@@ -297,8 +291,7 @@ public abstract class LogStageParser : LogQlReader
 
     private NumberFilter ParseNumberFilter(string name, string comparison)
     {
-        var negative = Current.Is("-");
-        if (negative) Take();
+        var sign = TakeSign();
         var token = Take();
         var (unit, value) = (NumberUnit.None, 0.0);
         if (token.Kind == LogQlTokenKind.Number)
@@ -307,7 +300,7 @@ public abstract class LogStageParser : LogQlReader
             (unit, value) = (NumberUnit.Duration, duration.TotalSeconds);
         else if (LogQlQuantity.TryBytes(token.Text, out var bytes)) (unit, value) = (NumberUnit.Bytes, bytes);
         else throw Fault($"expected a number, a duration, a size or a quoted string, found {token}", token);
-        return new NumberFilter(name, comparison, negative ? -value : value, unit);
+        return new NumberFilter(name, comparison, sign * value, unit);
     }
 
     private protected LabelMatcher ParseLabelMatcher(string name)

@@ -51,7 +51,7 @@ public sealed record AggregateQuery(
 internal sealed record LabelReplaceQuery(
     LogQlQuery Inner, string Target, GoReplacement Replacement, string Source, GoRegex Pattern) : LogQlQuery;
 
-/// <summary>A number; only within arithmetic.</summary>
+/// <summary>A number, or the result of arithmetic on numbers.</summary>
 public sealed record NumberQuery(double Value) : LogQlQuery;
 
 /// <summary><c>vector(1)</c>: a series without labels.</summary>
@@ -60,7 +60,22 @@ public sealed record VectorQuery(double Value) : LogQlQuery;
 /// <summary><c>sum(rate(…)) / sum(rate(…)) > 0.1</c>: series with the same labels are taken together.</summary>
 /// <param name="Operator">Arithmetic, a comparison, or one of and, or, unless.</param>
 /// <param name="IsBool">A comparison gives 1 and 0; else it keeps the values for which it holds.</param>
-public sealed record BinaryQuery(string Operator, LogQlQuery Left, LogQlQuery Right, bool IsBool) : LogQlQuery;
+public sealed record BinaryQuery(string Operator, LogQlQuery Left, LogQlQuery Right, bool IsBool) : LogQlQuery
+{
+    internal VectorMatching Matching { get; init; } = VectorMatching.AllLabels;
+}
+
+/// <summary>The default, <c>group_left</c> and <c>group_right</c>.</summary>
+internal enum MatchCardinality : byte { OneToOne, ManyToOne, OneToMany }
+
+/// <summary><c>on (app) group_left (team)</c></summary>
+/// <param name="IsOn">Only <paramref name="Labels"/> are compared; otherwise all other labels are.</param>
+/// <param name="Included">Labels that the result gets from the "one" side.</param>
+internal sealed record VectorMatching(
+    bool IsOn, IReadOnlyList<string> Labels, MatchCardinality Cardinality, IReadOnlyList<string> Included)
+{
+    public static readonly VectorMatching AllLabels = new(IsOn: false, [], MatchCardinality.OneToOne, []);
+}
 
 /// <summary>What happens to a line on its way to the answer.</summary>
 public abstract record LogStage;

@@ -54,7 +54,20 @@ public sealed class LogQlTests
     [InlineData("""{a="b"} | json | drop level | level="" """, true)]
     [InlineData("""{a="b"} | json | keep level | status="" """, true)]
     [InlineData("""{a="b"} |> "<_>\"status\":500,<_>" """, true)]
-    [InlineData("""{a="b"} |> "\"status\":500,<_>" """, false)]
+    [InlineData("""{a="b"} |> "\"status\":500,<_>" """, true)]
+    [InlineData("""{a="b"} |> `<_>{"msg"<_>` """, false)]
+    [InlineData("""{a="b"} |> "<_>sta<_>tus<_>" """, false)]
+    [InlineData("""{a="b"} |> "<_>}}<_>" """, false)]
+    [InlineData("""{a="b"} |> "<_>}}" """, true)]
+    [InlineData("""{a="b"} |> "<_>}" """, false)]
+    [InlineData("""{a="b"} |= "\145\x72\U00000072" """, true)]
+    [InlineData("""{a="b"} | label_format x="\303\xa9" | x="é" """, true)]
+    [InlineData("""{a="b"} | JSON != "x" | status>=400 level="error" (size > 1Ki OR took > 9s)""", true)]
+    [InlineData("""{a="b"} | json | status>=400 LEVEL="error" """, false)]
+    [InlineData("""{a="b"} | json Pattern="msg" | Pattern != "" """, true)]
+    [InlineData("""{a="b"} | json | status=1 and status=2 or status=500""", true)]
+    [InlineData("""{a="b"} | json | status=1 status=2 or status=500""", false)]
+    [InlineData("""{a="b"} | json | status=1, status=2 or status=500""", false)]
     [InlineData("""{a="b"} !> "<_>status<_>" or "x" """, false)]
     [InlineData("""{a="b"} | json | label_format x=level, y="{{.x}}!" | y="error!" and level="" """, true)]
     [InlineData("""{a="b"} | regexp `"status":(?P<code>\d+)` | code >= 500 """, true)]
@@ -111,7 +124,11 @@ public sealed class LogQlTests
     [InlineData("""{app}""", "app is compared with")]
     [InlineData("""{app=~"("}""", "")]
     [InlineData("""rate_counter({app="web"} | unwrap x [1m])""", "rate_counter is not supported")]
-    [InlineData("""vector(1) / on (app) vector(1)""", "on is not supported")]
+    [InlineData("""vector(1) / group_left vector(1)""", "group_left requires on")]
+    [InlineData("vector(1.2.3)", "expected a number")]
+    [InlineData("vector(1) /*", "comment is not closed")]
+    [InlineData("""{a="\400"}""", "octal escape")]
+    [InlineData("""rate(({a="b"}[1m])[1m])""", "expected \")\"")]
     [InlineData("""{app="web"} | line_format `{{ env "HOME" }}`""", "\"env\" is not supported")]
     [InlineData("""{app="web"} | json a="b[" """, "a path in JSON is written as")]
     [InlineData("""{app="web"} |= ip("10.0.0.0/33")""", "ip requires an address")]
@@ -165,6 +182,7 @@ public sealed class LogQlTests
             "rate",
             "5m", "12", "and", "or", ",", "line_format", "\"{{.a}}\"", "\\", "\"", "é", "\n", "drop",
             "unwrap", "pattern", "`<a> <_>`", "label_format", "avg_over_time", ">", "bool", "unless", "|>",
+            "ON", "group_left", "offset", "-", ".5", "1e-", "1.2.3", "/*", "\"\\0", "\"\\UFFFFFFFF", "rate(({}",
         ];
 
         for (var i = 0; i < 20_000; i++)
