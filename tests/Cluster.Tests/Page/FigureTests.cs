@@ -49,7 +49,7 @@ public sealed class FigureTests : SinkTrial
             .ToHaveTextAsync("""paid id=1234567890123456789 level={"name":"x"} sum=[1.10,"2"]""");
         await Expect(shown.Locator(".level")).ToBeEmptyAsync();
         await shown.Locator("summary").First.ClickAsync();
-        await Expect(page.Locator(".tree").First).ToContainTextAsync("1234567890123456789");
+        await Expect(page.Locator(".fields").First).ToContainTextAsync("1234567890123456789");
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Labels", Exact = true }).ClickAsync();
         var job = page.Locator("tbody").Filter(new() { HasText = "job" });

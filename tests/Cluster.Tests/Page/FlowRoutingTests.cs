@@ -57,17 +57,17 @@ public sealed class FlowRoutingTests : SinkTrial
         var page = await browser.OpenAsync();
         await page.GotoAsync($"{await node.AddressAsync()}");
 
-        Assert.Equal("file · 10 files, well → eu", await DrawAsync(0, "5 files", "5 files"));
-        Assert.Equal("file · 1,201 files, well → eu,No endpoint yet", await DrawAsync(9, "1,200 files", "1 file"));
-        Assert.Equal("file · 5+ files, wrong → eu", await DrawAsync(0, "denied", "5 files"));
+        Assert.Equal("file · 10 files, well → eu", await DrawAsync(0, 5, 5));
+        Assert.Equal("file · 1,201 files, well → eu,No endpoint yet", await DrawAsync(9, 1200, 1));
+        Assert.Equal("file · 5+ files, wrong → eu", await DrawAsync(0, 0, 5));
 
-        // One host for each health message of the source.
-        Task<string> DrawAsync(int unassignedBytes, params string[] messages) => page.EvaluateAsync<string>("""
-            async ({ unassignedBytes, messages }) => {
+        // One host for each number of files. Without files, its source is unhealthy.
+        Task<string> DrawAsync(int unassignedBytes, params int[] files) => page.EvaluateAsync<string>("""
+            async ({ unassignedBytes, files }) => {
               const { riverOf } = await import('/page/screens/flow-model.js');
-              const members = messages.map((message, i) => ({ id: `h${i}`, name: `h${i}`, components: [
+              const members = files.map((count, i) => ({ id: `h${i}`, name: `h${i}`, components: [
                 { id: 'in', name: 'loki.source.file', references: ['out'],
-                  health: { message, state: message === 'denied' ? 'unhealthy' : 'healthy' } },
+                  status: Array(count).fill({ path: '/a' }), health: { state: count === 0 ? 'unhealthy' : 'healthy' } },
                 { id: 'out', name: 'loki.write', references: [], exports: { receiver: '' } },
               ] }));
               const lanes = [['eu', 0], ['@writers', unassignedBytes]].map(([endpoint, backlog_bytes]) =>
@@ -76,6 +76,6 @@ public sealed class FlowRoutingTests : SinkTrial
               const [{ note, mood }] = columns[1].places;
               return `${note}, ${mood} → ${columns.at(-1).places.map(place => place.label)}`;
             }
-            """, new { unassignedBytes, messages });
+            """, new { unassignedBytes, files });
     }
 }

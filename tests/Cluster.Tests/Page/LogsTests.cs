@@ -62,6 +62,8 @@ public sealed class LogsTests : SinkTrial
         await using var browser = await Chromium.StartAsync();
         await OpenAsync(browser, weir, "flow");
         await Expect(_page.Locator(".legend .owed dd")).ToHaveTextAsync("30,000");
+        var stored = await _page.APIRequest.GetAsync($"{await weir.AddressAsync()}api/v1/logs?spool=false");
+        Assert.Equal(0, (await stored.JsonAsync())!.Value.GetProperty("lines").GetArrayLength());
 
         await _page.GetByRole(AriaRole.Link, new() { Name = "Logs", Exact = true }).ClickAsync();
         await Expect(_page.Locator("figcaption")).ToContainTextAsync("30,000 lines");

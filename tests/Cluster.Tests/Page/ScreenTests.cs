@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Microsoft.Playwright;
 using Weir.Node.Platform.Http.Server;
 using Weir.Support;
@@ -45,6 +46,32 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
 
         await Expect(_page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("Lanes");
         await Expect(_page.GetByRole(AriaRole.Table)).ToContainTextAsync("Connection refused");
+    }
+
+    [Fact]
+    public async Task Notes_read_lag_and_unclean_restarts_are_shown()
+    {
+        await ChangeAsync("**/api/v1/overview", overview => overview["notes"]!.AsArray().Add(
+            JsonNode.Parse("""{"code":"a.note","subject":"s","cause":"c","link":"spool"}""")));
+        await ChangeAsync("**/api/v1/cluster?*", cluster =>
+        {
+            cluster["members"]![0]!["read_lag_seconds"]!.ReplaceWith(120);
+            cluster["members"]![0]!["unclean_restarts"]!.ReplaceWith(3);
+        });
+
+        await OpenAsync("flow");
+        await _page.Locator(".notes summary").ClickAsync();
+        await Expect(_page.Locator(".note").GetByText("a.note")).ToBeVisibleAsync();
+        await OpenAsync("cluster");
+        await Expect(_page.Locator("[data-name='Read lag'], [data-name^=Unclean]")).ToHaveTextAsync(["2 min", "3"]);
+        await _page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
+
+        Task ChangeAsync(string path, Action<JsonNode> change) => _page.RouteAsync(path, async route =>
+        {
+            var json = JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
+            change(json);
+            await route.FulfillAsync(new() { Body = json.ToJsonString() });
+        });
     }
 
     [Fact]
@@ -243,8 +270,8 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     public async Task Without_a_configured_token_the_login_page_names_the_command_that_prints_one()
     {
         var page = await trial.Browser.OpenAsync();
-        await page.RouteAsync(
-            "**/api/v1/**", route => route.FulfillAsync(new() { Status = 401, Body = AdminAccess.ShutText }));
+        await page.RouteAsync("**/api/v1/**", route => route.FulfillAsync(
+            new() { Status = 401, Headers = [new(AdminAccess.TokenHeader, "generated")] }));
 
         await page.GotoAsync((await trial.Node.AddressAsync()).ToString());
 

@@ -24,9 +24,13 @@ public sealed class Chromium : IAsyncDisposable
     }
 
     /// <summary>A page that shares nothing with others.</summary>
-    public async Task<IPage> OpenAsync()
+    public async Task<IPage> OpenAsync(bool isPhone = false)
     {
-        var context = await _browser.NewContextAsync(new BrowserNewContextOptions { AcceptDownloads = true });
+        var context = await _browser.NewContextAsync(new BrowserNewContextOptions
+        {
+            AcceptDownloads = true, IsMobile = isPhone, HasTouch = isPhone,
+            ViewportSize = isPhone ? new() { Width = 390, Height = 844 } : null,
+        });
         var page = await context.NewPageAsync();
         page.SetDefaultTimeout(PatienceMilliseconds);
         return page;

@@ -155,7 +155,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
 
             throw new AdminRefusalException(answer.StatusCode == HttpStatusCode.Unauthorized
-                && !text.Contains(AdminAccess.ShutText, StringComparison.Ordinal)
+                && !answer.Headers.Contains(AdminAccess.TokenHeader)
                 ? $"the node at {http.BaseAddress} requires a token: use --token-file, or set {AdminToken.Variable}"
                     + (http.DefaultRequestHeaders.Authorization is null ? "" : "; the supplied token is invalid")
                 : $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}");

@@ -29,6 +29,7 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         var problem = await ReadAsync(
             cancel =>
             {
+                if (order.SkipsSpool) return Task.CompletedTask;
                 var scan = new PushScan(query, labelSets, cancel);
                 return new SpoolSearch(
                     spool, delivery, labelSets, query.Tenant,

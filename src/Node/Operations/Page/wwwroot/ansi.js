@@ -9,6 +9,17 @@ const sequences =
   /(?:\x1b|\\u001[bB]|\\x1b|#033)(?:\[([0-?]*)([A-Za-z])|\(B)|\x1b\][^\x07\x1b]{0,2047}(?:\x07|\x1b\\)/g;
 const controls = /[\x00-\x08\x0b-\x1f]/g;
 
+/**
+ * Makes control characters visible. Bidirectional ones, which would reorder the text, become escapes.
+ * @param {string} text
+ */
+export const showControls = text => text
+  .replace(controls, control => String.fromCharCode(0x2400 + control.charCodeAt(0)))
+  .replace(/\p{Bidi_Control}/gu, control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** @param {string} text */
+export const removeSequences = text => text.replace(sequences, '');
+
 // By the bits red, green and blue. Black and white are the normal text colour.
 const colours = ['', 'ansi-red', 'ansi-green', 'ansi-yellow', 'ansi-blue', 'ansi-magenta', 'ansi-cyan', ''];
 
@@ -50,7 +61,7 @@ export function runsOf(text) {
   const parts = text.replace(/\r(?=\n|$)/g, '').split(sequences);
   const runs = [];
   for (let at = 0; at < parts.length; at += 3) {
-    const shown = parts[at].replace(controls, control => String.fromCharCode(0x2400 + control.charCodeAt(0)));
+    const shown = showControls(parts[at]);
     if (shown) runs.push({ text: shown, style: `${style.colour} ${style.weight}`.trim() });
     if (parts[at + 2] === 'm') apply(style, parts[at + 1].split(/[;:]+/).map(Number));
   }

@@ -49,7 +49,8 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
   }
   if (answer.ok) return answer;
   const refusal = new Refusal(answer.status, (await answer.text()).trim() || `status ${answer.status}`);
-  if (answer.status === 401) dispatchEvent(new CustomEvent('weir-locked', { detail: refusal.message }));
+  const detail = { message: refusal.message, isGenerated: answer.headers.get('X-Weir-Token-Source') === 'generated' };
+  if (answer.status === 401) dispatchEvent(new CustomEvent('weir-locked', { detail }));
   throw refusal;
 }
 

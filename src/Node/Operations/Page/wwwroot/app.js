@@ -89,7 +89,7 @@ function GeneratedToken() {
 
 /** @param reason what the node said */
 function Locked({ reason, unlock }) {
-  const hint = hasClusterToken() ? reason : hasToken() ? 'The node rejected this token.' : null;
+  const hint = hasClusterToken() ? reason.message : hasToken() ? 'The node rejected this token.' : null;
   const submit = event => {
     event.preventDefault();
     keepToken(event.target.elements.token.value.trim());
@@ -99,7 +99,7 @@ function Locked({ reason, unlock }) {
     <main class="locked">
       <form onSubmit=${submit}>
         <h1>This node requires a token</h1>
-        ${/has no token/.test(reason) ? html`<${GeneratedToken} />`
+        ${reason.isGenerated ? html`<${GeneratedToken} />`
           : html`<p>Enter the token from <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`}
         <p>In a fleet, an operator or reader token works too. This tab forgets the token when it is closed.</p>
         <label>Token <input name="token" type="password" autocomplete="off" required autofocus /></label>
@@ -151,7 +151,7 @@ function Frame({ token }) {
 /** Finds out what a cluster token may see before any screen asks for it. An older writer answers 404. */
 function Session({ lock }) {
   const { data, failure } = useAnswer(hasClusterToken() ? '/api/v1/tokens/self' : null, 30);
-  useEffect(() => { if (failure?.status === 403) lock(failure.message); }, [failure]);
+  useEffect(() => { if (failure?.status === 403) lock(failure); }, [failure]);
   return hasClusterToken() && !data && !failure ? null : html`<${Frame} token=${data} />`;
 }
 

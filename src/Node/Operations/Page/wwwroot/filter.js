@@ -15,7 +15,7 @@ const unquote = text => (text.startsWith('"') ? text.slice(1, -1).replace(/\\(["
   : text.startsWith('`') ? text.slice(1, -1) : text);
 
 /** @param {string} text */
-const escape = text => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
+export const escape = text => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
 /**
  * @param {string} name
@@ -56,6 +56,28 @@ export function toggleLabel(filter, name, value) {
   if (!hasLabel(filter, name, value)) return `${filter.trim()} ${part}`.trim();
   return isLogQl(filter) ? filter.replace(part, '').trim() : partsOf(filter).filter(one => one !== part).join(' ');
 }
+
+/**
+ * @param {string} filter
+ * @param {string} name
+ * @param {string} value
+ * @returns {string} the filter, narrowed to the lines that lack this value
+ */
+export function excludeLabel(filter, name, value) {
+  const rest = hasLabel(filter, name, value) ? toggleLabel(filter, name, value) : filter.trim();
+  return `${rest} ${partOf(filter, name, value).replace('=', '!=')}`.trim();
+}
+
+/**
+ * Makes words match parts of words too, as LogFilter.ToContains does.
+ * @param {string} filter
+ */
+export const toContains = filter => (isLogQl(filter) ? filter : filter.replace(terms, (term, not, name, _, text) => {
+  if (name || unquote(text) !== text || /^(detected_)?level[<>]/.test(text)) return term;
+  const words = text.split('|').includes('') ? [text] : text.split('|');
+  return not + (words.length > 1 || text.includes('*')
+    ? words.map(word => `*${word}*`.replace(/\*+/g, '*')).join('|') : JSON.stringify(text));
+}));
 
 /**
  * @param {string} filter

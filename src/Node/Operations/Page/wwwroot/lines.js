@@ -1,4 +1,5 @@
 // Log lines as they come from the live tail, and what can be read off them.
+import { showControls } from './ansi.js';
 import { follow } from './api.js';
 import { useEffect, useRef, useState } from './preact.js';
 
@@ -13,7 +14,7 @@ const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late'
 export const moodOfLevel = level => levels[level] ?? 'plain';
 
 /** The service, as the node tells it; where there is none, the file or any label says more. */
-export const nameOf = ({ service, labels }) => (service !== 'unknown_service' ? service
+export const nameOf = ({ service, labels }) => showControls(service !== 'unknown_service' ? service
   : labels.filename?.split('/').at(-1) ?? Object.values(labels).find(value => value !== service) ?? '');
 
 /**

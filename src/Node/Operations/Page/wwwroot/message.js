@@ -1,7 +1,9 @@
 // The text of a log line: coloured, with matches highlighted, and shortened so that the first match stays in view.
 import { joinRuns, runsOf } from './ansi.js';
+import { eventOf } from './container-events.js';
+import { parseJson, parseLogfmt } from './fields.js';
 import { many } from './format.js';
-import { isNested, objectOf, textOf } from './json.js';
+import { isNested, textOf } from './json.js';
 import { html, useMemo } from './preact.js';
 
 /**
@@ -13,26 +15,30 @@ import { html, useMemo } from './preact.js';
 // These fields already have a column.
 const columns = new Set(['level', 'severity', 'time', 'ts', 'timestamp', '@timestamp']);
 
+const messageNames = ['msg', 'message', 'Message', 'MESSAGE', '@m', '@message', 'event'];
+
 /** @type {Room} */
 export const singleRow = { lead: 16, length: 2000 };
 
 /**
- * A JSON line is shown as its message followed by its other fields, unless that would hide the match.
- * @param {string} text
+ * A structured line is shown as its message followed by its other fields, unless that would hide the match.
+ * @param {Parameters<typeof parseJson>[0]} line
  * @param {RegExp | null} marks
  * @returns {Run[]}
  */
-function readableRuns(text, marks) {
-  const object = objectOf(text);
-  const key = ['msg', 'message'].find(name => typeof object?.[name] === 'string');
-  if (!key && !(object && /\\[nu]/.test(text))) return runsOf(text);
+function readableRuns(line, marks) {
+  const [text, event, json] = [line.line, eventOf(line), parseJson(line)];
+  if (event) return runsOf(`Container ${event.container} ${event.text}`);
+  const object = json ?? parseLogfmt(text);
+  const key = messageNames.find(name => typeof object?.[name] === 'string');
+  if (!key && !json) return runsOf(text);
   const others = Object.entries(object).map(([name, value]) => ({ name, value, pair: `${name}=${textOf(value)}` }))
     .filter(({ name, value, pair }) => name !== key && (!columns.has(name) || isNested(value) || marks?.test(pair)))
     .map(({ pair }) => pair).sort((one, other) => Number(one.includes('\n')) - Number(other.includes('\n')));
   const rest = runsOf(others.join(' '));
   const runs = key
     ? [...runsOf(`${object[key]} `), ...rest.map(run => ({ ...run, style: run.style || 'soft' }))] : rest;
-  return marks?.test(text) && !marks.test(joinRuns(runs)) ? runsOf(text) : runs;
+  return runs.length === 0 || (marks?.test(text) && !marks.test(joinRuns(runs))) ? runsOf(text) : runs;
 }
 
 /**
@@ -87,7 +93,7 @@ export const marked = (text, marks) => paint(runsOf(text), marks, [0, Infinity])
  */
 export function Message({ line, frames = [], marks = null, room = singleRow, isExpanded = false, toggle }) {
   const runs = useMemo(
-    () => [...readableRuns(line.line, marks), ...frames.flatMap(frame => runsOf(`\n${frame.line}`))],
+    () => [...readableRuns(line, marks), ...frames.flatMap(frame => runsOf(`\n${frame.line}`))],
     [line, frames.length, `${marks}`]);
   const text = joinRuns(runs).trimEnd();
   const spans = excerpt(toggle ? text : text.replaceAll('\n', ' '), marks, room);
@@ -98,8 +104,9 @@ export function Message({ line, frames = [], marks = null, room = singleRow, isE
     event.stopPropagation();
     toggle();
   };
+  const mood = eventOf(line)?.mood;
   return html`
-    <code>${isExpanded ? paint(runs, marks, [0, text.length])
+    <code class=${mood && `event ${mood}`}>${isExpanded ? paint(runs, marks, [0, text.length])
       : spans.map((span, at) => [at > 0 && html`<span class="soft"> … </span>`, paint(runs, marks, span)])}</code>
     ${toggle && hidden > 0 && html`
       <span class="fold" onClick=${press}>${

@@ -1,4 +1,5 @@
 // What several screens are made of.
+import { showControls } from './ansi.js';
 import { Digits, isNested } from './json.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
@@ -91,7 +92,7 @@ export function Tree({ value, name }) {
   const label = name !== undefined && html`<span class="key">${name}</span>`;
   if (!isNested(value)) {
     const kind = value instanceof Digits ? 'number' : typeof value;
-    return html`<div class="leaf">${label} <span class=${`value ${kind}`}>${String(value)}</span></div>`;
+    return html`<div class="leaf">${label} <span class=${`value ${kind}`}>${showControls(String(value))}</span></div>`;
   }
   const entries = Object.entries(value);
   if (entries.length === 0)
@@ -105,7 +106,7 @@ export function Tree({ value, name }) {
 
 export const Labels = ({ labels }) => html`
   <span class="labels">${Object.entries(labels).map(([name, value]) => html`
-    <span key=${name}><b>${name}</b>${value}</span>`)}</span>`;
+    <span key=${name}><b>${name}</b>${showControls(String(value))}</span>`)}</span>`;
 
 const moods = {
   idle: 'well', sending: 'well', throttled: 'late', retrying: 'wrong', misconfigured: 'wrong', orphaned: 'late',

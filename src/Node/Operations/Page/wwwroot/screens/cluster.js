@@ -151,6 +151,8 @@ export function Cluster({ path: [wanted] }) {
       return html`<${State} mood=${mood}>${text}<//>`;
     }],
     ['Uptime', member => (member.condition === 'alive' ? duration(member.uptime_seconds) : '–'), 'number'],
+    ['Read lag', member => (member.read_lag_seconds > 0 ? duration(member.read_lag_seconds) : '–'), 'number'],
+    ['Unclean restarts', member => (member.unclean_restarts > 0 ? count(member.unclean_restarts) : '–'), 'number'],
     ['Components', member => html`
       <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`, 'number'],
     ['Backlog', ({ spool }) => (spool.fragments > 0 ? many(spool.fragments, 'fragment') : '–'), 'number'],

@@ -4,7 +4,8 @@ import { ago, bytes, count, duration, many, moment } from '../format.js';
 import { Act, Bar, Empty, Failure, Search, State, Table, Title, Tree, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
-import { columnsOf, linksOf, useRates } from './flow-model.js';
+import { columnsOf, linksOf } from './flow-model.js';
+import { useRates } from './flow-signals.js';
 
 const drawnMax = 40; // more are drawn only around the one that is chosen
 
@@ -44,7 +45,7 @@ function Graph({ node, chosen, query }) {
   const { components } = node;
   const { data: ledger } = useAnswer('/api/v1/ledger?since=1h&by=source', 5);
   const rates = useRates(ledger);
-  let links = linksOf(components, id => (rates.areMeasured ? rates.get(`${node.id} ${id}`) : 0));
+  let links = linksOf(node, rates);
   let shown = components;
   if (components.length > drawnMax) {
     if (!chosen) return null;

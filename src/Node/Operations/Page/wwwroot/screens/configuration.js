@@ -79,8 +79,9 @@ export async function reload() {
     await ask('/-/reload', { method: 'POST' });
   } catch (failure) {
     // The node draws each mistake below the first line, for a terminal.
-    const [said] = failure.message.split('\n');
-    throw new Error(said[0].toUpperCase() + said.slice(1).replace(/:$/, '. The Configuration screen shows why.'));
+    const [said, ...mistakes] = failure.message.split('\n');
+    const hint = mistakes.length > 0 ? '. The Configuration screen shows why.' : '';
+    throw new Error(said[0].toUpperCase() + said.slice(1).replace(/:$/, '') + hint);
   }
   return 'The configuration was reloaded.';
 }

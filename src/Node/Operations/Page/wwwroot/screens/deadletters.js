@@ -1,6 +1,7 @@
 // What endpoints refused for good: why, an example, and a second try.
 import { ask, get, post, useAnswer } from '../api.js';
 import { ago, bytes, count, many, moment, nanoseconds } from '../format.js';
+import { Message } from '../message.js';
 import { Act, Empty, Failure, Title, Waiting, endpointOf, href, tenantOf } from '../parts.js';
 import { html, useState } from '../preact.js';
 
@@ -114,7 +115,7 @@ function Sample({ letter }) {
   return html`
     <ol class="lines">${data.entries.slice(0, sampleEntries).map((entry, index) => html`
       <li key=${index}><time>${entry.timestamp && moment(nanoseconds(entry.timestamp))}</time>
-        <code>${entry.line}</code></li>`)}</ol>
+        <${Message} line=${entry} /></li>`)}</ol>
     ${data.fault && html`<p class="why">No more can be read: ${data.fault}.</p>`}
     <p class="why"><code>${data.entries[0]?.stream}</code></p>`;
 }

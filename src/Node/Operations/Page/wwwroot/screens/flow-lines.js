@@ -1,10 +1,13 @@
 // The lower part of the first screen: services, and the last lines that were read.
+import { showControls } from '../ansi.js';
 import { follow, useAnswer } from '../api.js';
+import { useEvents } from '../container-events.js';
 import { termOf } from '../filter.js';
 import { count, hourOf, many, moment, nanoseconds, share } from '../format.js';
 import { Message, moodOfLevel, nameOf, prepend, tailOf } from '../lines.js';
 import { Bar, Table, href } from '../parts.js';
 import { html, useEffect, useState } from '../preact.js';
+import { Restarts, serviceOf, useLatest } from './flow-services.js';
 
 const linesShown = 5;
 const linesPerLook = 40; // with them a quiet service is seen beside a busy one
@@ -17,7 +20,7 @@ const none = { lines: [], byName: new Map(), tallies: new Map() };
 function tally(before, lines) {
   const tallies = new Map(before);
   for (const line of lines) {
-    const name = line.service === 'unknown_service' ? line.labels.filename : line.service;
+    const name = serviceOf(line);
     const { lines: all, errors } = tallies.get(name) ?? { lines: 0, errors: 0 };
     tallies.set(name, { lines: all + 1, errors: errors + Number(moodOfLevel(line.level) === 'wrong') });
   }
@@ -44,7 +47,7 @@ export function useLastLines() {
         const fresh = got.splice(0);
         setSeen(before => ({
           lines: prepend(before.lines, fresh, linesShown),
-          byName: new Map([...before.byName, ...fresh.map(line => [nameOf(line), line])]),
+          byName: new Map([...before.byName, ...fresh.map(line => [serviceOf(line), line])]),
           tallies: tally(before.tallies, fresh),
         }));
       };
@@ -103,25 +106,35 @@ export function Services({ last, tallies, recent }) {
   // Not in spools: they are large just when this screen is opened, and nobody has asked to search them.
   const { data: counts } = useAnswer(
     needsLines ? `/api/v1/logs/counts?${new URLSearchParams({ since: data.since, spool: 'false' })}` : null, 60);
+  const events = useEvents(data && { since: data.since }, 30);
+  // A container that crashes at its start has few lines, but must be listed.
+  const eventful = new Set(events?.lines.map(serviceOf));
+  const shown = (data?.services ?? []).filter(({ name }, index) => index < servicesShown || eventful.has(name))
+    .slice(0, 2 * servicesShown);
+  const latest = useLatest(shown, data?.since, last);
   if (!data?.services.length) return null;
   const most = data.services[0].lines;
   const all = data.services.reduce((total, { lines }) => total + lines, 0);
   const since = new Date(recent?.since) > new Date(data.since) ? recent.since : data.since;
   const columns = [
-    ['Service', service => html`<a href=${linkOf(service, data.since)}><b>${service.name}</b></a>`, 'wide'],
+    ['Service', service => html`
+      <a href=${linkOf(service, data.since)}><b>${showControls(service.name)}</b></a>`, 'wide'],
     ['Share of lines', ({ lines }) => html`
       <span title=${many(lines, 'line')}><${Bar} part=${lines / most} />${share(lines / all)}</span>`, 'number'],
     ['Errors', service => html`
       <${Errors} service=${service} since=${data.since} counts=${counts} seen=${tallies.get(service.name)} />`,
       'number'],
-    ['Latest line', ({ name }) => (last.has(name) ? html`<${Message} line=${last.get(name)} />` : '–'), 'cut'],
+    eventful.size > 0 && ['Restarts and exits', service => html`
+      <${Restarts} name=${service.name} events=${events}
+        link=${linkOf(service, data.since, ' weir_event=container')} />`, 'number'],
+    ['Latest line', ({ name }) => (latest.has(name) ? html`<${Message} line=${latest.get(name)} />`
+      : html`<span class="soft">None since you opened this page</span>`), 'cut'],
   ];
-  const hidden = data.services.length - servicesShown;
+  const hidden = data.services.length - shown.length;
   return html`
     <section aria-labelledby="services">
       <h2 id="services">Services since ${hourOf(since)}</h2>
-      <${Table} label="Services" columns=${columns} rows=${data.services.slice(0, servicesShown)}
-        keyOf=${({ name }) => name} />
+      <${Table} label="Services" columns=${columns} rows=${shown} keyOf=${({ name }) => name} />
       ${hidden + data.more > 0 && html`<p class="why">and ${count(hidden + data.more)} with fewer lines</p>`}
     </section>`;
 }

@@ -1,8 +1,10 @@
 // From what the nodes say to what the river shows.
 import { get, useAnswer } from '../api.js';
-import { count, duration, many, rate } from '../format.js';
+import { count, duration, many } from '../format.js';
 import { endpointOf, href, isOfBroker, isStarved, moodOf, tenantOf } from '../parts.js';
-import { useRef } from '../preact.js';
+import {
+  componentOf, describeRates, destinationOf, followSignal, isEnd, isSource, originsOf, outputsOf, signals,
+} from './flow-signals.js';
 
 const hostsMax = 6; // asked for their components, the busiest of a fleet
 const placesMax = 9; // in a column; what is less is drawn as one
@@ -18,50 +20,11 @@ export function useDetails(cluster) {
   return useAnswer(ids || null, 30, read).data?.filter(node => node !== null) ?? null;
 }
 
-/**
- * Bytes per second by source and node, from the ledger's growth between two answers. Until there are two of them, the
- * mean of all its hours: enough to draw with, and nothing to write down.
- */
-export function useRates(ledger) {
-  const memory = useRef({ ledger: null, at: 0, rates: new Map() });
-  const { current } = memory;
-  if (ledger && ledger !== current.ledger) {
-    const now = performance.now();
-    const seconds = (new Date(ledger.until) - new Date(ledger.since)) / 1000;
-    if (!current.ledger)
-      for (const row of ledger.rows) current.rates.set(`${row.node} ${row.key}`, row.read.bytes / seconds);
-    current.rates.areMeasured = current.ledger !== null;
-    const before = new Map(current.ledger?.rows.map(row => [`${row.node} ${row.key}`, row.read.bytes]));
-    for (const row of ledger.rows) {
-      const id = `${row.node} ${row.key}`;
-      const grown = row.read.bytes - before.get(id);
-      if (grown >= 0) current.rates.set(id, grown * 1000 / (now - current.at)); // less: an hour has left the window
-    }
-    Object.assign(current, { ledger, at: now });
-  }
-  return current.rates;
-}
-
-const isEnd = ({ name }) => /write$|echo$/.test(name);
-
-/** Where the entries of each component go, by id: to receivers that lead to a destination. */
-function waysOf(components) {
-  const names = new Map(components.map(component => [component.id, component]));
-  const receiversOf = id => names.get(id).references.filter(to => names.get(to)?.exports?.receiver !== undefined);
-  // A loki.relabel that is used for its rules alone has a receiver too, and sends nothing anywhere.
-  const known = new Map();
-  const leads = id => {
-    if (!known.has(id)) known.set(id, isEnd(names.get(id)) || receiversOf(id).some(leads));
-    return known.get(id);
-  };
-  return new Map(components.map(({ id }) => [id, receiversOf(id).filter(leads)]));
-}
-
 /** Where the entries of a component arrive, once for each way; `null` stands for another pipeline on the way. */
 export function endsOf(id, components) {
-  const ways = waysOf(components);
   const names = new Map(components.map(component => [component.id, component]));
-  return ways.get(id).flatMap(to => (isEnd(names.get(to)) ? [to] : [null, ...endsOf(to, components)]));
+  return outputsOf({ components }).get(id)
+    .flatMap(({ to }) => (isEnd(names.get(to)) ? [to] : [null, ...endsOf(to, components)]));
 }
 
 /**
@@ -75,24 +38,17 @@ export function pipelineOf({ destination, filename }, components) {
   return (source ? leading.find(({ id }) => source.references.includes(id)) : leading[0])?.id;
 }
 
-/**
- * All that hangs together, from what gives to what takes.
- * @param rateOf bytes per second that a source reads
- */
-export function linksOf(components, rateOf) {
-  const ways = waysOf(components);
-  const sent = new Map(); // to each receiver
-  const spread = (id, value) => {
-    sent.set(id, (sent.get(id) ?? 0) + value);
-    for (const to of ways.get(id)) spread(to, value);
-  };
-  for (const { id } of components) if (rateOf(id) > 0) spread(id, rateOf(id));
-  return components.flatMap(({ id, references }) => references.filter(other => ways.has(other)).map(other => {
-    if (!ways.get(id).includes(other)) return { from: other, to: id, value: 0, mood: 'well' };
-    // What a pipeline makes of it is not measured.
-    const label = rateOf(id) >= 1 ? rate(rateOf(id)) : '';
-    return { from: id, to: other, value: sent.get(id) ?? 0, mood: 'well', label };
-  }));
+/** The links between the components of one node: data, and other exports such as targets. */
+export function linksOf(node, rates) {
+  const outputs = outputsOf(node);
+  const flows = originsOf(node.components, outputs, key => rates.get(`${node.id} ${key}`)).flatMap(origin =>
+    followSignal(origin, outputs)
+      .map(link => ({ ...link, label: link.from === origin.id && describeRates([origin]) })));
+  const edges = node.edges ?? [...outputs.values()].flat();
+  const others = node.components.flatMap(({ id, references }) => references
+    .filter(other => outputs.has(other) && !edges.some(({ from, to }) => from === id && to === other))
+    .map(other => ({ from: other, to: id })));
+  return [...others, ...edges, ...flows].map(link => ({ value: 0, mood: 'well', ...link }));
 }
 
 /** The longest way from a place, `near` to `far` along the links, by its id. */
@@ -124,9 +80,10 @@ export function columnsOf(components, links, placeOf) {
 /** Draws the small ones of a column as one place. */
 function fold(column, links, id, what) {
   if (column.length <= placesMax) return column;
-  const volume = new Map();
-  for (const link of links)
-    for (const end of [link.from, link.to]) volume.set(end, (volume.get(end) ?? 0) + link.value);
+  const [volume, totals] = [new Map(), new Map()];
+  for (const { signal, value } of links) totals.set(signal, (totals.get(signal) ?? 0) + value);
+  for (const { from, to, signal, value } of links)
+    for (const end of [from, to]) volume.set(end, (volume.get(end) ?? 0) + value / (totals.get(signal) || 1));
   const weight = place => (place.mood === 'wrong' ? 1e15 : 0) + (volume.get(place.id) ?? 0);
   const sorted = [...column].sort((a, b) => weight(b) - weight(a));
   const rest = new Set(sorted.splice(placesMax - 1).map(place => place.id));
@@ -190,7 +147,7 @@ function placesOfLanes(cluster, destination, endpoints) {
   if (lanes.size === 0) {
     return [{
       id: destination, label: destination.split('.').at(-1), note: 'nothing sent yet', mood: 'plain', share: 1,
-      href: href('components', destination),
+      href: href('components', componentOf(destination)),
     }];
   }
   const blocking = cluster.lanes.filter(lane => lane.blocked_sources?.length > 0);
@@ -214,96 +171,93 @@ function placesOfLanes(cluster, destination, endpoints) {
 
 /**
  * Adds up the files of a source over all nodes. Returns '' if no node reports a number.
- * @typedef {{ id: string, health: { state: string, message: string } }} Instance
+ * @typedef {{ id: string, status: { path?: string, problem?: string }[] | null }} Instance
  * @param {Instance[]} instances the source on each node that was queried
  * @param {number} nodes how many nodes run the source
  */
 function countFiles(instances, nodes) {
-  const counts = instances.flatMap(({ health }) => /^([\d,]+) files?$/.exec(health.message)?.[1] ?? []);
+  const counts = instances.filter(({ status }) => status?.[0]?.path)
+    .map(({ status }) => status.filter(file => !file.problem).length);
   if (counts.length === 0) return '';
-  const total = counts.reduce((sum, text) => sum + Number(text.replaceAll(',', '')), 0);
+  const total = counts.reduce((sum, files) => sum + files, 0);
   return counts.length < nodes ? `${count(total)}+ files` : many(total, 'file');
+}
+
+/** Where the signals of each host start, and the edges that they pass in that host's configuration. */
+function traceHosts(cluster, details, rates) {
+  const graphs = details.map(node => ({ ...node, outputs: outputsOf(node) }));
+  return cluster.members.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })).map(member => {
+    const own = graphs.find(({ id }) => id === member.id);
+    const rateOf = key => rates.get(`${member.id} ${key}`);
+    // For a host that was not queried, the ledger tells which sources it has.
+    const origins = new Map((own ? [own] : graphs).flatMap(({ components, outputs }) =>
+      originsOf(components, outputs, rateOf).map(origin => [`${origin.id} ${origin.signal}`, { ...origin, outputs }]))
+      .filter(([key]) => own || rateOf(key)));
+    return { ...member, origins: [...origins.values()] };
+  });
 }
 
 /** Hosts, sources, pipelines and lanes with what flows between them. */
 export function riverOf(cluster, details, rates) {
   const names = new Map(details.flatMap(node => node.components).map(component => [component.id, component]));
-  const ways = waysOf([...names.values()]);
   const endpoints = nameEndpoints(cluster);
-  const ends = new Map([...names.values()].filter(isEnd).map(({ id }) => [id, placesOfLanes(cluster, id, endpoints)]));
-  const shards = new Map([...ends.keys()].map(id => [id, placeOfShards(cluster, id)]).filter(([, place]) => place));
-  const fed = new Set([...ways.values()].flat());
-  const links = new Map();
-  const depths = new Map();
-  const add = (from, to, value, mood) => {
-    const key = `${from} ${to}`;
-    const link = links.get(key) ?? { from, to, value: 0, mood };
-    link.value += value;
-    links.set(key, link);
+  const [links, ends, shards, sources, pipelines, hosts] = [new Map(), new Map(), new Map(), new Map(), new Set(), []];
+  const add = (from, to, signal, value, mood = 'well') => {
+    const key = `${from} ${to} ${signal}`;
+    links.set(key, { from, to, signal, mood, value: value + (links.get(key)?.value ?? 0) });
   };
-  // What a component sends, it sends to each of its receivers.
-  const spread = (id, value, depth) => {
-    for (const to of ways.get(id)) {
-      const queue = shards.get(to);
-      if (queue) add(id, queue.id, value, queue.mood);
-      for (const lane of ends.get(to) ?? []) add(queue?.id ?? id, lane.id, value * lane.share, lane.mood);
-      if (ends.has(to)) continue;
-      add(id, to, value, 'well');
-      depths.set(to, Math.max(depths.get(to) ?? 0, depth));
-      spread(to, value, depth + 1);
+  const addEdge = ({ from, to, signal, value }) => {
+    for (const id of [from, to]) if (!isSource(names.get(id)) && !isEnd(names.get(id))) pipelines.add(id);
+    if (!isEnd(names.get(to))) return add(from, to, signal, value);
+    const destination = destinationOf(names.get(to), signal);
+    if (!ends.has(destination)) {
+      ends.set(destination, placesOfLanes(cluster, destination, endpoints));
+      shards.set(destination, placeOfShards(cluster, destination));
     }
+    const queue = shards.get(destination);
+    if (queue) add(from, queue.id, signal, value, queue.mood);
+    for (const lane of ends.get(destination)) add(queue?.id ?? from, lane.id, signal, value * lane.share, lane.mood);
   };
-  const sources = new Map();
-  const hosts = [];
-  const feeding = [...names.keys()].filter(id => !fed.has(id) && ways.get(id).length > 0);
-  const asked = new Map(details.map(node => [node.id, new Set(node.components.map(component => component.id))]));
-  const isKnown = rates.areMeasured;
-  for (const member of [...cluster.members].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))) {
-    // Of the others, the ledger tells which sources they have.
-    const own = feeding.filter(id => asked.get(member.id)?.has(id) ?? rates.has(`${member.id} ${id}`));
-    if (own.length === 0) continue;
-    let total = 0;
-    for (const id of own) {
-      const value = rates.get(`${member.id} ${id}`) ?? 0;
-      total += value;
-      sources.set(id, (sources.get(id) ?? 0) + value);
-      add(member.id, id, value, 'well');
+  for (const { id, name, origins } of traceHosts(cluster, details, rates)) {
+    origins.sort((a, b) => signals.indexOf(a.signal) - signals.indexOf(b.signal));
+    const read = origins.filter(origin => isSource(names.get(origin.id)));
+    for (const origin of read) {
+      if (!sources.has(origin.id)) sources.set(origin.id, []);
+      sources.get(origin.id).push(origin);
+      add(id, origin.id, origin.signal, origin.value);
     }
-    hosts.push({
-      id: member.id, label: member.name, note: isKnown ? rate(total) : '', mood: 'well',
-      href: href('cluster', member.id),
-    });
+    origins.flatMap(origin => followSignal(origin, origin.outputs)).forEach(addEdge);
+    if (read.length > 0)
+      hosts.push({ id, label: name, note: describeRates(read), mood: 'well', href: href('cluster', id) });
   }
-  for (const [id, value] of sources) spread(id, value, 0);
   const instancesOf = id => details.flatMap(node => node.components.filter(component => component.id === id));
-  const filesOf = id => countFiles(instancesOf(id), [...links.values()].filter(link => link.to === id).length);
   const placeOf = (id, note) => ({
     id, note, label: names.get(id).id.split('.').slice(-1)[0], title: id, href: href('components', id),
     mood: ['wrong', 'late'].find(mood => instancesOf(id).some(one => healthMoods[one.health.state] === mood)) ?? 'well',
   });
-  const kind = id => names.get(id).name.replace(/^(loki|prometheus)\.(source\.)?/, '');
-  const noteOf = (id, value) =>
-    [kind(id), isKnown && value >= 1 ? rate(value) : filesOf(id)].filter(Boolean).join(' · ');
-  const stages = [];
-  for (const [id, depth] of depths) (stages[depth] ??= []).push(placeOf(id, kind(id)));
+  const kind = id => names.get(id).name.replace(/^(loki|prometheus|otelcol)\.(source\.|receiver\.|processor\.)?/, '');
+  const noteOf = (id, origins) =>
+    [kind(id), describeRates(origins) || countFiles(instancesOf(id), origins.length)].filter(Boolean).join(' · ');
   const all = [...links.values()];
+  const depthOf = lengthsOf(all.filter(link => pipelines.has(link.from)), 'to', 'from');
+  const stages = [];
+  for (const id of pipelines) (stages[depthOf(id)] ??= []).push(placeOf(id, kind(id)));
   // Several modules can send to the same lane.
-  const lanes = [...new Map([...ends.values()].flat().map(lane => [lane.id, lane])).values()]
-    .filter(lane => all.some(link => link.to === lane.id));
+  const lanes = [...new Map([...ends.values()].flat().map(lane => [lane.id, lane])).values()];
   return {
     links: all,
     columns: [
       { title: 'Hosts', places: fold(hosts, all, '+hosts', 'hosts'), isAside: true },
       {
         title: 'Sources',
-        places: fold([...sources].map(([id, value]) => placeOf(id, noteOf(id, value))), all, '+sources', 'sources'),
+        places: fold([...sources].map(([id, read]) => placeOf(id, noteOf(id, read))), all, '+sources', 'sources'),
       },
-      ...stages.map((places, depth) => ({
+      ...stages.filter(Boolean).map((places, depth) => ({
         title: depth === 0 ? 'Pipelines' : '', places: fold(places, all, `+stages${depth}`, 'pipelines'), isAside: true,
       })),
       {
         title: cluster.broker ? 'Broker' : 'Writers', isAside: true,
-        places: fold([...shards.values()], all, '+shards', 'queues'),
+        places: fold([...shards.values()].filter(Boolean), all, '+shards', 'queues'),
       },
       { title: 'Destinations', places: fold(lanes, all, '+lanes', 'destinations') },
     ],

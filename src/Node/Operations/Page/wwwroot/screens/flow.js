@@ -1,55 +1,17 @@
 // The first screen: is all well, what is wrong, and what flows where.
 import { useAnswer } from '../api.js';
-import { ago, bytes, count, duration, hourOf, many, moment, rate } from '../format.js';
+import { ago, bytes, count, duration, many, moment, rate } from '../format.js';
 import { Act, Empty, Failure, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
 import { reload } from './configuration.js';
+import { Balance, balancesOf } from './flow-balance.js';
 import { LastLines, Services, useLastLines } from './flow-lines.js';
-import { riverOf, useDetails, useRates } from './flow-model.js';
+import { riverOf, useDetails } from './flow-model.js';
+import { formatRate, useRates } from './flow-signals.js';
 import { LaneActions } from './lanes.js';
 
 const problemsShown = 8;
-const hour = 3_600_000; // milliseconds: the first sentence speaks of less only on a node that is new
-
-const parts = [
-  ['delivered', 'Delivered', row => row.delivered.lines],
-  ['owed', 'Waiting', row => row.waiting.lines],
-  ['owed', 'With the broker', row => row.handedOver.lines],
-  ['dropped', 'Dropped by your rules', row => row.dropped.reduce((all, one) => all + one.lines, 0)],
-  ['discarded', 'Discarded by an operator', row => row.discarded.lines],
-  ['dead', 'Rejected', row => row.deadLetters.lines],
-  ['difference', 'Unaccounted for', row => Math.abs(row.difference)],
-];
-
-/**
- * What became of the lines that the first sentence speaks of, from the same count. A press shows the whole day.
- * @typedef {{ since: string, until: string, total: Record<string, any> }} CountedLines
- * @param {{ recent: CountedLines | null | undefined, day: CountedLines }} props
- */
-function Balance({ recent, day }) {
-  const [wantsDay, setWantsDay] = useState(false);
-  const hasRecent = recent?.total.read.lines > 0;
-  const isDay = wantsDay || !hasRecent;
-  const { total } = isDay ? day : recent;
-  const shown = parts.map(([kind, text, of]) => ({ kind, text, lines: of(total) })).filter(part => part.lines > 0);
-  return html`
-    <section aria-labelledby="balance">
-      <h2 id="balance">Every line ${isDay ? 'of the last 24 hours' : `since ${hourOf(recent.since)}`}</h2>
-      <div class="balance" aria-hidden="true">${shown.map(part => html`
-        <i key=${part.text} class=${part.kind} style=${{ flexGrow: part.lines }}></i>`)}</div>
-      <dl class="legend">
-        <div><dt>Read</dt><dd>${count(total.read.lines)}</dd></div>
-        ${total.copies.lines > 0 && html`
-          <div><dt>Copies for other destinations</dt><dd>+ ${count(total.copies.lines)}</dd></div>`}
-        ${shown.map(part => html`
-          <div key=${part.text} class=${part.kind}><dt>${part.text}</dt><dd>${count(part.lines)}</dd></div>`)}
-      </dl>
-      ${hasRecent && new Date(recent.until) - new Date(recent.since) >= hour && html`
-        <p class="tools"><button type="button" aria-pressed=${wantsDay} onClick=${() => setWantsDay(!wantsDay)}>
-          Last 24 hours</button></p>`}
-    </section>`;
-}
 
 const capital = text => text.replace(/^[a-z](?=[a-z]* )/, letter => letter.toUpperCase());
 
@@ -67,7 +29,7 @@ const whereAndWhen = ({ node, moreNodes, since }) => [
 
 /** What can be done at once. */
 function Remedies({ problem, own, lanes, refresh }) {
-  const lane = problem.subject.startsWith('lane ') && lanes.find(({ id }) => problem.link === `lanes/${id}`);
+  const lane = problem.code !== 'endpoint.queries_rejected' && lanes.find(({ id }) => problem.link === `lanes/${id}`);
   const isOwnFile = problem.link === 'configuration' && problem.node === own;
   return (lane || isOwnFile) && html`
     <div class="actions start">
@@ -76,14 +38,16 @@ function Remedies({ problem, own, lanes, refresh }) {
     </div>`;
 }
 
-const Problem = ({ problem, ...others }) => html`
-  <li class=${problem.level}>
+const Problem = ({ problem, isNote, ...others }) => html`
+  <li class=${isNote ? 'note' : problem.level}>
     <a href=${evidenceOf(problem)}>${capital(problem.subject)}</a>
     <p><${Prose} text=${problem.cause} /></p>
     ${problem.remedy && html`<p class="remedy"><${Prose} text=${problem.remedy} /></p>`}
-    <small>${whereAndWhen(problem)}</small>
-    <${Remedies} problem=${problem} ...${others} />
+    <small>${problem.code && html`<code class="code">${problem.code}</code>`}${whereAndWhen(problem)}</small>
+    ${!isNote && html`<${Remedies} problem=${problem} ...${others} />`}
   </li>`;
+
+const keyOf = ({ node, subject, code }) => `${node} ${subject} ${code}`;
 
 /** The worst ones; the others at a press, so that the rest of the screen stays near. */
 function Problems({ overview, lanes, refresh }) {
@@ -95,7 +59,7 @@ function Problems({ overview, lanes, refresh }) {
     <section aria-labelledby="problems">
       <h2 id="problems">Problems</h2>
       <ol class="problems">${shown.map(problem => html`
-        <${Problem} key=${problem.node + problem.subject} problem=${problem} own=${overview.node} lanes=${lanes}
+        <${Problem} key=${keyOf(problem)} problem=${problem} own=${overview.node} lanes=${lanes}
           refresh=${refresh} />`)}</ol>
       ${shown.length < problems.length && html`
         <p class="tools"><button type="button" onClick=${() => setOpen(true)}>
@@ -103,19 +67,32 @@ function Problems({ overview, lanes, refresh }) {
     </section>`;
 }
 
-const Figure = ({ name, value, note }) => html`<div><dt>${name}</dt><dd>${value}<small>${note}</small></dd></div>`;
+/** Notes raise no alarm, so they start folded. */
+const Notes = ({ notes }) => notes?.length > 0 && html`
+  <section class="notes" aria-label="Notes"><details>
+    <summary>${many(notes.length, 'note')}</summary>
+    <ol class="problems">${notes.map(note => html`<${Problem} key=${keyOf(note)} problem=${note} isNote />`)}</ol>
+  </details></section>`;
 
-function Figures({ rates, waiting }) {
+/** One row for each signal. Sizes cover all signals, so they stand beside the name. */
+const Figure = ({ name, notes, rows }) => html`
+  <div data-name=${name}><dt>${[name, ...notes].filter(Boolean).join(' · ')}</dt>
+    ${rows.map(([value, unit]) => html`<dd key=${unit}>${value}<small>${unit}</small></dd>`)}</div>`;
+
+function Figures({ rates, waiting, signals }) {
+  // A writer of 0.3.0 adds all signals together.
+  const all = signals
+    ?? [{ signal: 'entries', read: rates.readLines, delivered: rates.deliveredLines, waiting: waiting.lines }];
+  const ratesOf = field => all.map(one => [formatRate(one[field]), `${one.signal}/s`]);
   return html`
     <dl class="figures">
-      <${Figure} name="Read" value=${count(rates.readLines)} note=${`lines/s · ${rate(rates.readBytes)}`} />
-      <${Figure} name="Delivered" value=${count(rates.deliveredLines)}
-        note=${`lines/s · ${rate(rates.deliveredBytes)}`} />
-      <${Figure} name="Waiting" value=${waiting.lines === null ? bytes(waiting.bytes) : count(waiting.lines)}
-        note=${[
-          waiting.lines !== null && 'lines', waiting.lines > 0 && bytes(waiting.bytes),
-          waiting.oldestSeconds > 0 && `oldest ${duration(waiting.oldestSeconds)}`,
-        ].filter(Boolean).join(' · ')} />
+      <${Figure} name="Read" notes=${[rate(rates.readBytes)]} rows=${ratesOf('read')} />
+      <${Figure} name="Delivered" notes=${[rate(rates.deliveredBytes)]} rows=${ratesOf('delivered')} />
+      <${Figure} name="Waiting" notes=${[
+        waiting.lines > 0 && bytes(waiting.bytes),
+        waiting.oldestSeconds > 0 && `oldest ${duration(waiting.oldestSeconds)}`,
+      ]} rows=${waiting.lines === null ? [[bytes(waiting.bytes), '']]
+        : all.map(one => [count(one.waiting), one.signal])} />
     </dl>`;
 }
 
@@ -137,11 +114,13 @@ export function Flow() {
       refresh();
       refreshCluster();
     }} />`}
+    <${Notes} notes=${overview?.notes} />
     ${details && html`
       <section aria-labelledby="river"><h2 id="river">Data flow</h2>
         <${River} ...${riverOf(cluster, details, rates)} />
       </section>`}
-    ${ledger && (ledger.total.read.lines > 0 ? html`<${Balance} recent=${overview?.lines} day=${ledger} />` : html`
+    ${ledger && (balancesOf(ledger).length > 0 ? html`
+      <${Balance} recent=${overview?.lines} day=${ledger} details=${details} />` : html`
       <${Empty} title="No line has been read yet">
         ${' '}<a href=${href('components')}>Components</a> shows which files each source has found. A line that is
         written to one of them shows up here at once.<//>`)}

@@ -1,6 +1,5 @@
 // The most frequent values of the fields in the loaded lines: structured metadata, JSON and name=value pairs.
-import { stripAnsi } from '../ansi.js';
-import { isNested, objectOf } from '../json.js';
+import { fieldsOf } from '../fields.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
@@ -9,38 +8,8 @@ export const sampleMax = 1000; // lines
 const fieldsMax = 50;
 const valuesMax = 50;
 const valueLengthMax = 200;
-const depthMax = 6;
 
-const pairs = /(?<=^|[\s(,[])([A-Za-z_][\w.-]*)=(?:"((?:[^"\\]|\\.)*)"|([^\s"&]*[^\s"&,;)\]]))/g;
-const filterable = /^[A-Za-z_@]([\w.-]*\w)?$/;
 const skipped = new Set(['level', 'detected_level', 'service', 'time', 'ts', 'timestamp', '@timestamp']);
-
-/** @type {WeakMap<Line, Map<string, string>>} */
-const parsed = new WeakMap();
-
-/**
- * @param {unknown} value
- * @param {string[]} path
- * @returns {[string, string][]}
- */
-function flatten(value, path) {
-  if (!isNested(value)) return [[path.join('.'), String(value)]];
-  return Array.isArray(value) || path.length >= depthMax ? []
-    : Object.entries(value).flatMap(([name, child]) => flatten(child, [...path, name]));
-}
-
-/** @param {Line} line */
-function fieldsOf(line) {
-  if (!parsed.has(line)) {
-    const text = stripAnsi(line.line);
-    const object = objectOf(text);
-    /** @type {[string, string][]} */
-    const own = object ? flatten(object, [])
-      : [...text.matchAll(pairs)].map(([, name, quoted, bare]) => [name, quoted ?? bare]);
-    parsed.set(line, new Map([...own, ...Object.entries(line.fields ?? {})]));
-  }
-  return parsed.get(line);
-}
 
 /**
  * @param {Line[]} lines
@@ -51,9 +20,9 @@ export function topValues(lines, readsText) {
   /** @type {Map<string, { lines: number, values: Map<string, number> }>} */
   const fields = new Map();
   for (const line of lines.slice(0, sampleMax)) {
-    for (const [name, value] of readsText ? fieldsOf(line) : Object.entries(line.fields ?? {})) {
-      if (!value || value.length > valueLengthMax || value.includes('\n') || skipped.has(name)
-        || Object.hasOwn(line.labels, name) || !filterable.test(name)) continue;
+    for (const [name, { value, parser, isFilterable }] of fieldsOf(line)) {
+      if (!value || value.length > valueLengthMax || !isFilterable || (parser && !readsText) || skipped.has(name)
+        || Object.hasOwn(line.labels, name)) continue;
       if (!fields.has(name)) fields.set(name, { lines: 0, values: new Map() });
       const field = fields.get(name);
       field.lines++;

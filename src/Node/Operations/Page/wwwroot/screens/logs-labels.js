@@ -1,4 +1,5 @@
 // The levels, labels and nodes of the lines that match, with their numbers. A press narrows the search to one.
+import { showControls } from '../ansi.js';
 import { hasLabel, isLogQl, toggleLabel } from '../filter.js';
 import { count, many } from '../format.js';
 import { html, useMemo, useState } from '../preact.js';
@@ -29,7 +30,7 @@ function Group({ title, choices, isOpen }) {
       ${shown.map(({ text, lines, isOn, press, level }) => html`
         <button type="button" key=${text} aria-pressed=${isOn} title=${text} onClick=${press}>
           ${level && html`<i class=${level}></i>`}<span class=${text.startsWith('/') ? 'path' : ''}>
-            <bdi>${text}</bdi></span><small>${count(lines)}</small></button>`)}
+            <bdi>${showControls(text)}</bdi></span><small>${count(lines)}</small></button>`)}
       ${shown.length < choices.length && html`
         <button type="button" class="soft" onClick=${() => setWhole(true)}>
           ${choices.length - shown.length} more</button>`}

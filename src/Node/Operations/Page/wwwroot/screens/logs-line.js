@@ -1,5 +1,7 @@
 // One line: its labels, its text as it was written, and the lines before and after it.
+import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
+import { FieldTable } from '../field-table.js';
 import { hasLabel, toggleLabel } from '../filter.js';
 import { count, exactly, nanoseconds } from '../format.js';
 import { marked } from '../message.js';
@@ -24,17 +26,19 @@ const states = {
  * @returns {Record<string, string>}
  */
 export const placeOf = line => ({
-  stream: line
-    ? `{${Object.entries(line.labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(',')}}` : '',
+  // The context of a container event is the container's log.
+  stream: line ? `{${Object.entries(line.labels).filter(([name]) => name !== 'weir_event')
+    .map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(',')}}` : '',
   on: line?.node ?? '',
   around: '',
 });
 
 /**
  * @param {{ query: URLSearchParams, listed: Line | undefined, marks: RegExp | null,
- *   go: (change: Record<string, string>) => void, close: () => void }} props
+ *   go: (change: Record<string, string>) => void, close: () => void,
+ *   columns: import('./logs-columns.js').Columns }} props
  */
-export function OpenLine({ query, listed, marks, go, close }) {
+export function OpenLine({ query, listed, marks, go, close, columns }) {
   const [id, filter] = [query.get('line'), query.get('filter') ?? ''];
   const around = Math.min(Number(query.get('around')) || aroundAtFirst, aroundMax);
   const at = id.split('-')[0].padStart(19, '0');
@@ -57,13 +61,13 @@ export function OpenLine({ query, listed, marks, go, close }) {
     const match = text.current?.querySelector('mark');
     if (match) text.current.scrollTop = match.offsetTop - text.current.clientHeight / 2;
   }, [line?.line]);
-  const labels = { ...line?.labels, ...listed?.fields, ...line?.fields };
+  const fields = { ...listed?.fields, ...line?.fields };
   return html`
     <section class="opened" aria-label="The line">
       <header>
         <p>${line && html`<b>${exactly(nanoseconds(line.timestamp))}</b> <span class="soft">${[
           line.node_name, line.source, line.tenant && `tenant ${line.tenant}`, states[line.state],
-        ].filter(Boolean).join(' · ')}</span>`}</p>
+        ].filter(Boolean).map(showControls).join(' · ')}</span>`}</p>
         ${(data?.has_more || shown.length < near.length) && index >= 0 && around < aroundMax && html`
           <button type="button" onClick=${() => go({ around: `${Math.min(around * 5, aroundMax)}` })}>
             More context</button>`}
@@ -72,9 +76,12 @@ export function OpenLine({ query, listed, marks, go, close }) {
       ${line && html`
         <pre ref=${text} tabindex="0">${marked(line.line, marks)}</pre>
         ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
-        <p class="labels">${Object.entries(labels).map(([name, value]) => html`
+        <${FieldTable} line=${{ ...line, fields }} filter=${filter} setFilter=${text => go({ filter: text })}
+          tenant=${query.get('tenant') ?? ''} marks=${marks} columns=${columns} />
+        <p class="labels">${Object.entries(line.labels).map(([name, value]) => html`
           <button type="button" key=${name} aria-pressed=${hasLabel(filter, name, value)}
-            onClick=${() => go({ filter: toggleLabel(filter, name, value) })}><b>${name}</b>${value}</button>`)}</p>`}
+            onClick=${() => go({ filter: toggleLabel(filter, name, value) })}>
+            <b>${name}</b>${showControls(value)}</button>`)}</p>`}
       ${data ? data.searched.missing.map(message => html`<${Failure} key=${message} failure=${{ message }} />`)
         : html`<${Waiting} failure=${failure} />`}
       ${data && index < 0 && html`<p class="why">No context: this line is not stored on its node.</p>`}
@@ -82,6 +89,6 @@ export function OpenLine({ query, listed, marks, go, close }) {
         <ol class="around" ref=${list} tabindex="0" aria-label="Lines after and before it">
           ${shown.map((one, row) => html`
             <li key=${row} class=${one === near[index] ? 'row active' : 'row'}>
-              <${Cells} line=${one} marks=${marks} /></li>`)}</ol>`}
+              <${Cells} line=${one} columns=${columns.names} marks=${marks} /></li>`)}</ol>`}
     </section>`;
 }

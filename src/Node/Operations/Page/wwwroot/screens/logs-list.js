@@ -1,8 +1,10 @@
 // The lines that were found. Only the rows that can be seen are drawn, so many thousands cost no more than a few.
+import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
 import { moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
+import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
 import { groupTraces, useWindow } from './logs-rows.js';
 
@@ -18,27 +20,33 @@ const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
 /** About five lines of wrapped text. */
 const wrappedRoom = () => (innerWidth > 800 ? { lead: 180, length: 480 } : { lead: 80, length: 220 });
 
-/** @param {{ line: Line, showsNode?: boolean } & Parameters<typeof Message>[0]} props */
-export function Cells({ line, showsNode, ...message }) {
+/** @param {Line} line */
+function timeOf(line) {
   const time = nanoseconds(line.timestamp);
-  const isToday = time.toDateString() === new Date().toDateString();
+  return `${time.toDateString() === new Date().toDateString() ? '' : `${day.format(time)} `}${clock.format(time)}`;
+}
+
+/** @param {{ line: Line, showsNode?: boolean, columns?: string[] } & Parameters<typeof Message>[0]} props */
+export function Cells({ line, showsNode, columns = [], ...message }) {
   const name = nameOf(line);
   const node = showsNode && (line.node_name ?? line.labels.host);
   const details = [line.source?.split('/').at(-1), node].filter(detail => detail && detail !== name);
   return html`
-    <time>${!isToday && `${day.format(time)} `}${clock.format(time)}</time>
+    <time>${timeOf(line)}</time>
     <span class="origin" title=${[name, line.source, line.node_name].filter(Boolean).join(' · ')}>
-      <b>${name}</b>${details.map(detail => html`<span>${detail}</span>`)}</span>
+      <b>${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
+    <${ColumnCells} line=${line} names=${columns} />
     <${Message} line=${line} ...${message} />
     ${['waiting', 'refused'].includes(line.state) && html`<em class=${line.state}>${line.state}</em>`}`;
 }
 
 /**
  * @param {{ lines: Line[], marks: RegExp | null, opened: string, open: (line: Line | null) => void,
- *   older: () => void, wraps: boolean, showsNode: boolean }} props `opened` is the id of the line shown below
+ *   older: () => void, wraps: boolean, showsNode: boolean, columns: import('./logs-columns.js').Columns }} props
+ *   `opened` is the id of the line shown below
  */
-export function LineList({ lines: all, marks, opened, open, older, wraps, showsNode }) {
+export function LineList({ lines: all, marks, opened, open, older, wraps, showsNode, columns }) {
   const box = useRef();
   const rows = useMemo(() => groupTraces(all, marks), [all]);
   const lines = useMemo(() => rows.map(row => row.line), [rows]);
@@ -80,6 +88,7 @@ export function LineList({ lines: all, marks, opened, open, older, wraps, showsN
     open(idOf(line) === opened ? null : line);
   };
   return html`
+    <${ColumnHeads} columns=${columns} time=${timeOf(lines[0])} />
     <div class="found" ref=${box} role="listbox" tabindex="0" aria-label="Lines, newest first" onKeyDown=${onKey}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
       onScroll=${onScroll}>
@@ -88,7 +97,7 @@ export function LineList({ lines: all, marks, opened, open, older, wraps, showsN
           <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
-            <${Cells} line=${line} frames=${frames} marks=${marks} showsNode=${showsNode}
+            <${Cells} line=${line} frames=${frames} marks=${marks} showsNode=${showsNode} columns=${columns.names}
               room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
               toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}

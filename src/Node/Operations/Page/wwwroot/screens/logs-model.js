@@ -73,14 +73,14 @@ export function indexOf(lines, id) {
  * @param {boolean} areNewer they go before those of the same instant
  * @returns {Line[]} newest first, each once
  */
-function merge(held, fresh, areNewer) {
+export function merge(held, fresh, areNewer, most = linesMax) {
   const times = new Set(fresh.map(line => line.timestamp));
   const known = new Set(held.filter(line => times.has(line.timestamp)).map(keyOf));
   const added = fresh.filter(line => !known.has(keyOf(line)) && known.add(keyOf(line)));
   return (areNewer ? [...added, ...held] : [...held, ...added])
     .sort(({ timestamp: one }, { timestamp: other }) =>
       other.length - one.length || Number(one < other) - Number(one > other))
-    .slice(0, linesMax);
+    .slice(0, most);
 }
 
 /**

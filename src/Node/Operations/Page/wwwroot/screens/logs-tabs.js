@@ -2,7 +2,7 @@
 import { Title, href } from '../parts.js';
 import { html } from '../preact.js';
 
-const shared = ['filter', 'since', 'until', 'node', 'tenant', 'whole'];
+const shared = ['filter', 'since', 'until', 'node', 'tenant', 'whole', 'columns'];
 
 /** @param {{ query: URLSearchParams, current: 'Lines' | 'Patterns' }} props */
 export function LogsTabs({ query, current }) {

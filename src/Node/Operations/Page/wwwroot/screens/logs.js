@@ -4,11 +4,14 @@ import { examples, marksOf } from '../filter.js';
 import { count, many } from '../format.js';
 import { Empty, Failure, href } from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
+import { AlertRule } from './logs-alert.js';
+import { readColumns } from './logs-columns.js';
 import { Downloads } from './logs-download.js';
 import { Histogram } from './logs-histogram.js';
 import { LabelGroups } from './logs-labels.js';
 import { OpenLine, placeOf } from './logs-line.js';
 import { LineList } from './logs-list.js';
+import { useMarkers } from './logs-markers.js';
 import { idOf, indexOf, linesMax, parametersOf, useLines, wantedOf } from './logs-model.js';
 import { useRange } from './logs-range.js';
 import { LogsTabs } from './logs-tabs.js';
@@ -88,6 +91,8 @@ export function Logs({ query }) {
     /** @type {HTMLElement} */ (document.querySelector('.found'))?.focus();
   };
   const { lines, searched } = found;
+  const listed = useMarkers(lines, wanted, isFollowing, turn);
+  const columns = readColumns(query, go);
   const marks = marksOf(filter, Boolean(wanted.contains));
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
   return html`
@@ -118,14 +123,15 @@ export function Logs({ query }) {
                 Wrap</label>
               <${Downloads} wanted=${wanted}
                 followed=${isFollowing && !searched?.stores && !found.hasMore ? lines : null} />`}
+            ${filter && !found.failure && html`<${AlertRule} wanted=${wanted} />`}
           </div>
           ${lines.length > 0
-            ? html`<${LineList} lines=${lines} marks=${marks} opened=${opened} open=${open} older=${found.older}
-              wraps=${wraps} showsNode=${searched?.nodes > 1} />`
+            ? html`<${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} older=${found.older}
+              columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} />`
             : searched && html`<${NoLines} searched=${searched} wanted=${wanted} />`}
           ${opened && html`
-            <${OpenLine} query=${query} listed=${lines[indexOf(lines, opened)]} marks=${marks} go=${go}
-              close=${close} />`}
+            <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
+              columns=${columns} close=${close} />`}
         </div>
       </div>
     </div>`;

@@ -1,4 +1,5 @@
 // The stage that drops or samples one pattern, with its measured effect. Nothing is applied from here.
+import { showControls } from '../ansi.js';
 import { bytes, duration, many, share } from '../format.js';
 import { Failure } from '../parts.js';
 import { html, useRef, useState } from '../preact.js';
@@ -22,7 +23,8 @@ function Measured({ measured: { stage, reason, effect, also_matches: others, war
     <${Failure} failure=${warnings.length > 0 && { message: warnings.join('\n') }} />
     ${others.length > 0 && html`
       <ul aria-label="Also matches">${others.map(other => html`
-        <li key=${other.id}>${many(other.lines, 'line')}: <code>${other.template}</code></li>`)}</ul>`}
+        <li key=${other.id}>
+          ${many(other.lines, 'line')}: <code>${showControls(other.template)}</code></li>`)}</ul>`}
     <pre class="block" ref=${block}>${stage}</pre>
     <p><button type="button" onClick=${() => copy(block.current)}>Copy the stage</button></p>
     <p class="why">Add it at the end of the <code>loki.process</code> block on each host, and reload. The ledger

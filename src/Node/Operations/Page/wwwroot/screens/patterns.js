@@ -1,4 +1,5 @@
 // The Patterns tab of Logs: which messages make up the volume.
+import { showControls } from '../ansi.js';
 import { bytes, count, duration, many, share } from '../format.js';
 import { Bar, Empty, Failure, href } from '../parts.js';
 import { html, useState } from '../preact.js';
@@ -32,7 +33,7 @@ function Trend({ trend }) {
 /** @param {{ pattern: import('./patterns-model.js').Pattern, asked: Record<string, string>, link: string }} props */
 function Row({ pattern, asked, link }) {
   const [isOpen, setOpen] = useState(false);
-  const parts = (pattern.template.trim() || '(empty line)').split(/(<\*>)/);
+  const parts = showControls(pattern.template.trim() || '(empty line)').split(/(<\*>)/);
   return html`
     <li>
       <div class="measures">
@@ -47,7 +48,7 @@ function Row({ pattern, asked, link }) {
       </div>
       <a class="template text" href=${link} title="Show the lines">
         ${parts.map((part, i) => (i % 2 ? html`<var>${part}</var>` : part))}</a>
-      <code class=${isOpen ? 'example' : 'example short'}>${pattern.example}</code>
+      <code class=${isOpen ? 'example' : 'example short'}>${showControls(pattern.example)}</code>
       ${isOpen && html`<${PatternStage} pattern=${pattern} asked=${asked} />`}
     </li>`;
 }

@@ -1,9 +1,10 @@
 // Lines of all nodes as they are read.
+import { FieldTable } from '../field-table.js';
 import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
-import { objectOf } from '../json.js';
 import { Message, moodOfLevel, nameOf, prepend, useTail } from '../lines.js';
-import { Failure, Labels, Title, Tree, href } from '../parts.js';
+import { marked } from '../message.js';
+import { Failure, Labels, Title, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 
 const linesMax = 400;
@@ -15,20 +16,20 @@ let lastId = 0;
 const whyOf = ({ destination, labels: { filename } }) =>
   `${href('xray')}?${new URLSearchParams({ destination, ...filename && { filename } })}`;
 
-function Line({ line, cluster }) {
+function Line({ line, cluster, ...filtering }) {
   const [isOpen, setOpen] = useState(false);
-  const object = objectOf(line.line);
   const level = line.level === 'unknown' ? '' : line.level;
   return html`
     <details class=${`line ${moodOfLevel(level)}`} onToggle=${event => setOpen(event.target.open)}>
       <summary>
         <time>${moment(nanoseconds(line.timestamp))}</time><b>${nameOf(line)}</b>
-        <span class="level">${level}</span><${Message} line=${line} object=${object} />
+        <span class="level">${level}</span><${Message} line=${line} />
       </summary>
       ${isOpen && html`
         <div class="inside">
+          <pre>${marked(line.line, null)}</pre>
+          <${FieldTable} line=${line} ...${filtering} />
           <${Labels} labels=${line.labels} />
-          ${object ? html`<${Tree} value=${object} />` : html`<pre>${line.line}</pre>`}
           ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
           <p class="why">
             Read by ${line.node_name ?? line.node}, goes to
@@ -49,11 +50,15 @@ export function Tail({ query, cluster }) {
     for (const line of fresh) line.id = ++lastId;
     setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
   });
-  const apply = event => {
-    event.preventDefault();
+  const setFilter = filter => {
     setLines([]);
     setFrozen(false);
-    setSelector(draft);
+    setDraft(filter);
+    setSelector(filter);
+  };
+  const apply = event => {
+    event.preventDefault();
+    setFilter(draft);
   };
   return html`
     <${Title} note="Lines of all nodes as they are read, newest first, with the labels that are stored.">Tail<//>
@@ -72,5 +77,6 @@ export function Tail({ query, cluster }) {
       ${' '}Delivery is not affected.</p>`}
     ${lines.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
-    <div class="tail">${lines.map(line => html`<${Line} key=${line.id} line=${line} cluster=${cluster} />`)}</div>`;
+    <div class="tail">${lines.map(line => html`
+      <${Line} key=${line.id} line=${line} cluster=${cluster} filter=${selector} setFilter=${setFilter} />`)}</div>`;
 }

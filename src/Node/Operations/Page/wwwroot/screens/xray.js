@@ -1,4 +1,5 @@
 // What one real line is after each stage of a pipeline; stages can be tried before they are in force.
+import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { examples, termOf } from '../filter.js';
 import { exactly, nanoseconds } from '../format.js';
@@ -60,7 +61,7 @@ function Change({ before, now }) {
       ${gone.length > 0 && html`<dt>Removed labels</dt><dd>${gone.join(', ')}</dd>`}
       ${hasTime && html`<dt>Time</dt><dd>${exactly(nanoseconds(now.timestamp))}
         <small> was ${exactly(nanoseconds(before.timestamp))}</small></dd>`}
-      ${hasLine && html`<dt>Line</dt><dd><pre>${now.line}</pre></dd>`}
+      ${hasLine && html`<dt>Line</dt><dd><pre>${showControls(now.line)}</pre></dd>`}
     </dl>`;
 }
 
@@ -83,7 +84,7 @@ function Result({ component, components, result }) {
   return html`
     <section aria-labelledby="entry">
       <h2 id="entry">Original line</h2>
-      <pre class="block">${entry.line}</pre>
+      <pre class="block">${showControls(entry.line)}</pre>
       <${Labels} labels=${entry.labels} />
     </section>
     <section aria-labelledby="steps">
