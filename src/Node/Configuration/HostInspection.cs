@@ -34,7 +34,7 @@ internal sealed class HostInspection : IHostInspection
     }
 
     public string? JournalProblem(string folder) =>
-        JournalAccess.Of(folder).Problem is { Length: > 0 } problem ? problem : null;
+        JournalAccess.Of(folder).Fault?.Cause;
 
     public bool HasVariable(string name) => Environment.GetEnvironmentVariable(name) is not null;
 

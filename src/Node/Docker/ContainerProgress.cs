@@ -1,5 +1,6 @@
+using Weir.Node.Sources;
 using Weir.Protocol.Time;
-using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Docker;
 
@@ -11,7 +12,7 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     /// <summary>Failures for less time are routine: a container starts or is removed, or a server restarts.</summary>
     private static readonly TimeSpan FailingTimeMax = TimeSpan.FromSeconds(30);
 
-    private volatile LogProblem? _problem;
+    private volatile Fault? _problem;
     private long? _failingSince;
     private volatile TailLabels _labels = labels;
     private volatile string _state = "waiting";
@@ -21,6 +22,8 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     public string Id => id;
 
     public string Name => name;
+
+    public TimestampBacklog Backlog { get; } = new(time);
 
     /// <summary>For lines that are read from now on.</summary>
     public TailLabels Labels
@@ -54,14 +57,14 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     }
 
     /// <summary>Null while the log is read.</summary>
-    public LogProblem? Problem => _problem;
+    public Fault? Problem => _problem;
 
     /// <summary>The log could not be opened or read.</summary>
-    /// <param name="isPermanent">A retry will not help, so it is a problem at once.</param>
-    public void NoteFailure(string text, bool isPermanent, HealthState state = HealthState.Unhealthy)
+    /// <param name="isPermanent">A retry will not help, or the request has hung, so it is a problem at once.</param>
+    public void NoteFailure(Fault fault, bool isPermanent)
     {
         if (time.GetElapsedTime(_failingSince ??= time.GetTimestamp()) >= FailingTimeMax || isPermanent)
-            SetProblem(new LogProblem(state, $"{name}: {text}"));
+            SetProblem(fault);
     }
 
     public void ClearProblem()
@@ -77,24 +80,10 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         _lastError = "";
     }
 
-    private void SetProblem(LogProblem? problem)
+    private void SetProblem(Fault? problem)
     {
         if (problem == _problem) return;
         _problem = problem;
         changed();
-    }
-}
-
-/// <summary>Why logs of containers cannot be read, with the remedy.</summary>
-internal sealed record LogProblem(HealthState State, string Text)
-{
-    /// <param name="problems">One for each container of a component.</param>
-    /// <returns>Null: all logs are read.</returns>
-    public static LogProblem? Summarize(IReadOnlyList<LogProblem?> problems)
-    {
-        var all = problems.OfType<LogProblem>().ToList();
-        var worst = all.Find(one => one.State == HealthState.Unhealthy) ?? all.FirstOrDefault();
-        return worst is null ? null
-            : worst with { Text = $"cannot read the logs of {all.Count} of {problems.Count} containers; {worst.Text}" };
     }
 }

@@ -1,9 +1,9 @@
-using System.Net;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using ContainerDetails = Docker.DotNet.Models.ContainerInspectResponse;
@@ -15,6 +15,9 @@ namespace Weir.Node.Docker;
 /// <param name="OwnId">The container that Weir runs in; "" for none.</param>
 public abstract record LogContext(IComponentHost Host, ISourcePositions Positions, string OwnId = "")
 {
+    /// <summary>As <c>since</c>, asks for the last line only.</summary>
+    internal const long LastLine = -1;
+
     internal ReadRounds Rounds { get; } = new(Host.Time);
 
     /// <summary>Opens the log of a container.</summary>
@@ -91,7 +94,7 @@ public sealed record TailStatus(
 /// The log is followed while the container runs. When the stream ends, the log is asked for again until nothing new
 /// comes: Engine 20.10 may end a stream before the last lines. The socket is not read while the pipeline is full.
 /// </remarks>
-/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+/// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
 public sealed class ContainerTail(TailContext context, string id, string name, TailLabels labels, Action changed)
 {
     /// <summary>A container that does not run is looked at this often, should its start event have been
@@ -115,7 +118,7 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
 
     public TailStatus Status => _progress.Status;
 
-    internal LogProblem? Problem => _progress.Problem;
+    internal ContainerProgress Progress => _progress;
 
     /// <summary>Lines that are read from now on get these labels.</summary>
     public void Label(TailLabels labels) => _progress.Labels = labels;
@@ -235,18 +238,11 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
 
     private async Task RetryAsync(IOException fault, TimeSpan delay, CancellationToken cancel)
     {
+        var problem = DockerFailures.ClassifyLog(fault, name);
         // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
-        var isUnreadable = fault is DockerException { Status: HttpStatusCode.NotImplemented };
-        var isDenied = fault is DockerException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden };
-        var remedy = isUnreadable ? "; use a logging driver that `docker logs` can read, or drop this target"
-            : isDenied ? "; allow this request in the socket proxy or authorization plugin, and check the credentials"
-            : "; check `docker logs` for this container";
-        if (!_keepsNoLog)
-        {
-            _progress.NoteFailure(fault.Message + remedy, isUnreadable || isDenied,
-                isUnreadable ? HealthState.Degraded : HealthState.Unhealthy);
-        }
-
+        var isUnreadable = problem.Kind == DockerFaults.DriverUnreadable;
+        var isPermanent = problem.Kind != DockerFaults.LogUnreadable || fault.InnerException is TimeoutException;
+        if (!_keepsNoLog) _progress.NoteFailure(problem, isPermanent);
         context.Metrics.Reconnections.Increment();
         if (_progress.LastError != fault.Message)
         {

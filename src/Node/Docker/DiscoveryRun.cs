@@ -1,9 +1,8 @@
 using System.Net;
 using System.Threading.Channels;
 using Docker.DotNet.Models;
-using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Actors;
-using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
@@ -23,9 +22,6 @@ internal sealed class DiscoveryRun
     /// <summary>More changed containers than this are asked for by listing all.</summary>
     private const int AskedMax = 64;
 
-    private const string NetworksDenied = "access to /networks is denied, so targets have only the name, id and IP "
-        + "address of their network; for the other network labels, set NETWORKS=1 in docker-socket-proxy";
-
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private static readonly Dictionary<string, IReadOnlyList<string>> Unfiltered = [];
@@ -36,6 +32,7 @@ internal sealed class DiscoveryRun
     private readonly DiscoveredContainers _containers;
     private readonly Dictionary<string, IReadOnlyList<string>> _filters;
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
+    private readonly Lock _reporting = new();
     private IReadOnlyList<IReadOnlyDictionary<string, string>>? _exported;
     private volatile IOException? _eventsFault;
     private IOException? _listFault;
@@ -56,9 +53,12 @@ internal sealed class DiscoveryRun
 
     public DiscoveryStatus Status => new(_options.Host, _containers.Count, _eventsFollowed);
 
+    /// <summary>Nobody named this engine, and it has never answered.</summary>
+    public bool IsOptional { get; set; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
-        var feed = new EngineEventFeed(_engine, _changes.Writer, EventsReport, _host.Time);
+        var feed = EngineEventFeed.CreateForChanges(_engine, _changes.Writer, EventsReport, _host.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var events = feed.RunAsync(both.Token);
         try
@@ -101,7 +101,7 @@ internal sealed class DiscoveryRun
             // An id filter of the user's own would be widened by ours; then the whole (short) list is asked for.
             if (!all && filters.TryAdd("id", [.. asked])) await TakeAsync(asked, filters, cancel);
             else await TakeAsync(null, _filters, cancel);
-            _listFault = null;
+            (_listFault, IsOptional) = (null, false);
             return all ? new Deadline(_host.Time, _options.RefreshInterval) : list;
         }
         catch (IOException fault)
@@ -140,7 +140,6 @@ internal sealed class DiscoveryRun
         catch (DockerException denied) when (denied.Status is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized
             or HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotImplemented)
         {
-            if (!_areNetworksDenied) _host.Events.Log.Write(LogSeverity.Warn, _host.Id, NetworksDenied);
             _areNetworksDenied = true;
             return [];
         }
@@ -170,34 +169,19 @@ internal sealed class DiscoveryRun
 
     private void EventsReport(IOException? fault)
     {
-        var isNew = fault is not null && fault.Message != _eventsFault?.Message;
         _eventsFault = fault;
         _eventsFollowed = fault is null;
-        if (isNew)
-        {
-            _host.Events.Log.Write(LogSeverity.Warn, _host.Id, "cannot watch Docker events",
-                new("host", _options.Host), new("error", fault!.Message));
-        }
-
         Report();
     }
 
     private void Report()
     {
-        if (_listFault is { } list)
+        lock (_reporting)
         {
-            _host.Report(HealthState.Unhealthy,
-                $"cannot list the containers of the Docker engine at {_options.Host} "
-                + $"(keeping the last {_containers.Count}): {list.Message}");
+            List<Fault> faults = _areNetworksDenied ? [DockerFaults.NetworksDenied.Create()] : [];
+            if ((_listFault ?? _eventsFault) is { } failure)
+                faults.Add(DockerFailures.Classify(failure, _options.Host, IsOptional));
+            _host.Report(faults, $"{_containers.Count} containers discovered");
         }
-        else if (_eventsFault is { } events)
-        {
-            _host.Report(HealthState.Unhealthy,
-                $"new containers are discovered only every {GoDuration.Format(_options.RefreshInterval)}, "
-                + $"because Docker events cannot be read: {events.Message}");
-        }
-        else if (_areNetworksDenied)
-            _host.Report(HealthState.Healthy, $"{_containers.Count} containers discovered; {NetworksDenied}");
-        else _host.Report(HealthState.Healthy, $"{_containers.Count} containers discovered");
     }
 }

@@ -16,6 +16,9 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
     private volatile DiscoveryRun? _running;
     private readonly RunningArguments<DockerDiscoveryOptions> _arguments = new();
 
+    /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
+    internal Func<bool> IsDefault { get; init; } = () => false;
+
     /// <inheritdoc/>
     public override object? Status => _running?.Status;
 
@@ -25,7 +28,7 @@ public sealed class DockerDiscovery(IComponentHost host, Func<DockerDiscoveryOpt
         {
             using var engine = open(options);
             // The targets of the one before stay until the first listing.
-            var running = new DiscoveryRun(Host, options, engine, _running);
+            var running = new DiscoveryRun(Host, options, engine, _running) { IsOptional = IsDefault() };
             _running = running;
             await running.RunAsync(either);
         }, cancel);

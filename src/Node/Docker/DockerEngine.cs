@@ -85,9 +85,17 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
     /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
     /// <param name="take">Gets each event. While it waits, the engine does.</param>
+    /// <param name="actions">Selects these events of containers instead.</param>
+    /// <param name="since">Unix nanoseconds. The engine first replays the events that it has from then on.</param>
     public async Task FollowEventsAsync(
-        Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel)
+        Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel,
+        IReadOnlyList<string>? actions = null, long? since = null)
     {
+        var which = new ContainerEventsParameters
+        {
+            Filters = ToFilters(actions is null ? Events : new() { ["type"] = ["container"], ["event"] = actions }),
+            Since = since is { } from ? FormatTime(from) : null,
+        };
         var pace = new EventPace(take);
         using var transport = new EngineTransport(http, body =>
         {
@@ -97,7 +105,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         using var docker = transport.CreateClient();
         try
         {
-            await docker.System.MonitorEventsAsync(new() { Filters = ToFilters(Events) }, pace, cancel);
+            await docker.System.MonitorEventsAsync(which, pace, cancel);
             await pace.HandOnAsync(cancel);
         }
         catch (JsonException fault)
@@ -108,17 +116,19 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and with
     /// <paramref name="follow"/> what comes while it runs. Its bytes do not pass the library.</summary>
-    /// <param name="since">Unix nanoseconds, included; 0 for all.</param>
+    /// <param name="since">Unix nanoseconds, included; 0 for all; or <see cref="LogContext.LastLine"/>.</param>
     /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
     public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, bool follow, CancellationToken cancel)
     {
-        // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
-        var from = string.Create(CultureInfo.InvariantCulture, $"{since / 1_000_000_000}.{since % 1_000_000_000:d9}");
+        var from = since == LogContext.LastLine ? "since=0.0&tail=1" : $"since={FormatTime(since)}";
         var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow={(follow ? 1 : 0)}"
-            + $"&stdout=1&stderr=1&timestamps=1&since={from}";
+            + $"&stdout=1&stderr=1&timestamps=1&{from}";
         return FindContainerAsync(
             _transport.GetAsync(new Uri(http.BaseAddress!, path), HttpCompletionOption.ResponseHeadersRead, cancel));
     }
+
+    /// <summary>Checks that the engine responds, with a request that every socket proxy for logs allows.</summary>
+    internal Task PingAsync(CancellationToken cancel) => ListAsync(new() { Limit = 1 }, cancel);
 
     public void Dispose()
     {
@@ -126,6 +136,10 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         _inspection.Dispose();
         http.Dispose();
     }
+
+    // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
+    private static string FormatTime(long time) =>
+        string.Create(CultureInfo.InvariantCulture, $"{time / 1_000_000_000}.{time % 1_000_000_000:d9}");
 
     private async Task<IReadOnlyList<ContainerListResponse>> ListAsync(
         ContainersListParameters which, CancellationToken cancel)
@@ -155,7 +169,8 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new DockerException($"GET /{path}: no response within {AnswerTimeout.TotalSeconds} s");
+            throw new DockerException(
+                $"GET /{path}: no response within {AnswerTimeout.TotalSeconds} s", cause: new TimeoutException());
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Docker;
 
@@ -11,4 +12,7 @@ public sealed class DockerException(string message, HttpStatusCode? status = nul
 
     /// <summary>The answer has the form of an engine's, and is no page of a proxy before it.</summary>
     internal bool IsOfEngine { get; init; }
+
+    /// <summary>Set if the socket cannot be opened.</summary>
+    internal Fault? SocketFault { get; init; }
 }

@@ -4,14 +4,16 @@ using Weir.Node.Sources;
 namespace Weir.Node.Docker;
 
 /// <summary>Finds containers and reads their logs.</summary>
-internal sealed class DockerFeature(AlloyStorage alloy) : Feature
+internal sealed class DockerFeature(AlloyStorage alloy, Func<bool> isBuiltIn) : Feature
 {
     public override ComponentMakers CreateMakers(ComponentContext node) => new()
     {
         ["discovery.docker"] = host => new DockerDiscovery(
-            host, options => DockerEngine.Connect(options.Host, options.Http, node.Time)),
+            host, options => DockerEngine.Connect(options.Host, options.Http, node.Time)) { IsDefault = IsDefault },
         ["loki.source.docker"] = host => new DockerSource(
             host, node.Positions, options => DockerEngine.Connect(options.Host, options.Http, node.Time),
-            OwnContainer.Read()) { Alloy = alloy },
+            OwnContainer.Read()) { Alloy = alloy, IsDefault = IsDefault },
     };
+
+    private bool IsDefault() => isBuiltIn() && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("DOCKER_HOST"));
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
@@ -41,7 +42,8 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
         catch (SocketException fault)
         {
-            throw new IOException(TextOf(fault), fault);
+            var known = Classify(fault)?.Create(SocketPath!);
+            throw new DockerException(known?.Message ?? fault.Message, cause: fault) { SocketFault = known };
         }
         finally
         {
@@ -49,16 +51,13 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
     }
 
-    private string TextOf(SocketException fault) => fault.SocketErrorCode switch
+    private static FaultKind? Classify(SocketException fault) => fault.SocketErrorCode switch
     {
         // What the framework makes of a path that is not there.
-        SocketError.AddressNotAvailable =>
-            $"{SocketPath} does not exist; start Docker, mount the socket into Weir's container, or remove "
-                + "the Docker components from the configuration",
-        SocketError.AccessDenied => $"permission denied for {SocketPath}; add the user to the socket's group "
-            + "(usermod -aG docker USER; in a container, use --group-add with the group's ID)",
-        SocketError.ConnectionRefused => $"nothing is listening on {SocketPath}; start Docker",
-        _ => fault.Message,
+        SocketError.AddressNotAvailable => DockerFaults.SocketMissing,
+        SocketError.AccessDenied => DockerFaults.SocketDenied,
+        SocketError.ConnectionRefused => DockerFaults.NotRunning,
+        _ => null,
     };
 
     private static DockerHost? TryParse(string host, bool secure)

@@ -19,7 +19,7 @@ namespace Weir.Node.Docker;
 /// <param name="ownId">The container that Weir runs in; "" for none. See <see cref="OwnContainer"/>.</param>
 public sealed class DockerSource(
     IComponentHost host, ISourcePositions positions, Func<DockerSourceOptions, DockerEngine> open, string ownId)
-    : Component<DockerSourceOptions>(host)
+    : Component<DockerSourceOptions>(host), IProgressSource
 {
     /// <summary>Key of the position that tells since when this component has been there; no container has this
     /// id.</summary>
@@ -35,6 +35,11 @@ public sealed class DockerSource(
     /// <summary>A <see cref="TailStatus"/> for each container.</summary>
     public override object? Status => _run?.Status;
 
+    /// <summary>Whether the built-in configuration found the engine's socket, and nobody named it.</summary>
+    internal Func<bool> IsDefault { get; init; } = () => false;
+
+    SourceProgress IProgressSource.ReadProgress() => _run?.ReadProgress() ?? SourceProgress.None;
+
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
     {
@@ -45,7 +50,10 @@ public sealed class DockerSource(
             var context = new TailContext(
                 Host, engine, positions, _metrics, () => _arguments.Current!.Options.ForwardTo, watchedSince, ownId,
                 ReadLegacy(arguments.Options));
-            var run = new SourceRun(context, () => _arguments.Current!.Options, () => _arguments.Current!.Targets);
+            var run = new SourceRun(context, () => _arguments.Current!.Options, () => _arguments.Current!.Targets)
+            {
+                IsOptional = IsDefault() && positions.List(Id).All(one => one.Source.Key == WatchedSinceKey),
+            };
             _run = run;
             await run.RunAsync(either);
         }, cancel);
@@ -64,7 +72,8 @@ public sealed class DockerSource(
                 new LogField("targets", nameless));
         }
 
-        var goesOn = _arguments.Current?.Options.SameEngine(options) == true;
+        var goesOn = _arguments.Current?.Options is { } before && before.SameEngine(options)
+            && before.Events == options.Events;
         await _arguments.ReplaceAsync(new Arguments(options, targets), goesOn);
         if (goesOn) _run?.Look();
     }

@@ -33,6 +33,11 @@ public sealed record DockerSourceOptions : IValidated
     [Argument("relabel_rules")]
     public RelabelRules RelabelRules { get; init; } = RelabelRules.Empty;
 
+    /// <summary>Also writes a line when a container exits, runs out of memory, restarts or changes health. These lines
+    /// have the container's labels and <c>weir_event="container"</c>.</summary>
+    [Argument("events")]
+    public bool Events { get; init; }
+
     /// <summary>How often the containers are compared with the targets, in case an event was missed.</summary>
     [Argument("refresh_interval")]
     [Wait]

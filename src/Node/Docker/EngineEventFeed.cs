@@ -9,52 +9,74 @@ namespace Weir.Node.Docker;
 /// <param name="Action">As the engine names it: create, start, die, …; "" for all.</param>
 public readonly record struct ContainerChange(string Id, string Action);
 
-/// <summary>Follows an engine's events and tells which containers changed; comes back when the stream breaks.</summary>
-/// <param name="changed">
-/// Gets <see cref="All"/> whenever the stream was opened: anything may have changed before that.
-/// </param>
-/// <param name="report">Called with null when the stream was opened, with the fault when it broke.</param>
-public sealed class EngineEventFeed(
-    DockerEngine engine, ChannelWriter<ContainerChange> changed, Action<IOException?> report, TimeProvider time)
+/// <summary>Follows an engine's events, and reconnects when the stream breaks.</summary>
+/// <param name="followAsync">Reads one stream. It calls its argument when the stream is open.</param>
+/// <param name="report">Called with null when the stream works, and with the error when it does not.</param>
+internal sealed class EngineEventFeed(
+    Func<Action, CancellationToken, Task> followAsync, Action<IOException?> report, TimeProvider time)
 {
     /// <summary>Stands for every container.</summary>
     public const string All = "";
 
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(15));
 
-    private bool _opened;
+    /// <summary>A stream that ends sooner has failed, although its status was 200.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>Creates a feed that tells which containers changed.</summary>
+    /// <param name="changed">Gets <see cref="All"/> whenever the stream was opened.</param>
+    public static EngineEventFeed CreateForChanges(
+        DockerEngine engine, ChannelWriter<ContainerChange> changed, Action<IOException?> report, TimeProvider time)
+    {
+        return new((opened, cancel) => engine.FollowEventsAsync(opened + ChangeAll, TakeAsync, cancel), report, time);
+
+        // Not lost when the queue is full: the reader then has a burst of changes before it, and lists all for those.
+        void ChangeAll() => changed.TryWrite(new ContainerChange(All, ""));
+
+        ValueTask TakeAsync(Message change, CancellationToken cancel) => change.GetContainerId() is { Length: > 0 } id
+            ? changed.WriteAsync(new ContainerChange(id, change.Action), cancel) : ValueTask.CompletedTask;
+    }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        for (var failures = 1; !cancel.IsCancellationRequested; failures++)
+        for (var (failures, shortStreams) = (1, 0); ; failures++)
         {
-            _opened = false;
-            try
-            {
-                await engine.FollowEventsAsync(Opened, TakeAsync, cancel);
-                report(new DockerException("Docker closed the event stream"));
-            }
-            catch (IOException fault)
-            {
-                report(fault);
-            }
-
-            if (_opened) failures = 1;
+            var (error, duration) = await ReadStreamAsync(isTrusted: shortStreams < 2, cancel);
+            // Proxies close idle streams routinely, so the next attempt decides.
+            if (duration >= SettleTime) (failures, shortStreams) = (1, 0);
+            else report(error);
+            if (duration < SettleTime) shortStreams++;
             await Task.Delay(Retries.Delay(failures), time, cancel);
         }
     }
 
-    private ValueTask TakeAsync(Message change, CancellationToken cancel) =>
-        change.GetContainerId() is { Length: > 0 } id
-            ? changed.WriteAsync(new ContainerChange(id, change.Action), cancel)
-            : ValueTask.CompletedTask;
-
-    private void Opened()
+    /// <param name="isTrusted">False: the stream only counts as working once it has settled.</param>
+    /// <returns>Why it ended, and how long it was open; null if it never was.</returns>
+    private async Task<(IOException Error, TimeSpan? Duration)> ReadStreamAsync(
+        bool isTrusted, CancellationToken cancel)
     {
-        _opened = true;
-        report(null);
-        // Not lost when the queue is full: the reader then has a burst of changes before it, and lists all for those.
-        changed.TryWrite(new ContainerChange(All, ""));
+        var never = Timeout.InfiniteTimeSpan;
+        await using var settled = time.CreateTimer(_ => report(null), null, never, never);
+        IOException error = new DockerException("Docker closed the event stream");
+        long? openedAt = null;
+        try
+        {
+            await followAsync(NoteOpened, cancel);
+        }
+        catch (IOException failure)
+        {
+            error = failure;
+        }
+
+        cancel.ThrowIfCancellationRequested();
+        return (error, openedAt is { } at ? time.GetElapsedTime(at) : null);
+
+        void NoteOpened()
+        {
+            openedAt = time.GetTimestamp();
+            if (isTrusted) report(null);
+            else settled.Change(SettleTime, never);
+        }
     }
 }

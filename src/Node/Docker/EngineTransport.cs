@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Handler.Abstractions;
@@ -39,7 +38,10 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
             // A socket that cannot be opened comes with its remedy, and without a made-up host name.
             var text = fault is { HttpRequestError: HttpRequestError.ConnectionError, InnerException: IOException own }
                 ? own.Message : FailureText.Of(fault);
-            throw new DockerException($"{asked}: {text}", cause: fault);
+            throw new DockerException($"{asked}: {text}", cause: fault)
+            {
+                SocketFault = (fault.InnerException as DockerException)?.SocketFault,
+            };
         }
     }
 
@@ -74,10 +76,8 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
     {
         var said = answer.Content.Headers.ContentType?.MediaType == "application/json"
             ? await ReadMessageAsync(answer.Content, cancel) : null;
-        var remedy = answer.StatusCode == HttpStatusCode.NotFound
-            ? "; check that host is the address of a Docker engine, and that any proxy allows this request" : "";
         return new DockerException(
-            $"{asked}: {(int)answer.StatusCode} {said ?? answer.ReasonPhrase}{remedy}", answer.StatusCode)
+            $"{asked}: {(int)answer.StatusCode} {said ?? answer.ReasonPhrase}", answer.StatusCode)
         {
             IsOfEngine = said is not null,
         };

@@ -24,6 +24,48 @@ internal sealed class LogProbe(LogContext context, string id)
     /// <summary>A response that is silent for longer counts as ended. At worst, lines are then duplicated.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
+    private static readonly TimeSpan OpenTimeMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>Opens the log, and gives up if the server hangs. Some proxies send no headers before the first line,
+    /// so a request that follows the log may wait for as long as the log has no new line.</summary>
+    /// <param name="hasNewAsync">Null: the log is not followed.</param>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<HttpResponseMessage?> OpenAsync(
+        long since, Func<Task<bool>>? hasNewAsync, CancellationToken cancel)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var opening = context.OpenLogAsync(id, since, follow: hasNewAsync is not null, stop.Token);
+        try
+        {
+            do
+            {
+                await ((Task)opening).WaitAsync(OpenTimeMax, context.Host.Time, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            while (!opening.IsCompleted && hasNewAsync is not null && !await hasNewAsync());
+
+            if (opening.IsCompleted) return await opening;
+            throw new IOException($"no response within {OpenTimeMax.TotalSeconds} s", new TimeoutException());
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            await stop.CancelAsync();
+            await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (opening.IsCompletedSuccessfully) (await opening)?.Dispose();
+            throw;
+        }
+    }
+
+    /// <returns>The timestamp of the last line; 0 if there is none.</returns>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<long> FindEndAsync(bool isTerminal, CancellationToken cancel)
+    {
+        var end = 0L;
+        using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
+        await TryScanAsync(reader, isTerminal, LogContext.LastLine, line => (end = line.Timestamp) > 0, cancel);
+        return end;
+    }
+
     /// <summary>Checks a place after the clock was set back, when timestamps cannot tell new lines from old ones. If
     /// the last line that was read of a stream is gone, all remaining lines of that stream are new.</summary>
     /// <exception cref="IOException">The log cannot be read now.</exception>
@@ -64,7 +106,7 @@ internal sealed class LogProbe(LogContext context, string id)
     private async Task<bool> TryScanAsync(
         DockerLogReader reader, bool isTerminal, long since, Func<DockerLine, bool> visit, CancellationToken cancel)
     {
-        using var answer = await context.OpenLogAsync(id, since, follow: false, cancel);
+        using var answer = await OpenAsync(since, hasNewAsync: null, cancel);
         if (answer is null) return false;
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         reader.Origin = await context.ReadOriginAsync(id, answer, isTerminal, cancel);

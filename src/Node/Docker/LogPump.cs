@@ -92,9 +92,10 @@ internal sealed class LogPump(
     private async Task<Ending> FollowAsync(
         bool isTerminal, long since, long now, ClockGuard clock, CancellationToken cancel)
     {
-        using var answer = await context.OpenLogAsync(progress.Id, since, follow: true, clock.Token);
-        if (answer is null || !_hasBodyFailed) progress.ClearProblem();
+        var findEndAsync = progress.Backlog.FindEndAsync = () => _probe.FindEndAsync(isTerminal, cancel);
+        using var answer = await _probe.OpenAsync(since, HasNewAsync, clock.Token);
         if (answer is null) return Ending.Gone;
+        if (!_hasBodyFailed) NoteSuccess();
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         // The header has whole seconds.
         _serverAhead = answer.Headers.Date is { } date
@@ -102,6 +103,19 @@ internal sealed class LogPump(
         lines.Begin(isTerminal, await context.ReadOriginAsync(progress.Id, answer, isTerminal, cancel));
         Error = "";
         return await JudgeAsync(DrainAsync(stream, clock, cancel));
+
+        async Task<bool> HasNewAsync()
+        {
+            if (await findEndAsync() > lines.Place.Resume) return true;
+            NoteSuccess();
+            return false;
+        }
+    }
+
+    private void NoteSuccess()
+    {
+        progress.ClearProblem();
+        progress.Backlog.NoteContact();
     }
 
     /// <summary>The status 200 proves nothing, because engines and kubelets send it before they open the log.</summary>
@@ -111,7 +125,7 @@ internal sealed class LogPump(
         {
             await draining.WaitAsync(RecoveryTime, context.Host.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!draining.IsCompleted) progress.ClearProblem();
+            if (!draining.IsCompleted) NoteSuccess();
         }
 
         try
@@ -122,7 +136,7 @@ internal sealed class LogPump(
         finally
         {
             _hasBodyFailed = !lines.HasNew && (draining.IsFaulted || Error.Length > 0);
-            if (!_hasBodyFailed) progress.ClearProblem();
+            if (!_hasBodyFailed) NoteSuccess();
         }
 
         return lines.HasNew ? Ending.More : _hasBodyFailed ? Ending.Failed : Ending.Nothing;
@@ -288,7 +302,16 @@ internal sealed class LogPump(
         }
 
         batch.Checkpoint = context.Positions.Begin(place.ToPosition(source));
-        await inlet.SendAsync(batch, cancel);
+        if (batch.Count > 0) progress.Backlog.NoteSending(batch.Entries[0].Timestamp);
+        try
+        {
+            await inlet.SendAsync(batch, cancel);
+        }
+        finally
+        {
+            progress.Backlog.NoteWaiting();
+        }
+
         progress.MoveTo(place.Resume);
         if (progress.Id == context.OwnId) await Task.Delay(OwnPause, context.Host.Time, cancel);
     }

@@ -31,6 +31,7 @@ internal sealed class PositionKeeper(TailContext context)
             {
                 var id = position.Source.Key;
                 if (position.Offset > old || id == DockerSource.WatchedSinceKey || tailed.Contains(id)) continue;
+                if (id.StartsWith(ContainerEvents.Key, StringComparison.Ordinal)) continue;
                 if (await context.Engine.InspectAsync(id, cancel) is not null) continue;
                 if (_missing.Contains(id)) context.Positions.Forget(position.Source);
                 else missing.Add(id);

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
+using Weir.Node.Sources;
 using Weir.Protocol.Batches;
-using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
@@ -14,6 +15,9 @@ internal sealed class SourceRun(
     /// <summary>Events that wait for the loop; when there are more, the event stream waits.</summary>
     private const int ChangesMax = 1024;
 
+    /// <summary>After this long, Docker no longer counts a run as part of a crash loop.</summary>
+    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(10);
+
     private readonly Channel<ContainerChange> _changes = Channel.CreateBounded<ContainerChange>(ChangesMax);
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
 
@@ -23,19 +27,32 @@ internal sealed class SourceRun(
     private readonly PositionKeeper _keeper = new(context);
     private volatile IReadOnlyList<ContainerTail> _shown = [];
     private readonly Lock _reporting = new();
-    private string? _fault;
-    private LogProblem? _problem;
+    private volatile IOException? _changesError, _eventsError, _pingError;
+    private IReadOnlyList<Fault> _problems = [];
+    private DateTimeOffset? _contact;
+    private ContainerEvents? _events;
+
+    /// <summary>Nobody named this engine, and it has never answered.</summary>
+    public bool IsOptional { get; set; }
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
 
     /// <summary>The targets have changed.</summary>
     public void Look() => _changes.Writer.TryWrite(default); // when full, the loop is about to look anyway
 
+    public SourceProgress ReadProgress()
+    {
+        var logs = TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))]);
+        lock (_reporting) return logs with { LastContact = new[] { logs.LastContact, _contact }.Max() };
+    }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var feed = new EngineEventFeed(context.Engine, _changes.Writer, Report, context.Host.Time);
-        var events = feed.RunAsync(all.Token);
+        var feed = EngineEventFeed.CreateForChanges(
+            context.Engine, _changes.Writer, error => NoteOutcome(_changesError = error), context.Host.Time);
+        _events = options().Events ? new ContainerEvents(context, error => NoteOutcome(_eventsError = error)) : null;
+        var events = Task.WhenAll(feed.RunAsync(all.Token), _events?.RunAsync(all.Token) ?? Task.CompletedTask);
         try
         {
             while (true)
@@ -59,6 +76,7 @@ internal sealed class SourceRun(
     private async Task ReconcileAsync(CancellationToken cancel)
     {
         var wanted = targets();
+        _events?.Targets.Update(wanted.Values, mayExpire: _events.IsIdle && _eventsError is null);
         _gone.IntersectWith(wanted.Keys);
         foreach (var (id, tail) in _tails.Where(pair => pair.Value.Running.IsCompleted).ToList())
         {
@@ -81,9 +99,9 @@ internal sealed class SourceRun(
             if (!wanted.ContainsKey(id) && !tail.Cancel.IsCancellationRequested) await LeaveAsync(tail, cancel);
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
-        var problem = LogProblem.Summarize(
-            [.. _shown.Where(tail => wanted.ContainsKey(tail.Id)).Select(tail => tail.Problem)]);
-        if (Interlocked.Exchange(ref _problem, problem) != problem) ReportHealth();
+        var problems = Fault.Merge(
+            _shown.Where(tail => wanted.ContainsKey(tail.Id)).Select(tail => tail.Progress.Problem).OfType<Fault>());
+        if (!Interlocked.Exchange(ref _problems, problems).SequenceEqual(problems)) ReportHealth();
     }
 
     private Tail Start(TailTarget target, CancellationToken cancel)
@@ -105,6 +123,10 @@ internal sealed class SourceRun(
             var details = await context.Engine.InspectAsync(tail.Actor.Id, cancel);
             if (details is not { State.Running: true }) tail.Actor.Finish(true);
             else await tail.Cancel.CancelAsync();
+            // The configuration has dropped it, so its events are not wanted either.
+            if (details is { State.Status: "running" }
+                && context.Host.Time.GetUtcNow() - details.GetStartedAt() > StableAfter)
+                _events?.Targets.Set(tail.Actor.Id, null);
         }
         catch (IOException)
         {
@@ -123,10 +145,29 @@ internal sealed class SourceRun(
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             _gone.Clear();
+            await PingAsync(cancel);
             return; // time to compare
         }
 
         while (_changes.Reader.TryRead(out var change)) Wake(change);
+        if (_pingError is not null) await PingAsync(cancel);
+    }
+
+    /// <summary>A frozen engine keeps its streams open, and looks like a quiet one.</summary>
+    private async Task PingAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await context.Engine.PingAsync(cancel);
+            NoteOutcome(_pingError = null);
+        }
+        catch (IOException failure)
+        {
+            // The streams report all other failures that matter.
+            _pingError = failure.InnerException is TimeoutException ? failure : null;
+            if (_pingError is not null) Look();
+            ReportHealth();
+        }
     }
 
     private void Wake(ContainerChange change)
@@ -143,29 +184,23 @@ internal sealed class SourceRun(
         }
     }
 
-    private void Report(IOException? fault)
+    private void NoteOutcome(IOException? error)
     {
-        if (fault is not null && fault.Message != _fault)
+        lock (_reporting)
         {
-            context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "cannot watch the Docker engine",
-                new LogField("error", fault.Message));
+            if (error is null) (_contact, IsOptional) = (context.Host.Time.GetUtcNow(), false);
+            ReportHealth();
         }
-
-        _fault = fault?.Message;
-        ReportHealth();
     }
 
+    /// <summary>A failure of the engine explains those of its containers.</summary>
     private void ReportHealth()
     {
         lock (_reporting)
         {
-            if (_fault is { } fault)
-            {
-                context.Host.Report(HealthState.Unhealthy,
-                    $"cannot watch the Docker engine at {options().Host}; retrying: {fault}");
-            }
-            else if (_problem is { } problem) context.Host.Report(problem.State, problem.Text);
-            else context.Host.Report(HealthState.Healthy, "watching Docker events");
+            var faults = (_changesError ?? _pingError ?? _eventsError) is { } error
+                ? [DockerFailures.Classify(error, options().Host, IsOptional)] : _problems;
+            context.Host.Report(faults, "watching Docker events");
         }
     }
 

@@ -5,7 +5,11 @@ namespace Weir.Node.Docker;
 
 /// <summary>A container whose log is wanted.</summary>
 /// <param name="Name">Without the leading slash.</param>
-public sealed record TailTarget(string Id, string Name, TailLabels Labels);
+public sealed record TailTarget(string Id, string Name, TailLabels Labels)
+{
+    /// <summary>Null if events are off, or the rules drop the container.</summary>
+    internal LabelSet? EventLabels { get; init; }
+}
 
 /// <summary>Makes of discovery's targets one for each container, with the labels of its two streams.</summary>
 public static class TailTargets
@@ -26,7 +30,10 @@ public static class TailTargets
         {
             var name = target.TryGetValue(NameLabel, out var given) ? given.TrimStart('/') : id;
             var both = new TailLabels(LabelsOf("stdout"), LabelsOf("stderr"));
-            tails.Add(id, new TailTarget(id, name, both));
+            // Events belong to neither stream, unless the rules keep nothing else.
+            var events = options.Events && (both.Stdout ?? both.Stderr) is { } either
+                ? sets.With(LabelsOf("") ?? either, "weir_event", "container") : null;
+            tails.Add(id, new TailTarget(id, name, both) { EventLabels = events });
 
             LabelSet? LabelsOf(string stream)
             {

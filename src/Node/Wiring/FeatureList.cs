@@ -43,7 +43,7 @@ internal static class FeatureList
         new RemoteConfigFeature(ties.Facts),
         new RabbitMqFeature(ties.Cluster),
 
-        new FilesFeature(ties.Alloy),
+        new FilesFeature(ties.Alloy, ties.IsBuiltIn),
         new FileLogFeature(ties.Alloy),
         new JournalFeature(ties.Alloy),
         new SyslogFeature(),
@@ -54,7 +54,7 @@ internal static class FeatureList
         new FaroFeature(),
         new KafkaFeature(ties.IsTrial),
         new StdinFeature(ties.Stop),
-        new DockerFeature(ties.Alloy),
+        new DockerFeature(ties.Alloy, ties.IsBuiltIn),
         new KubernetesFeature(ties.Alloy),
         new DiscoveryFeature(),
         new ProcessingFeature(),

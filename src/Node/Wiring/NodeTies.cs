@@ -12,6 +12,9 @@ internal sealed record NodeTies
     /// <summary>What sources go on from where they have no positions yet.</summary>
     public AlloyStorage Alloy { get; init; } = AlloyStorage.None;
 
+    /// <summary>Whether the node runs the built-in configuration. A reload can change that.</summary>
+    public Func<bool> IsBuiltIn { get; init; } = () => false;
+
     /// <summary>Ends the run, as SIGTERM does.</summary>
     public Action Stop { get; init; } = () => { };
 

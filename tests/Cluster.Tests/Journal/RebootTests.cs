@@ -66,6 +66,7 @@ public sealed class RebootTests : IDisposable
     }
 
     [Fact]
+    [Provokes("journal.clock_ahead")]
     public async Task Other_machines_are_still_followed_and_a_clock_that_is_ahead_is_reported()
     {
         await StoreAsync(1, Running, 0);
@@ -73,7 +74,7 @@ public sealed class RebootTests : IDisposable
 
         await ReadAsync(2, async () =>
         {
-            await _host.ReportedAsync(HealthState.Degraded, "check the clocks");
+            await _host.UntilCodesAsync("journal.clock_ahead");
             await StoreAsync(3, Foreign, 2, machine: 'b');
         });
 

@@ -68,9 +68,9 @@ public sealed class DockerDiscoveryTests
 
         run.Engine.FailWith = status;
         await run.Engine.EventAsync("start", "web");
-        var health = await run.Host.ReportedAsync(HealthState.Unhealthy, "scripted failure");
+        var fault = await run.Host.ReportedAsync("docker.request_failed");
 
-        Assert.Contains("(keeping the last 1)", health);
+        Assert.Contains("scripted failure", fault["error"]);
         await run.TargetsAsync("web");
     }
 
@@ -117,6 +117,7 @@ public sealed class DockerDiscoveryTests
     }
 
     [Fact]
+    [Provokes("docker.networks_denied")]
     public async Task A_proxy_that_denies_networks_costs_no_target()
     {
         await using var run = await Run.StartAsync(engine =>
@@ -129,7 +130,7 @@ public sealed class DockerDiscoveryTests
 
         Assert.Equal("172.17.0.2:80", exports.Targets[0]["__address__"]);
         Assert.Equal("bridge", exports.Targets[0]["__meta_docker_network_name"]);
-        await run.Host.ReportedAsync(HealthState.Healthy, "NETWORKS=1");
+        await run.Host.ReportedAsync("docker.networks_denied");
     }
 
     private sealed class Run(FakeEngine engine, RecordingHost host, DockerDiscovery discovery) : IAsyncDisposable

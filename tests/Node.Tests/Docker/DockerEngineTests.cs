@@ -36,7 +36,7 @@ public sealed class DockerEngineTests
         Assert.Null(await engine.InspectAsync("web", default));
         Assert.Null(await engine.OpenLogAsync("web", 0, follow: true, default));
         var refusal = await Assert.ThrowsAsync<DockerException>(() => proxy.InspectAsync("web", default));
-        Assert.StartsWith("GET /containers/web/json: 404 Not Found; check that host", refusal.Message);
+        Assert.StartsWith("GET /containers/web/json: 404 Not Found", refusal.Message);
         await Assert.ThrowsAsync<DockerException>(() => proxy.OpenLogAsync("web", 0, follow: true, default));
         Assert.Empty(await proxy.ListNetworksAsync(default));
     }

@@ -27,9 +27,7 @@ public sealed class DockerHostTests
 
         var fault = await Assert.ThrowsAsync<DockerException>(() => engine.InspectAsync("web", default));
 
-        Assert.Equal($"GET /containers/web/json: {path} does not exist; "
-            + "start Docker, mount the socket into Weir's container, or remove the Docker components from the "
-            + "configuration", fault.Message);
+        Assert.Equal(("docker.socket_missing", path), (fault.SocketFault?.Code, fault.SocketFault?.Subject));
     }
 
     [Theory]

@@ -134,7 +134,7 @@ public sealed class DockerSourceTests
         trial.Engine.AnswerLog("web", Sends(staysOpen: true, Out(1, "a")));
         trial.Engine.FailWith = 500;
         await trial.StartAsync(Target("web"));
-        await trial.Host.ReportedAsync(HealthState.Unhealthy, "scripted failure");
+        await trial.Host.ReportedAsync("docker.request_failed");
 
         trial.Engine.FailWith = 0;
 

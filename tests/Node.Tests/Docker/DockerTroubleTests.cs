@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 using Weir.Node.Docker;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Memory;
-using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 using static Weir.Node.Tests.Docker.LogText;
 using static Weir.Node.Tests.Docker.SourceTrial;
@@ -14,16 +14,17 @@ namespace Weir.Node.Tests.Docker;
 public sealed class DockerTroubleTests
 {
     [Theory]
-    [InlineData(403, HealthState.Unhealthy, "socket proxy")]
-    [InlineData(501, HealthState.Degraded, "logging driver")]
-    public async Task A_rejected_log_shows_in_the_health_until_it_is_read(int status, HealthState state, string remedy)
+    [InlineData(403, "docker.forbidden")]
+    [InlineData(501, "docker.driver_unreadable")]
+    [Provokes("docker.forbidden", "docker.driver_unreadable")]
+    public async Task A_rejected_log_shows_in_the_health_until_it_is_read(int status, string code)
     {
         await using var trial = await CreateAsync();
         trial.Engine.Put("web");
         trial.Engine.StatusOf = path => path.EndsWith("/logs", StringComparison.Ordinal) ? status : 0;
         trial.Engine.AnswerLog("web", Sends(staysOpen: true));
         await trial.StartAsync(Target("web"));
-        Assert.Contains("1 of 1 containers", await trial.Host.ReportedAsync(state, remedy));
+        Assert.Equal("web", (await trial.Host.ReportedAsync(code)).Subject);
 
         trial.Engine.StatusOf = _ => 0;
         await trial.Engine.ListenedAsync();
@@ -33,6 +34,7 @@ public sealed class DockerTroubleTests
     }
 
     [Fact]
+    [Provokes("docker.log_unreadable")]
     public async Task An_error_in_every_successful_response_backs_off_and_is_a_problem_until_a_quiet_log_stays_open()
     {
         var time = new FastTime();
@@ -47,7 +49,7 @@ public sealed class DockerTroubleTests
         }
 
         await trial.StartAsync(Target("web"));
-        await trial.Host.ReportedAsync(HealthState.Unhealthy, "corrupt");
+        Assert.Equal("corrupt", (await trial.Host.ReportedAsync("docker.log_unreadable"))["error"]);
         var requests = trial.Engine.Requests.Count(request => request.Contains("/logs", StringComparison.Ordinal));
         Volatile.Write(ref isBroken, false);
 
@@ -69,12 +71,12 @@ public sealed class DockerTroubleTests
         Fail();
         Fail();
 
-        Assert.Equal(("web: 500", 1), (progress.Problem?.Text, changes));
+        Assert.Equal(("web", 1), (progress.Problem?.Subject, changes));
 
         void Fail()
         {
             time.Advance(TimeSpan.FromSeconds(20));
-            progress.NoteFailure("500", isPermanent: false);
+            progress.NoteFailure(DockerFaults.LogUnreadable.Create("web"), isPermanent: false);
         }
     }
 

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
+using Weir.Protocol.Time;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Docker;
@@ -18,6 +19,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     private readonly ConcurrentDictionary<string, JsonObject> _containers = new();
     private readonly ConcurrentDictionary<string, ConcurrentQueue<LogScript>> _logs = new();
     private readonly ConcurrentQueue<string> _requests = new();
+    private readonly ConcurrentQueue<(long Time, string Text)> _events = new();
     private readonly List<HttpResponse> _listeners = [];
     private readonly CancellationTokenSource _closing = new();
     private CancellationTokenSource _eventsBreak = new();
@@ -52,6 +54,9 @@ internal sealed class FakeEngine : IAsyncDisposable
 
     /// <summary>The status with which a path is rejected; 0 if it is not.</summary>
     public Func<string, int> StatusOf { get; set; } = _ => 0;
+
+    /// <summary>Answers a request in place of the engine, unless it returns null.</summary>
+    public Func<HttpContext, CancellationToken, Task?> Intercept { get; set; } = (_, _) => null;
 
     /// <summary>Names itself as Podman does.</summary>
     public bool IsPodman { get; set; }
@@ -104,21 +109,25 @@ internal sealed class FakeEngine : IAsyncDisposable
     public void AnswerLog(string id, LogScript script) =>
         _logs.GetOrAdd(id, _ => new ConcurrentQueue<LogScript>()).Enqueue(script);
 
-    public async Task EventAsync(string action, string id, string type = "container")
+    public async Task EventAsync(string action, string id, string type = "container", string? exitCode = null)
     {
-        var attributes = new JsonObject();
+        var time = UnixNanoseconds.Of(TimeProvider.System.GetUtcNow());
+        var attributes = new JsonObject { ["name"] = id };
+        if (exitCode is not null) attributes["exitCode"] = exitCode;
         if (type == "network") attributes["container"] = id;
         var text = new JsonObject
         {
             ["Type"] = type,
             ["Action"] = action,
+            ["timeNano"] = time,
             ["Actor"] = new JsonObject { ["ID"] = type == "network" ? "net" : id, ["Attributes"] = attributes },
         }.ToJsonString() + "\n";
+        _events.Enqueue((time, text));
         HttpResponse[] listeners;
         lock (_listeners) listeners = [.. _listeners];
         foreach (var listener in listeners)
         {
-            if (FilterOf(listener.HttpContext.Request, "event")?.ContainsKey(action) == false) continue;
+            if (FilterOf(listener.HttpContext.Request, "event")?.ContainsKey(action.Split(':')[0]) == false) continue;
             await listener.WriteAsync(text);
             await listener.Body.FlushAsync();
         }
@@ -155,7 +164,7 @@ internal sealed class FakeEngine : IAsyncDisposable
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _closing.Token);
         try
         {
-            await AnswerAsync(path, context, closed.Token);
+            await (Intercept(context, closed.Token) ?? AnswerAsync(path, context, closed.Token));
         }
         catch (OperationCanceledException)
         {
@@ -207,6 +216,9 @@ internal sealed class FakeEngine : IAsyncDisposable
         var broken = Volatile.Read(ref _eventsBreak).Token;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, broken);
         await answer.StartAsync(closed);
+        var query = answer.HttpContext.Request.Query;
+        foreach (var past in _events.Where(one => query.ContainsKey("since") && one.Time >= SourceTrial.SinceOf(query)))
+            await answer.WriteAsync(past.Text, closed);
         await answer.Body.FlushAsync(closed);
         lock (_listeners) _listeners.Add(answer);
         Signals.Raise();

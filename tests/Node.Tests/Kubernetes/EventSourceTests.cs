@@ -122,7 +122,7 @@ public sealed class EventSourceTests : IAsyncLifetime
     {
         _cluster.Refusal = "events is forbidden";
         await StartAsync();
-        Assert.Contains("cannot watch", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
+        Assert.Contains(_cluster.Refusal, (await _host.ReportedAsync("kubernetes.forbidden"))["error"]);
 
         _cluster.Refusal = "";
         _cluster.Put(All, Event("a", "1"));

@@ -47,6 +47,9 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Called with the path of each request, before it is answered.</summary>
     public Action<string> OnAsked { get; set; } = _ => { };
 
+    /// <summary>Answers a request in place of the server, unless it returns null.</summary>
+    public Func<HttpContext, CancellationToken, Task?> Intercept { get; set; } = (_, _) => null;
+
     /// <summary>Logs end with the last line, as those of ended containers do.</summary>
     public bool EndsLogs { get; set; }
 
@@ -160,7 +163,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(broken, context.RequestAborted);
         try
         {
-            if (path.EndsWith("/log", StringComparison.Ordinal)) await FollowLogAsync(context, either.Token);
+            if (Intercept(context, either.Token) is { } intercepted) await intercepted;
+            else if (path.EndsWith("/log", StringComparison.Ordinal)) await FollowLogAsync(context, either.Token);
             else if (context.Request.Query["watch"] == "true") await WatchAsync(context, path, either.Token);
             else if (path == "version") await context.Response.WriteAsync($$"""{"gitVersion":"{{GitVersion}}"}""");
             else await ListAsync(context, path);
@@ -231,7 +235,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         var log = _logs.GetOrAdd(context.Request.Query["container"]!, _ => []);
         var since = context.Request.Query["sinceTime"].ToString() is { Length: > 0 } text
             ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture) : DateTimeOffset.MinValue;
-        for (var (next, file) = (0, _rotations); ;)
+        var first = context.Request.Query["tailLines"] == "1" ? log.Count - 1 : 0;
+        for (var (next, file) = (first, _rotations); ;)
         {
             List<(DateTimeOffset Time, string Line)> come;
             lock (_gate) come = [.. log.Skip(next)];

@@ -222,7 +222,7 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
         _cluster.Refusal = "pods is forbidden";
         var options = Load("wait_for_metadata = true; wait_for_metadata_timeout = '1m'");
         var processor = await StartAsync(options, pods: null);
-        await _host.ReportedAsync(HealthState.Unhealthy, "cached metadata of 0 pods: GET /api/v1/pods: 403");
+        await _host.ReportedAsync("kubernetes.forbidden");
         var impatient = await StartAsync(options with { MetadataTimeout = TimeSpan.FromMilliseconds(1) }, pods: null);
 
         var waiting = SendAsync(processor, OtlpSignal.Logs, "10.0.0.1");

@@ -121,8 +121,8 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         _cluster.Refusal = "pods is forbidden";
         _cluster.Break();
 
-        await _host.ReportedAsync(
-            HealthState.Unhealthy, "keeping the last 2 targets: GET /api/v1/pods: 403 pods is forbidden");
+        await _host.ReportedAsync("kubernetes.forbidden");
+        Assert.Equal(2, ((DiscoveredTargets)_host.LastExport!).Targets.Count);
     }
 
     [Theory]

@@ -54,7 +54,7 @@ public sealed class ObjectWatchTests : IAsyncLifetime
         _cluster.Put(Pods, KubernetesTargetsTests.Pod("b"));
         await _cluster.AskedAsync("limit=", times: 2);
 
-        await _changed.UntilAsync("both pods", () => _watch.Objects.Count == 2 && _watch.Problem.Length == 0);
+        await _changed.UntilAsync("both pods", () => _watch.Objects.Count == 2 && _watch.Fault is null);
     }
 
     [Fact]
@@ -62,7 +62,9 @@ public sealed class ObjectWatchTests : IAsyncLifetime
     {
         await StartAsync();
 
-        _deadlines.Advance(TimeSpan.FromSeconds(660));
+        _cluster.Put(Pods, KubernetesTargetsTests.Pod("b"));
+        await _changed.UntilAsync("the watch to be open", () => _watch.Objects.Count == 2);
+        _deadlines.Advance(await _deadlines.ArmedAsync(TimeSpan.FromSeconds(660)).WaitAsync(Signals.Patience));
         await _cluster.AskedAsync("limit=", times: 2);
 
         Assert.Contains(_problems, problem => problem.Contains("watch received no data", StringComparison.Ordinal));
@@ -78,7 +80,7 @@ public sealed class ObjectWatchTests : IAsyncLifetime
 
     private void Note()
     {
-        _problems.Enqueue(_watch.Problem);
+        _problems.Enqueue(_watch.Fault?["error"] ?? "");
         _changed.Raise();
     }
 }

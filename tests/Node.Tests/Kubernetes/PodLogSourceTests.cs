@@ -252,6 +252,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_forbidden_log_is_unhealthy_and_names_the_shipped_role()
     {
         PutPod("""{"running": {}}""");
@@ -276,7 +277,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         _cluster.EndsLogs = true;
         _cluster.OnAsked = _ => _clock.Skip(TimeSpan.FromSeconds(31));
         await StartAsync(Target("web"));
-        await _host.ReportedAsync(HealthState.Unhealthy, "failed to create fsnotify watcher");
+        Assert.Contains("fsnotify", (await _host.ReportedAsync("kubernetes.log_unreadable"))["error"]);
 
         _cluster.Restart("web");
         Write(0, 1);
@@ -296,7 +297,7 @@ public sealed class PodLogSourceTests : IAsyncLifetime
         await StartAsync(Target("web"));
         await _cluster.AskedAsync("/log", times: 4);
 
-        Assert.DoesNotContain("unable to retrieve", _host.LastHealth, StringComparison.Ordinal);
+        Assert.Empty(_host.Codes);
     }
 
     private void PutPod(string state) => _cluster.Put(KubernetesTargetsTests.Pods, $$"""

@@ -85,6 +85,7 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
     [InlineData(""" "pipeline": {"stages": [{"json": {} }]} """, "stages are not supported")]
     [InlineData(""" "relabelings": [{"action": "explode"}] """, "\"explode\" is not a relabel action")]
     [InlineData(""" "relabelings": [{"targetLabel": "a", "regex": "("}] """, "missing closing )")]
+    [Provokes("kubernetes.podlogs_invalid")]
     public async Task An_object_that_cannot_be_used_is_named_and_stops_no_other(string spec, string problem)
     {
         _cluster.Put(Wanted, PodLogs("bad", spec));
@@ -92,7 +93,9 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
         await StartAsync();
         await _receiver.LinesAsync(2);
 
-        Assert.Contains("ops/bad", await _host.ReportedAsync(HealthState.Unhealthy, problem));
+        var error = (await _host.ReportedAsync("kubernetes.podlogs_invalid"))["error"];
+        Assert.Contains("ops/bad", error);
+        Assert.Contains(problem, error);
         Assert.All(_receiver.Entries, entry => Assert.Contains("job=\"ops/good:", entry.Stream));
     }
 
@@ -124,7 +127,7 @@ public sealed class PodLogsSourceTests : IAsyncLifetime
         _cluster.Refusal = "podlogs is forbidden";
         await StartAsync();
 
-        Assert.Contains("cannot watch", await _host.ReportedAsync(HealthState.Unhealthy, _cluster.Refusal));
+        Assert.Contains(_cluster.Refusal, (await _host.ReportedAsync("kubernetes.forbidden"))["error"]);
     }
 
     private static string PodLogs(string name, string spec, string labels = "{}", string space = "ops") =>

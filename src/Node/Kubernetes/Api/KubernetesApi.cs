@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
 
@@ -21,6 +22,16 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
     /// <summary>Whether a watch that failed so must begin with a new list: from its version it may fail the same way
     /// for ever. After a broken connection or a 429 it goes on.</summary>
     public bool NeedsList => IsUnusable || status is not (0 or HttpStatusCode.TooManyRequests);
+
+    /// <param name="host">Of the API server.</param>
+    public Fault ToFault(string host) => (status switch
+    {
+        HttpStatusCode.Unauthorized => KubernetesFaults.Unauthorized,
+        HttpStatusCode.Forbidden => KubernetesFaults.Forbidden,
+        HttpStatusCode.NotFound => KubernetesFaults.ResourceUnknown,
+        0 when !IsUnusable && InnerException is not JsonException => KubernetesFaults.Unreachable,
+        _ => KubernetesFaults.ApiFailed,
+    }).Create(host).With("error", Message);
 }
 
 /// <summary>Asks the API server of a cluster for objects, their changes and the logs of containers.</summary>
@@ -70,6 +81,8 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         {
             var more = next.Length == 0 ? "" : $"&continue={Uri.EscapeDataString(next)}";
             var page = await ReadAsync<ObjectList<T>>($"{path}?limit={PageObjects}{more}{query}", cancel);
+            if (page is { Items: null, Metadata: null or { ResourceVersion: null or "" } })
+                throw Unusable(path, "the response is not a list");
             foreach (var one in page.Items ?? []) keep(one);
             next = page.Metadata?.Continue ?? "";
             if (next.Length == 0) return page.Metadata?.ResourceVersion ?? "";
@@ -88,11 +101,12 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     {
         var asked = $"{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={(int)longest.TotalSeconds}"
             + $"&resourceVersion={Uri.EscapeDataString(version)}{query}";
-        var silenceMax = longest + AnswerTimeout;
+        var silenceMax = AnswerTimeout; // for the headers
         using var silent = new CancellationTokenSource(silenceMax, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
         using var answer = await InTimeAsync(OpenAsync(asked, either.Token));
         using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(cancel));
+        silent.CancelAfter(silenceMax = longest + AnswerTimeout);
         opened();
         while (await InTimeAsync(LineAsync(reader, path, either.Token)) is { } line)
         {
@@ -120,7 +134,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
 
     /// <summary>Opens the log of a container.</summary>
     /// <param name="path">Of the pod.</param>
-    /// <param name="since">Unix nanoseconds; 0: all there is.</param>
+    /// <param name="since">Unix nanoseconds; 0: all there is; negative: the last line.</param>
     /// <param name="silence">Ends the log when it falls silent, if the kubelet may be one that loses rotated
     /// logs. Null: the log is not followed.</param>
     /// <returns>Null: there is no such container.</returns>
@@ -128,7 +142,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     public async Task<HttpResponseMessage?> OpenLogAsync(
         string path, string container, long since, LogSilence? silence, CancellationToken cancel)
     {
-        var from = since <= 0 ? "" : "&sinceTime=" + Uri.EscapeDataString(
+        var from = since < 0 ? "&tailLines=1" : since == 0 ? "" : "&sinceTime=" + Uri.EscapeDataString(
             UnixNanoseconds.ToTime(since).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", null));
         var isOld = await GetVersionAsync().WaitAsync(cancel) is not { } version || version < FollowsRotation;
         try
@@ -290,6 +304,7 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
             // A proxy in between answers with a page.
         }
 
+        if (body.AsSpan().TrimStart().StartsWith('<')) return "(an HTML page)";
         return body.Length <= CharactersMax ? body.Trim() : body[..CharactersMax];
     }
 

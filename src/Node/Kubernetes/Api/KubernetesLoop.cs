@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Api;
@@ -23,10 +24,14 @@ internal static class KubernetesLoop
         }
         catch (ComponentException unusable)
         {
-            host.Report(HealthState.Unhealthy, unusable.Message);
+            host.Report([KubernetesFaults.ClientUnusable.Create().With("error", unusable.Message)]);
             await Task.Delay(RetryDelay, host.Time, cancel);
         }
     }
+
+    /// <summary>One fault for each code: watches of the same server usually fail together.</summary>
+    public static IReadOnlyList<Fault> ListFaults(this IEnumerable<IObjectWatch> watches) =>
+        [.. watches.Select(watch => watch.Fault).OfType<Fault>().DistinctBy(fault => fault.Kind)];
 
     /// <summary>Runs watches, and acts after each burst of changes. When one of the tasks ends, all do.</summary>
     /// <param name="changed">The watches set it.</param>

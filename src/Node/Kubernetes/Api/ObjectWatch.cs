@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Api;
 
@@ -9,7 +10,10 @@ internal interface IObjectWatch : IWatch
     /// <summary>All objects have been listed once.</summary>
     bool IsListed { get; }
 
-    /// <summary>Why changes are not known now; "" while they are.</summary>
+    /// <summary>Why changes are not known now; null while they are.</summary>
+    Fault? Fault { get; }
+
+    /// <summary>The error of <see cref="Fault"/>; "" for none.</summary>
     string Problem { get; }
 
     /// <summary>Of the answer that caused the problem; 0 where there was none.</summary>
@@ -34,6 +38,8 @@ internal sealed class ObjectWatch<T>(
     // As others do, so that not all clients come back to a server at once.
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private Dictionary<string, T> _objects = new(StringComparer.Ordinal);
     private T[]? _sorted;
@@ -41,7 +47,9 @@ internal sealed class ObjectWatch<T>(
 
     public bool IsListed { get; private set; }
 
-    public string Problem { get; private set; } = "";
+    public Fault? Fault { get; private set; }
+
+    public string Problem => Fault?["error"] ?? "";
 
     public HttpStatusCode Status { get; private set; }
 
@@ -67,11 +75,12 @@ internal sealed class ObjectWatch<T>(
         var version = "";
         for (var failures = 0; ;)
         {
+            long? openedAt = null;
             try
             {
                 if (version.Length == 0) version = await ListAsync(cancel);
                 var longest = WatchMin * (1 + Random.Shared.NextDouble());
-                await foreach (var change in api.WatchAsync<T>(path, query, version, longest, () => Say(""), cancel))
+                await foreach (var change in api.WatchAsync<T>(path, query, version, longest, NoteOpened, cancel))
                 {
                     failures = 0;
                     version = change.Version;
@@ -90,8 +99,16 @@ internal sealed class ObjectWatch<T>(
             {
                 if (fault.NeedsList) version = "";
                 Status = fault.Status;
-                Say(fault.Message);
+                // Load balancers cut long connections routinely, so the next attempt decides.
+                if (!fault.NeedsList && openedAt is { } at && time.GetElapsedTime(at) > SettleTime) failures = 0;
+                else Say(fault.ToFault(api.Host));
                 await Task.Delay(Retries.Delay(++failures, Random.Shared), time, cancel);
+            }
+
+            void NoteOpened()
+            {
+                openedAt = time.GetTimestamp();
+                Say(null);
             }
         }
     }
@@ -101,7 +118,7 @@ internal sealed class ObjectWatch<T>(
         var listed = new Dictionary<string, T>(StringComparer.Ordinal);
         var version = await api.ListAsync<T>(path, query, one => listed[one.Key] = one, cancel);
         lock (_gate) (_objects, _sorted) = (listed, null);
-        (IsListed, Problem) = (true, "");
+        (IsListed, Fault) = (true, null);
         Interlocked.Increment(ref _changes);
         changed();
         return version;
@@ -120,10 +137,10 @@ internal sealed class ObjectWatch<T>(
         changed();
     }
 
-    private void Say(string problem)
+    private void Say(Fault? fault)
     {
-        if (problem == Problem) return;
-        Problem = problem;
+        if (fault == Fault) return;
+        Fault = fault;
         changed();
     }
 }

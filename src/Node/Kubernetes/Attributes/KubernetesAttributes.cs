@@ -66,12 +66,7 @@ internal sealed class KubernetesAttributes(IComponentHost host, Func<KubernetesC
                 _listed.TrySetResult();
             }
 
-            if (watch.Problem.Length == 0) Host.Report(HealthState.Healthy, $"watching {_known.Pods.Count} pods");
-            else
-            {
-                Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; telemetry uses the "
-                    + $"cached metadata of {_known.Pods.Count} pods: {watch.Problem}");
-            }
+            Host.Report(watch.Faults, $"watching {_known.Pods.Count} pods");
         }
     }
 

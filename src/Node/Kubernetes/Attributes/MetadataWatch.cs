@@ -1,5 +1,6 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Attributes;
 
@@ -46,9 +47,9 @@ internal sealed class MetadataWatch
     /// <summary>All objects are known: what is made before would lack attributes.</summary>
     public bool IsListed => _pods.IsListed && _others.TrueForAll(other => other.Watch.IsListed);
 
-    /// <summary>Why changes are not known now; "" while they are.</summary>
-    public string Problem => _pods.Problem.Length > 0 ? _pods.Problem
-        : _others.Find(other => other.Watch.Problem.Length > 0).Watch?.Problem ?? "";
+    /// <summary>Why changes are not known now; empty while they are.</summary>
+    public IReadOnlyList<Fault> Faults =>
+        _others.Select(IObjectWatch (other) => other.Watch).Prepend(_pods).ListFaults();
 
     public Task RunAsync(CancellationToken cancel) => Task.WhenAll(
         _others.Select(other => other.Watch.RunAsync(cancel)).Append(_pods.RunAsync(cancel)));

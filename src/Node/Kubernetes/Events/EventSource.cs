@@ -4,6 +4,7 @@ using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -14,14 +15,17 @@ namespace Weir.Node.Kubernetes.Events;
 /// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
 internal sealed class EventSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
-    Func<IWorkSharing?> sharing) : Component<EventSourceOptions>(host)
+    Func<IWorkSharing?> sharing) : Component<EventSourceOptions>(host), IProgressSource
 {
     private const int NanosecondsPerMicrosecond = 1000;
 
     private readonly RunningArguments<EventSourceOptions> _arguments = new();
+    private volatile IReadOnlyList<(string, TimestampBacklog)> _backlogs = [];
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
     public Func<AlloyStorage> Alloy { get; init; } = () => AlloyStorage.None;
+
+    public SourceProgress ReadProgress() => TimestampBacklog.Combine(_backlogs);
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
@@ -49,15 +53,14 @@ internal sealed class EventSource(
                 () => ReadBefore(name), Report));
         }
 
+        _backlogs = [.. names.Zip(watches, (name, watch) => (name, watch.Backlog))];
         await Task.WhenAll(watches.Zip(names, (watch, name) => Host.Supervisor
             .CreateChild(name.Length == 0 ? "events" : name, "namespace")
             .RunAsync(watch.RunAsync, RestartPolicy.Forever, cancel)));
 
         void Report()
         {
-            if (watches.Find(watch => watch.Problem is { Length: > 0 }) is { } failing)
-                Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}: {failing.Problem}");
-            else Host.Report(HealthState.Healthy, "watching events");
+            lock (watches) Host.Report([.. watches.Select(watch => watch.Problem).OfType<Fault>()], "watching events");
         }
     }
 

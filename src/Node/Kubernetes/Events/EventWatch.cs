@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Net;
 using Weir.Node.Kubernetes.Api;
+using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -13,7 +15,7 @@ namespace Weir.Node.Kubernetes.Events;
 /// <param name="options">Those that are in force.</param>
 /// <param name="isOurs">Whether no other node of Weir's cluster reads them.</param>
 /// <param name="readBefore">Until when events were read before this node ran, in Unix nanoseconds.</param>
-/// <param name="report">Called when <see cref="Problem"/> has changed.</param>
+/// <param name="report">Called when <see cref="Problem"/> may have changed.</param>
 internal sealed class EventWatch(
     IComponentHost host, ISourcePositions positions, KubernetesApi api, string name, Func<EventSourceOptions> options,
     Func<bool> isOurs, Func<long> readBefore, Action report)
@@ -33,11 +35,13 @@ internal sealed class EventWatch(
 
     private readonly string _path = name.Length == 0 ? "api/v1/events" : $"api/v1/namespaces/{name}/events";
     private readonly SourceKey _source = new(host.Id, name.Length == 0 ? "events" : $"events/{name}");
-    private long _version;
+    private long _version, _latest;
     private bool _isListed;
 
-    /// <summary>Why events are not known now; null before the server has answered, "" while they are.</summary>
-    public string? Problem { get; private set; }
+    /// <summary>Why events are not known now; null while they are.</summary>
+    public Fault? Problem { get; private set; }
+
+    public TimestampBacklog Backlog { get; } = new(host.Time);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -85,7 +89,7 @@ internal sealed class EventWatch(
         {
             // It has forgotten the version, or it was restored from a backup and does not know it yet.
             var isUsual = _isListed && fault.Status is HttpStatusCode.Gone or HttpStatusCode.GatewayTimeout;
-            if (!isUsual) Say(fault.Message);
+            if (!isUsual) Say(fault.ToFault(api.Host));
             if (fault.NeedsList) _isListed = false;
             return false;
         }
@@ -107,7 +111,7 @@ internal sealed class EventWatch(
         var unread = events.Where(one => one.Version > _version && one.Time > before).OrderBy(one => one.Version);
         foreach (var some in unread.Chunk(BatchEvents)) await SendAsync(some, inlet, cancel);
         (_version, _isListed) = (version, true);
-        Say("");
+        Say(null);
     }
 
     private async Task FollowAsync(FanOut inlet, CancellationToken cancel)
@@ -115,7 +119,8 @@ internal sealed class EventWatch(
         var longest = options().IsClustered ? LookInterval : WatchMin * (1 + Random.Shared.NextDouble());
         var version = _version.ToString(CultureInfo.InvariantCulture);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        await using var changes = api.WatchAsync<ClusterEvent>(_path, "", version, longest, () => Say(""), ending.Token)
+        await using var changes = api
+            .WatchAsync<ClusterEvent>(_path, "", version, longest, () => Say(null), ending.Token)
             .GetAsyncEnumerator(CancellationToken.None);
         var next = Task.FromResult(true);
         try
@@ -161,6 +166,8 @@ internal sealed class EventWatch(
             }
 
             batch.Checkpoint = positions.Begin(new SourcePosition(_source, events[^1].Version, ""));
+            // The times of events are not in order.
+            Backlog.NoteSending(_latest = Math.Max(_latest, events[0].Time));
             var filled = batch;
             batch = null;
             await inlet.SendAsync(filled, cancel);
@@ -168,12 +175,13 @@ internal sealed class EventWatch(
         finally
         {
             batch?.Dispose();
+            Backlog.NoteWaiting();
         }
     }
 
-    private void Say(string problem)
+    private void Say(Fault? problem)
     {
-        if (problem == Problem) return;
+        if (problem is null) Backlog.NoteContact();
         Problem = problem;
         report();
     }

@@ -11,7 +11,7 @@ namespace Weir.Node.Kubernetes.Logs;
 /// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
 internal sealed class PodLogSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
-    Func<IWorkSharing?> sharing) : Component<PodLogOptions>(host)
+    Func<IWorkSharing?> sharing) : Component<PodLogOptions>(host), IProgressSource
 {
     private readonly PodMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
@@ -20,6 +20,8 @@ internal sealed class PodLogSource(
 
     /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
     public override object? Status => _tails?.Status;
+
+    public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((arguments, either) =>
@@ -71,8 +73,9 @@ internal sealed class PodLogSource(
     {
         lock (_reporting)
         {
-            if (_tails?.Problem is { } problem) Host.Report(problem.State, problem.Text);
-            else Host.Report(HealthState.Healthy, $"{_arguments.Current!.Targets.Count} container targets");
+            // Without tails the client is unusable, and that report must stay.
+            if (_tails is { } tails)
+                Host.Report(tails.Faults, $"{_arguments.Current!.Targets.Count} container targets");
         }
     }
 

@@ -2,6 +2,7 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Sources;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -12,7 +13,7 @@ namespace Weir.Node.Kubernetes.Logs;
 /// <param name="sharing">Who reads what in a cluster; null: this node reads all.</param>
 internal sealed class PodLogsSource(
     IComponentHost host, ISourcePositions positions, Func<KubernetesClientOptions, KubernetesApi> open,
-    Func<IWorkSharing?> sharing) : Component<PodLogsOptions>(host)
+    Func<IWorkSharing?> sharing) : Component<PodLogsOptions>(host), IProgressSource
 {
     private static readonly Dictionary<string, PodTarget> None = [];
 
@@ -23,6 +24,8 @@ internal sealed class PodLogsSource(
 
     /// <summary>A <see cref="Docker.TailStatus"/> for each container.</summary>
     public override object? Status => _tails?.Status;
+
+    public SourceProgress ReadProgress() => _tails?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync((options, either) =>
@@ -56,18 +59,8 @@ internal sealed class PodLogsSource(
             IReadOnlyList<string> unusable = [];
             if (wanted.AreListed) _targets = wanted.Find(Labels, out unusable);
             tails.Look();
-            Report(api, wanted.Problem, unusable);
+            var invalid = unusable.Select(error => KubernetesFaults.PodLogsInvalid.Create().With("error", error));
+            Host.Report([.. wanted.Faults, .. invalid, .. tails.Faults], $"tailing {_targets.Count} containers");
         }
-    }
-
-    private void Report(KubernetesApi api, string problem, IReadOnlyList<string> unusable)
-    {
-        var count = $"tailing {_targets.Count} containers";
-        if (problem.Length > 0)
-            Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; {count}: {problem}");
-        else if (unusable.Count > 0)
-            Host.Report(HealthState.Unhealthy, $"{count}; a PodLogs object cannot be used: {unusable[0]}");
-        else if (_tails?.Problem is { } unread) Host.Report(unread.State, unread.Text);
-        else Host.Report(HealthState.Healthy, count);
     }
 }

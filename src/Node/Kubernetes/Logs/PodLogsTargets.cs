@@ -1,6 +1,7 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
@@ -15,9 +16,8 @@ internal sealed class PodLogsTargets(KubernetesApi api, PodLogsOptions options, 
 
     public bool AreListed => _wanted.IsListed && _namespaces.IsListed && _pods.IsListed;
 
-    /// <summary>Why changes are not known now; "" while they are.</summary>
-    public string Problem => new IObjectWatch[] { _wanted, _namespaces, _pods }
-        .Select(watch => watch.Problem).FirstOrDefault(problem => problem.Length > 0, "");
+    /// <summary>Why changes are not known now; empty while they are.</summary>
+    public IReadOnlyList<Fault> Faults => KubernetesLoop.ListFaults([_wanted, _namespaces, _pods]);
 
     /// <summary>Keeps the objects current until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>

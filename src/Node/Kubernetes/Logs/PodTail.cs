@@ -3,6 +3,7 @@ using Weir.Node.Docker;
 using Weir.Node.Kubernetes.Api;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -46,14 +47,9 @@ internal sealed record PodContext(
 }
 
 /// <summary>The actor that reads the log of one container, from its last committed position on.</summary>
-/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+/// <param name="changed">Called when <see cref="ContainerProgress.Problem"/> has changed.</param>
 internal sealed class PodTail(PodContext context, PodTarget target, Action changed)
 {
-    private const string RoleRemedy = "; allow the service account to get pods and pods/log. The ClusterRole "
-        + "weir-pod-logs in deploy/kubernetes/pod-logs does that: kustomize edit add component ../pod-logs";
-
-    private const string LogsRemedy = "; check `kubectl logs` for this container";
-
     /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
     private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
 
@@ -63,6 +59,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private readonly SourceKey _source = new(context.Host.Id, target.Key);
     private readonly ContainerProgress _progress =
         new(target.Key, target.Name, new TailLabels(target.Labels, null), context.Host.Time, changed);
+
+    private bool _isRunning; // when its fate was last looked up
 
     private enum Fate : byte
     {
@@ -81,7 +79,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     public TailStatus Status => _progress.Status;
 
-    public LogProblem? Problem => _progress.Problem;
+    public ContainerProgress Progress => _progress;
 
     /// <summary>Lines that are read from now on get these labels.</summary>
     public void Label(LabelSet labels) => _progress.Labels = new TailLabels(labels, null);
@@ -147,6 +145,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
                     if (fate != Fate.Open) break;
                 }
 
+                if (ending == LogPump.Ending.Gone) NoteNoLog();
                 if (ending == LogPump.Ending.Failed) await NoteErrorAsync(pump.Error, cancel);
                 else _progress.State = "waiting";
             }
@@ -175,7 +174,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         catch (IOException fault)
         {
             var isDenied = fault is KubernetesException { Status: HttpStatusCode.Forbidden };
-            _progress.NoteFailure(fault.Message + (isDenied ? RoleRemedy : LogsRemedy), isDenied);
+            _progress.NoteFailure(Classify(fault), isDenied || fault.InnerException is TimeoutException);
             throw;
         }
     }
@@ -183,10 +182,26 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     /// <summary>Between two runs, the error is routine: the runtime may have removed the last one.</summary>
     private async Task NoteErrorAsync(string error, CancellationToken cancel)
     {
+        var failure = new IOException(error);
         if (await IsStoppedAsync(cancel)) _progress.ClearProblem();
-        else _progress.NoteFailure(error + LogsRemedy, isPermanent: false);
-        Complain(new IOException(error));
+        else _progress.NoteFailure(Classify(failure), isPermanent: false);
+        Complain(failure);
     }
+
+    /// <summary>Only a container that does not run may lack a log.</summary>
+    private void NoteNoLog()
+    {
+        if (_isRunning) _progress.NoteFailure(Classify(new IOException("the server has no log for it")), false);
+        else _progress.ClearProblem();
+    }
+
+    private Fault Classify(IOException failure) => failure switch
+    {
+        KubernetesException { Status: 0 or HttpStatusCode.Unauthorized } api => api.ToFault(context.Api.Host),
+        KubernetesException { Status: HttpStatusCode.Forbidden } =>
+            KubernetesFaults.LogForbidden.Create(target.Name).With("error", failure.Message),
+        _ => KubernetesFaults.LogUnreadable.Create(target.Name).With("error", failure.Message),
+    };
 
     /// <summary>Whether the container's last run has ended, as in a crash loop.</summary>
     private async Task<bool> IsStoppedAsync(CancellationToken cancel)
@@ -207,6 +222,8 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     {
         var pod = await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel);
         if (pod is null || pod.Metadata.Uid != target.Uid) return Fate.Gone;
+        _isRunning = (pod.Status?.ContainerStatuses ?? []).Any(one =>
+            one.Name == target.Container && one.State is { Terminated: null, Waiting: null });
         return pod.Status?.Phase is "Succeeded" or "Failed" || HasEndedForGood(pod) ? Fate.Over : Fate.Open;
     }
 

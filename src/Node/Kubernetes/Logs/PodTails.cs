@@ -1,13 +1,15 @@
 using Weir.Node.Docker;
+using Weir.Node.Sources;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Kubernetes.Logs;
 
 /// <summary>Keeps one tail a container that is wanted.</summary>
 /// <param name="isOurs">Whether no other node of a cluster reads the log of a container.</param>
-/// <param name="changed">Called when <see cref="Problem"/> has changed.</param>
+/// <param name="changed">Called when <see cref="Faults"/> have changed.</param>
 internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs, Action changed)
 {
     /// <summary>A container that is no target any more has this long to say its last.</summary>
@@ -21,12 +23,15 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
     private readonly Signal _look = new();
     private volatile IReadOnlyList<PodTail> _shown = [];
-    private LogProblem? _problem;
+    private IReadOnlyList<Fault> _faults = [];
 
-    /// <summary>Null while all logs are read.</summary>
-    public LogProblem? Problem => Volatile.Read(ref _problem);
+    /// <summary>Empty while all logs are read.</summary>
+    public IReadOnlyList<Fault> Faults => Volatile.Read(ref _faults);
 
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
+
+    public SourceProgress ReadProgress() =>
+        TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))]);
 
     /// <summary>The targets have changed.</summary>
     public void Look() => _look.Set();
@@ -80,9 +85,9 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
             if (!_tails.ContainsKey(key) && isOurs(target)) _tails[key] = Start(target, cancel);
         _shown = [.. _tails.OrderBy(pair => pair.Value.Name, StringComparer.Ordinal).Select(pair => pair.Value.Actor)];
         context.Metrics.Containers.Set(_tails.Values.Count(tail => !tail.Actor.HasEnded));
-        var problem = LogProblem.Summarize(
-            [.. _tails.Values.Where(tail => !tail.IsLeft).Select(tail => tail.Actor.Problem)]);
-        if (Interlocked.Exchange(ref _problem, problem) != problem) changed();
+        var faults = Fault.Merge(_tails.Values.Where(tail => !tail.IsLeft).Select(tail => tail.Actor.Progress.Problem)
+            .OfType<Fault>().DistinctBy(fault => (fault.Kind, fault.Subject)));
+        if (!Interlocked.Exchange(ref _faults, faults).SequenceEqual(faults)) changed();
     }
 
     private Tail Start(PodTarget target, CancellationToken cancel)

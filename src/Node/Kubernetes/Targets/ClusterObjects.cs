@@ -1,4 +1,5 @@
 using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Targets;
 
@@ -61,8 +62,8 @@ internal sealed class ClusterObjects
     /// <summary>All objects are known: targets made before would lack labels.</summary>
     public bool AreListed => _watches.TrueForAll(watch => watch.IsListed);
 
-    /// <summary>Why changes are not known now; "" while they are.</summary>
-    public string Problem => _watches.Find(watch => watch.Problem.Length > 0)?.Problem ?? "";
+    /// <summary>Why changes are not known now; empty while they are.</summary>
+    public IReadOnlyList<Fault> Faults => _watches.ListFaults();
 
     /// <summary>Keeps all of them current until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => Task.WhenAll(_watches.Select(watch => watch.RunAsync(cancel)));

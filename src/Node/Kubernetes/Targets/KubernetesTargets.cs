@@ -42,7 +42,7 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
         {
             if (objects.AreListed)
                 Publish(new([.. targets.Of(options.Role, LabelSelector.All).Select(target => target.Labels)]));
-            Report(api, objects);
+            Host.Report(objects.Faults, $"{_exported!.Targets.Count} targets");
         }
     }
 
@@ -50,16 +50,5 @@ internal sealed class KubernetesTargets(IComponentHost host, Func<KubernetesClie
     {
         Volatile.Write(ref _exported, targets);
         Host.Export(targets);
-    }
-
-    private void Report(KubernetesApi api, ClusterObjects objects)
-    {
-        var count = _exported!.Targets.Count;
-        if (objects.Problem.Length == 0) Host.Report(HealthState.Healthy, $"{count} targets");
-        else
-        {
-            Host.Report(HealthState.Unhealthy, $"cannot watch the cluster at {api.Host}; keeping the last {count} "
-                + $"targets: {objects.Problem}");
-        }
     }
 }

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>An open journal: entries of all its files in order, and a place among them.</summary>
@@ -47,9 +49,9 @@ internal interface IJournal : IDisposable
     /// <summary>Fields of the current entry cannot be read.</summary>
     bool IsDamaged { get; }
 
-    /// <returns>"": all files of the journal are read; else which are not and what to do about it.</returns>
+    /// <returns>Null if all files of the journal are read.</returns>
     /// <exception cref="JournalException">None is there any more.</exception>
-    string CheckAccess();
+    Fault? CheckAccess();
 
     /// <summary>Opens the files that journald has begun since, and closes those that it has removed. Where the current
     /// entry was in one of these, there is none any more.</summary>
@@ -60,5 +62,13 @@ internal interface IJournal : IDisposable
     ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel);
 }
 
-/// <summary>The journal cannot be read now; the message says what to do about it.</summary>
-public sealed class JournalException(string message) : IOException(message);
+/// <summary>The journal cannot be read now.</summary>
+internal sealed class JournalException(Fault fault) : IOException(fault.Message)
+{
+    public JournalException(string error)
+        : this(JournalFaults.Unreadable.Create().With("error", error))
+    {
+    }
+
+    public Fault Fault => fault;
+}

@@ -1,30 +1,28 @@
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Node.Sources.Journal;
 
 /// <summary>Whether journal files are there and this user may read them: libsystemd passes over what it may not read
 /// without a word.</summary>
 /// <param name="CanRead">At least one file can be read.</param>
-/// <param name="Problem">"": all of them can be.</param>
-/// <param name="Remedy">What to do about it; "" where there is nothing but to wait.</param>
-internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy)
+/// <param name="Fault">Null if all of them can be.</param>
+internal sealed record JournalAccess(bool CanRead, Fault? Fault)
 {
     private const string MachineIdFile = "/etc/machine-id";
-
-    private const string Group = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; "
-        + "in a container, use --group-add with the group's ID) and restart weir";
-
     private const string Persistent = "/var/log/journal";
     private const string Runtime = "/run/log/journal";
 
-    /// <summary>The problem and its remedy; "" for none.</summary>
-    public string Text => Remedy.Length == 0 ? Problem : $"{Problem}: {Remedy}";
+    /// <summary>All journal files, if all of them can be opened.</summary>
+    public IReadOnlyList<string> Files { get; private init; } = [];
 
     /// <param name="path">The directory; "" is this host's journal.</param>
     public static JournalAccess Of(string path)
     {
-        if (path.Length > 0)
-            return Directory.Exists(path) ? OfDirectories([path], path) : new JournalAccess(false,
-                $"directory {path} does not exist or is not accessible", "in a container, mount it from the host");
-        return OfHost(Persistent, Runtime, MachineId());
+        if (path.Length == 0) return OfHost(Persistent, Runtime, MachineId());
+        var isDenied = !FileFacts.TryRead(path, out var facts, out var error) && error == LibC.ErrorAccess;
+        return isDenied || facts.Kind == FileKind.Directory
+            ? OfDirectories([path], path) : new(false, JournalFaults.Missing.Create(path).With("named", true));
     }
 
     /// <summary>libsystemd reads this machine's persistent journal, and the volatile journal under any machine
@@ -34,18 +32,16 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
     {
         var both = $"{persistent} or {runtime}";
         if (!Directory.Exists(persistent) && !Directory.Exists(runtime))
-            return new JournalAccess(false, $"no journal found in {both}",
-                "in a container, mount the host's journal directory and /etc/machine-id read-only");
+            return new(false, JournalFaults.Missing.Create(both).With("host", true));
         var own = new[] { persistent, runtime }.Select(folder => Path.Combine(folder, machine))
             .Where(folder => machine.Length > 0 && Directory.Exists(folder)).ToList();
         var read = own.Union(ListMachines(runtime)).ToList();
         if (own.Count > 0 || (read.Count > 0 && ListMachines(persistent).Count == 0)) return OfDirectories(read, both);
-        var canRead = OfDirectories(read, both).CanRead;
-        return machine.Length == 0
-            ? new JournalAccess(canRead, $"{MachineIdFile} cannot be read; it identifies this host's journal",
-                "in a container, mount it read-only from the host")
-            : new JournalAccess(canRead, $"no journal for this machine ({machine}) in {persistent}",
-                $"in a container, also mount the host's {MachineIdFile}; for another machine's journal, set path");
+        var unknown = JournalFaults.MachineUnknown.Create(persistent);
+        return OfDirectories(read, both) with
+        {
+            Fault = machine.Length == 0 ? unknown.With("file", MachineIdFile) : unknown.With("machine", machine),
+        };
     }
 
     /// <summary>Lists the folders that are named by a machine id. Those of namespaces have a suffix.</summary>
@@ -64,23 +60,23 @@ internal sealed record JournalAccess(bool CanRead, string Problem, string Remedy
 
     private static JournalAccess OfDirectories(IEnumerable<string> directories, string name)
     {
-        var (readable, refused) = (0, 0);
-        foreach (var directory in directories) Count(directory, ref readable, ref refused);
-        if (refused == 0 && readable == 0) return new JournalAccess(false, $"{name}: no journal file yet", "");
-        if (refused == 0) return new JournalAccess(true, "", "");
-        return readable > 0
-            ? new JournalAccess(true, $"{name}: {refused} of {readable + refused} files are skipped, "
-                + $"because user {Environment.UserName} lacks read permission", Group)
-            : new JournalAccess(false, $"{name}: user {Environment.UserName} lacks read permission", Group);
+        var (files, refused) = (new List<string>(), 0);
+        foreach (var directory in directories) Count(directory, files, ref refused);
+        var readable = files.Count;
+        if (refused == 0 && readable == 0) return new(false, JournalFaults.Missing.Create(name).With("empty", true));
+        if (refused == 0) return new(true, null) { Files = files };
+        var denied = JournalFaults.Denied.Create(name).With("user", Environment.UserName);
+        return readable == 0
+            ? new(false, denied) : new(true, denied.With("denied", refused).With("files", readable + refused));
     }
 
-    private static void Count(string directory, ref int readable, ref int refused)
+    private static void Count(string directory, List<string> readable, ref int refused)
     {
         try
         {
             foreach (var file in Directory.EnumerateFiles(directory, "*.journal", SearchOption.AllDirectories))
             {
-                if (CanOpen(file)) readable++;
+                if (CanOpen(file)) readable.Add(file);
                 else refused++;
             }
         }

@@ -10,7 +10,7 @@ internal sealed record JournalForm(JournalLabels Labels, bool AsJson);
 /// <summary>Moves the lines of one open journal to the pipeline, one batch a read.</summary>
 internal sealed class JournalPump(
     IComponentHost host, ISourcePositions positions, SourceKey source, IJournal journal, JournalLines lines,
-    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form)
+    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form, TimestampBacklog backlog)
 {
     /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -27,13 +27,13 @@ internal sealed class JournalPump(
     public DateTimeOffset? Position { get; private set; }
 
     /// <summary>Runs until cancelled.</summary>
-    /// <param name="check">Asked whether the journal is still there, each time nothing came for a while.</param>
+    /// <param name="check">Called periodically, to check that all files of the journal are readable.</param>
     /// <param name="atEnd">Called each time all entries are read. Returns true if it has moved back in the
     /// journal.</param>
     /// <exception cref="JournalException">It cannot be read on.</exception>
     public async Task RunAsync(Action check, Func<bool> atEnd, CancellationToken cancel)
     {
-        while (true)
+        for (var checkedAt = host.Time.GetTimestamp(); ;)
         {
             cancel.ThrowIfCancellationRequested();
             if (!await ReadAsync(cancel))
@@ -43,10 +43,13 @@ internal sealed class JournalPump(
             }
 
             if (atEnd()) continue;
-            var before = host.Time.GetTimestamp();
+            backlog.NoteContact();
+            backlog.NoteWaiting();
             await journal.WaitAsync(inlet.HoldsLines ? ReleaseInterval : LookInterval, cancel);
             if (inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);
-            else if (host.Time.GetElapsedTime(before) >= LookInterval) check();
+            if (host.Time.GetElapsedTime(checkedAt) < LookInterval) continue;
+            checkedAt = host.Time.GetTimestamp();
+            check();
         }
     }
 
@@ -60,6 +63,8 @@ internal sealed class JournalPump(
             var isEnd = lines.Fill(batch, labels, asJson);
             metrics.Add(lines.TakeCounts());
             if (lines.TakeGap() is { } gap) Note(gap);
+            if (batch.Count > 0) backlog.NoteSending(batch.Entries[0].Timestamp);
+            else if (!isEnd) backlog.NoteSending(lines.LastTimestamp * 1000);
             var place = lines.Place;
             if (batch.Count == 0 && (place?.Index ?? 0) - _saved < DroppedMax) return isEnd;
             if (place is not null) batch.Checkpoint = positions.Begin(place.ToPosition(source));

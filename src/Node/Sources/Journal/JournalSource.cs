@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -17,7 +18,7 @@ public sealed record JournalStatus(string Path, DateTimeOffset? Position);
 /// <param name="open">Opens the journal that the options name.</param>
 internal sealed class JournalSource(
     IComponentHost host, ISourcePositions positions, Func<JournalSourceOptions, IJournal> open)
-    : Component<JournalSourceOptions>(host)
+    : Component<JournalSourceOptions>(host), IProgressSource
 {
     /// <summary>Key of the position of this host's journal; a directory's is its path.</summary>
     private const string HostJournal = "journal";
@@ -29,6 +30,7 @@ internal sealed class JournalSource(
 
     private readonly JournalMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
+    private readonly TimestampBacklog _backlog = new(host.Time);
     private volatile JournalPump? _pump;
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -37,6 +39,8 @@ internal sealed class JournalSource(
     /// <summary>A <see cref="JournalStatus"/>.</summary>
     public override object? Status => _arguments.Current is { } arguments
         ? new JournalStatus(arguments.Options.Path, _pump?.Position) : null;
+
+    public SourceProgress ReadProgress() => TimestampBacklog.Combine([(HostJournal, _backlog)]);
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -50,7 +54,8 @@ internal sealed class JournalSource(
             }
             catch (JournalException failed)
             {
-                Host.Report(HealthState.Unhealthy, $"{failed.Message}; retrying");
+                _backlog.NoteWaiting();
+                Host.Report([failed.Fault]);
                 await Task.Delay(Retries.Delay(++failures), Time, either);
             }
         }, cancel);
@@ -76,7 +81,8 @@ internal sealed class JournalSource(
         ReportHealth(journal, isAhead);
         using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo) { Source = Host };
         _pump = new JournalPump(
-            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form);
+            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form, _backlog);
+        _backlog.FindEndAsync = () => Task.FromResult(FindEnd(options));
         try
         {
             await _pump.RunAsync(() => ReportHealth(journal, isAhead), CheckClock, cancel);
@@ -95,6 +101,14 @@ internal sealed class JournalSource(
             lines.Start(from = GetMicroseconds(-options.MaxAge)); // the clock was set back before the first entry
             return true;
         }
+    }
+
+    /// <summary>Opens the journal a second time, because the reader's handle is in use.</summary>
+    private long FindEnd(JournalSourceOptions options)
+    {
+        using var journal = open(options);
+        journal.SeekTime(long.MaxValue);
+        return journal.Back(1) == 1 && journal.TryTimestamp(out var microseconds) ? microseconds * 1000 : 0;
     }
 
     private long GetMicroseconds(TimeSpan fromNow) =>
@@ -128,13 +142,8 @@ internal sealed class JournalSource(
     /// <exception cref="JournalException">It cannot be read any more.</exception>
     private void ReportHealth(IJournal journal, bool isAhead)
     {
-        if (journal.CheckAccess() is { Length: > 0 } problem) Host.Report(HealthState.Unhealthy, problem);
-        else if (isAhead)
-        {
-            Host.Report(HealthState.Degraded, "the last entry read has a timestamp in the future, so entries of other "
-                + "hosts or boots may be skipped; check the clocks of the hosts that write this journal");
-        }
-        else Host.Report(HealthState.Healthy, "tailing the journal");
+        Fault?[] faults = [journal.CheckAccess(), isAhead ? JournalFaults.ClockAhead.Create() : null];
+        Host.Report([.. faults.OfType<Fault>()], "tailing the journal");
     }
 
     private sealed record Arguments(JournalSourceOptions Options, JournalForm Form);

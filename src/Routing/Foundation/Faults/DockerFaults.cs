@@ -1,5 +1,84 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of a Docker or Podman engine, and of the logs of its containers.</summary>
 internal static class DockerFaults
 {
+    public static readonly FaultKind SocketMissing = new("docker.socket_missing", FaultLevel.Error)
+    {
+        Meaning = "The engine's socket does not exist. It is a note if the built-in configuration found the socket and "
+            + "has never reached the engine.",
+        Cause = "{subject} does not exist",
+        Remedy = "start Docker, mount the socket into Weir's container, or remove the Docker components from the "
+            + "configuration",
+    };
+
+    public static readonly FaultKind SocketDenied = new("docker.socket_denied", FaultLevel.Error)
+    {
+        Meaning = "Weir's user cannot open the engine's socket. It is a note if the built-in configuration found the "
+            + "socket and has never reached the engine.",
+        Cause = "permission denied for {subject}",
+        Remedy = "add the user to the socket's group (usermod -aG docker USER; in a container, use --group-add with "
+            + "the group's ID) and restart weir",
+    };
+
+    public static readonly FaultKind NotRunning = new("docker.not_running", FaultLevel.Error)
+    {
+        Meaning = "The engine's socket exists, but refuses connections. It is a note if the built-in configuration "
+            + "found the socket and has never reached the engine.",
+        Cause = "nothing is listening on {subject}",
+        Remedy = "start Docker",
+    };
+
+    public static readonly FaultKind Unreachable = new("docker.unreachable", FaultLevel.Error)
+    {
+        Meaning = "A connection to the engine failed. Discovery keeps its last targets.",
+        Cause = "cannot reach the Docker engine at {subject}: {error}",
+        Remedy = "check that Docker is running, and check host and the TLS settings",
+    };
+
+    public static readonly FaultKind Unresponsive = new("docker.unresponsive", FaultLevel.Error)
+    {
+        Meaning = "The engine accepted a request and did not answer within 30 seconds.",
+        Cause = "the Docker engine at {subject} does not respond: {error}",
+        Remedy = "check whether `docker ps` hangs too, and restart Docker if it does",
+    };
+
+    public static readonly FaultKind Forbidden = new("docker.forbidden", FaultLevel.Error)
+    {
+        Meaning = "The engine or a proxy rejected a request with 401 or 403.",
+        Cause = "access to {subject} is denied: {error}",
+        Remedy = "allow this request in the socket proxy or authorization plugin, and check the credentials",
+    };
+
+    public static readonly FaultKind RequestFailed = new("docker.request_failed", FaultLevel.Error)
+    {
+        Meaning = "The engine returned an error or an invalid response, or keeps closing its event stream.",
+        Cause = "a request to the Docker engine at {subject} failed: {error}",
+        Remedy = "check the engine's log, that host is the address of a Docker engine, and that any proxy allows this "
+            + "request",
+    };
+
+    public static readonly FaultKind NetworksDenied = new("docker.networks_denied", FaultLevel.Note)
+    {
+        Meaning = "A proxy blocks the list of networks. All containers are still discovered.",
+        Cause = "access to /networks is denied, so targets have only the name, id and IP address of their network",
+        Remedy = "for the other network labels, set NETWORKS=1 in docker-socket-proxy",
+    };
+
+    public static readonly FaultKind LogUnreadable = new("docker.log_unreadable", FaultLevel.Error)
+    {
+        Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
+            + "body.",
+        Cause = "cannot read the logs of {subject}: {error}",
+        Remedy = "check `docker logs {subject}`",
+        Summary = "{count:container log} cannot be read",
+    };
+
+    public static readonly FaultKind DriverUnreadable = new("docker.driver_unreadable", FaultLevel.Warning)
+    {
+        Meaning = "A container's logging driver keeps no log that the engine can return.",
+        Cause = "cannot read the logs of {subject}: {error}",
+        Remedy = "use a logging driver that `docker logs` can read, or drop this target",
+        Summary = "{count:container log} cannot be read",
+    };
 }

@@ -1,5 +1,73 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of a Kubernetes API server, and of the logs of pods.</summary>
 internal static class KubernetesFaults
 {
+    public static readonly FaultKind ClientUnusable = new("kubernetes.client_unusable", FaultLevel.Error)
+    {
+        Meaning = "The component has no cluster to connect to, or cannot load its kubeconfig or certificates.",
+        Cause = "{error}",
+        Remedy = "run Weir in a pod with a service account, or correct kubeconfig_file or api_server",
+    };
+
+    public static readonly FaultKind Unreachable = new("kubernetes.unreachable", FaultLevel.Error)
+    {
+        Meaning = "The API server cannot be reached or does not respond. The last targets and metadata stay in use.",
+        Cause = "a request to the cluster at {subject} failed: {error}",
+        Remedy = "check that the API server is running, and that network policies and TLS settings let Weir reach it",
+    };
+
+    public static readonly FaultKind Unauthorized = new("kubernetes.unauthorized", FaultLevel.Error)
+    {
+        Meaning = "The API server rejected Weir's credentials with 401.",
+        Cause = "a request to the cluster at {subject} failed: {error}",
+        Remedy = "renew the token or client certificate, or check that the pod's service account still exists",
+    };
+
+    public static readonly FaultKind Forbidden = new("kubernetes.forbidden", FaultLevel.Error)
+    {
+        Meaning = "The API server rejected a request with 403.",
+        Cause = "a request to the cluster at {subject} failed: {error}",
+        Remedy = "grant Weir's service account permission to get, list and watch this resource",
+    };
+
+    public static readonly FaultKind ResourceUnknown = new("kubernetes.resource_unknown", FaultLevel.Error)
+    {
+        Meaning = "The API server does not know the requested kind of resource.",
+        Cause = "a request to the cluster at {subject} failed: {error}",
+        Remedy = "install the resource's CustomResourceDefinition, or correct the address of the API server",
+    };
+
+    public static readonly FaultKind ApiFailed = new("kubernetes.api_failed", FaultLevel.Error)
+    {
+        Meaning = "The API server returned an error or an invalid response, possibly inside a watch that it had "
+            + "accepted.",
+        Cause = "a request to the cluster at {subject} failed: {error}",
+        Remedy = "check the component's selectors, and the health of the API server (`kubectl get --raw /readyz`)",
+    };
+
+    public static readonly FaultKind LogForbidden = new("kubernetes.log_forbidden", FaultLevel.Error)
+    {
+        Meaning = "Weir's service account may not read the log of a pod.",
+        Cause = "cannot read the logs of {subject}: {error}",
+        Remedy = "allow the service account to get pods and pods/log. The ClusterRole weir-pod-logs in "
+            + "deploy/kubernetes/pod-logs does that: kustomize edit add component ../pod-logs",
+        Summary = "{count:container log} cannot be read",
+    };
+
+    public static readonly FaultKind LogUnreadable = new("kubernetes.log_unreadable", FaultLevel.Error)
+    {
+        Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
+            + "body.",
+        Cause = "cannot read the logs of {subject}: {error}",
+        Remedy = "check `kubectl logs` for this container",
+        Summary = "{count:container log} cannot be read",
+    };
+
+    public static readonly FaultKind PodLogsInvalid = new("kubernetes.podlogs_invalid", FaultLevel.Error)
+    {
+        Meaning = "A PodLogs object has an invalid selector or relabeling rule. The other objects still apply.",
+        Cause = "a PodLogs object cannot be used: {error}",
+        Remedy = "correct the object with `kubectl edit podlogs`",
+    };
 }

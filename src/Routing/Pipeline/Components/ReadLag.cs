@@ -21,14 +21,17 @@ internal sealed class ReadLag
     /// <summary>Per reader. Beyond this, older observations are thinned out and the lag is less exact.</summary>
     private const int ObservationsMax = 64;
 
+    /// <summary>For the last minute: the total of the readers that had not caught up since the review before.</summary>
+    private readonly List<(TimeSpan At, long Amount)> _backlogs = [];
+
     private Dictionary<string, List<Observation>> _readers = [];
 
     /// <param name="now">On a monotonic clock.</param>
     public ProgressReview Review(SourceProgress progress, TimeSpan now)
     {
         Dictionary<string, List<Observation>> readers = [];
-        List<Fault> faults = [.. progress.Faults];
-        var (longest, bytes) = (TimeSpan.Zero, 0L);
+        List<Fault> lagging = [];
+        var (longest, bytes, backlog) = (TimeSpan.Zero, 0L, 0L);
         foreach (var unread in progress.Unread)
         {
             if (unread.Amount <= 0) continue;
@@ -36,13 +39,18 @@ internal sealed class ReadLag
             Record(seen, new Observation(now, unread));
             var lag = now - seen[0].At;
             if (lag > longest) longest = lag;
+            if (seen.Count > 1) backlog += unread.Amount;
             if (unread.Unit == UnreadUnit.Bytes) bytes += unread.Amount;
             if (seen.FindLast(one => now - one.At >= LagMax) is { } earlier && unread.Amount >= earlier.Data.Amount)
-                faults.Add(CreateFault(unread, lag));
+                lagging.Add(CreateFault(unread, lag));
         }
 
         _readers = readers;
-        return new ProgressReview(longest, bytes, progress.LastContact, faults);
+        _backlogs.RemoveAll(one => now - one.At >= LagMax);
+        _backlogs.Add((now, backlog));
+        // Readers share memory and rate limits, so some wait for their turn while the source catches up.
+        if (backlog < _backlogs[0].Amount) lagging.Clear();
+        return new ProgressReview(longest, bytes, progress.LastContact, [.. progress.Faults, .. lagging]);
     }
 
     /// <summary>Keeps only the observations whose data is still partly unread.</summary>

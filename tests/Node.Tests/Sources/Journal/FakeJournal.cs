@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Weir.Node.Sources.Journal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Journal;
@@ -16,7 +17,7 @@ internal sealed class FakeFiles
     public string? Fault { get; set; }
 
     /// <summary>Why not all of it is read.</summary>
-    public string Problem { get; set; } = "";
+    public Fault? Problem { get; set; }
 
     public int Opened { get; set; }
 
@@ -130,7 +131,7 @@ internal sealed class FakeJournal(FakeFiles files) : IJournal
         return true;
     }
 
-    public string CheckAccess() => files.Problem;
+    public Fault? CheckAccess() => files.Problem;
 
     public void Refresh()
     {

@@ -1,4 +1,6 @@
 using Weir.Node.Sources.Journal;
+using Weir.Node.Sources.Journal.Native;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Journal;
 
@@ -18,6 +20,7 @@ public sealed class JournalAccessTests : IDisposable
     [InlineData("", true, true, $"run/{Host}", $"var/{Host}")]
     [InlineData("", false, true, $"var/{Host}")]
     [InlineData("", false, true, $"run/{Host}.namespace")]
+    [Provokes("journal.machine_unknown")]
     public void Only_the_persistent_journal_needs_the_machine_id(
         string machine, bool canRead, bool hasProblem, params string[] folders)
     {
@@ -26,6 +29,11 @@ public sealed class JournalAccessTests : IDisposable
 
         var access = JournalAccess.OfHost($"{_root}/var", $"{_root}/run", machine);
 
-        Assert.Equal((canRead, hasProblem), (access.CanRead, access.Problem.Length > 0));
+        Assert.Equal((canRead, hasProblem ? "journal.machine_unknown" : null), (access.CanRead, access.Fault?.Code));
     }
+
+    [Fact]
+    [Provokes("journal.library_missing")]
+    public void A_missing_library_is_reported() => Assert.Equal(
+        "journal.library_missing", Assert.Throws<JournalException>(() => JournalLibrary.Load("absent.so")).Fault.Code);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Node.Sources.Journal;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 using static Weir.Node.Tests.Sources.Journal.JournalReading;
 
@@ -271,7 +272,7 @@ public sealed class JournalLinesTests
             return false;
         }
 
-        public string CheckAccess() => "";
+        public Fault? CheckAccess() => null;
 
         public ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel) => ValueTask.CompletedTask;
 

@@ -1,5 +1,6 @@
 using Weir.Node.Sources;
 using Weir.Node.Sources.Journal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 using static Weir.Node.Tests.Sources.Journal.JournalReading;
@@ -86,12 +87,13 @@ public sealed class JournalSourceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Provokes("journal.unreadable")]
     public async Task A_journal_that_cannot_be_read_is_tried_again_and_says_what_to_do()
     {
         _files.Add(1, "MESSAGE=a");
-        _files.Fault = "this user may not read the journal: add it to the group systemd-journal";
+        _files.Fault = "Bad message";
         await StartAsync();
-        await _host.ReportedAsync(HealthState.Unhealthy, "add it to the group systemd-journal; retrying");
+        await _host.ReportedAsync("journal.unreadable");
 
         _files.Fault = null;
 
@@ -102,11 +104,11 @@ public sealed class JournalSourceTests : IAsyncLifetime
     [Fact]
     public async Task A_journal_that_is_read_in_part_is_unhealthy()
     {
-        _files.Problem = "2 of 3 files are not read";
+        _files.Problem = JournalFaults.Denied.Create();
 
         await StartAsync();
 
-        await _host.ReportedAsync(HealthState.Unhealthy, "2 of 3 files are not read");
+        await _host.ReportedAsync("journal.denied");
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed unsafe class DescriptorWatch : IDisposable
     {
         if (_told < 0)
             throw new JournalException(
-                $"the journal cannot be watched: {FileErrors.Text(Marshal.GetLastPInvokeError())}");
+                $"the journal cannot be watched: {Marshal.GetLastPInvokeErrorMessage()}");
         (_descriptor, _wake) = (descriptor, wake);
         _thread = new Thread(Work) { IsBackground = true, Name = "journal" };
         _thread.Start();

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal.Native;
 
@@ -10,6 +11,7 @@ internal sealed unsafe class JournalLibrary
 
     public readonly delegate* unmanaged<nint*, int, int> Open;
     public readonly delegate* unmanaged<nint*, byte*, int, int> OpenDirectory;
+    public readonly delegate* unmanaged<nint*, byte**, int, int> OpenFiles;
     public readonly delegate* unmanaged<nint, void> Close;
     public readonly delegate* unmanaged<nint, nuint, int> SetDataThreshold;
     public readonly delegate* unmanaged<nint, byte*, nuint, int> AddMatch;
@@ -37,6 +39,7 @@ internal sealed unsafe class JournalLibrary
 
         Open = (delegate* unmanaged<nint*, int, int>)Function("open");
         OpenDirectory = (delegate* unmanaged<nint*, byte*, int, int>)Function("open_directory");
+        OpenFiles = (delegate* unmanaged<nint*, byte**, int, int>)Function("open_files");
         Close = (delegate* unmanaged<nint, void>)Function("close");
         SetDataThreshold = (delegate* unmanaged<nint, nuint, int>)Function("set_data_threshold");
         AddMatch = (delegate* unmanaged<nint, byte*, nuint, int>)Function("add_match");
@@ -61,20 +64,18 @@ internal sealed unsafe class JournalLibrary
     }
 
     /// <exception cref="JournalException">It is not there.</exception>
-    public static JournalLibrary Load()
+    public static JournalLibrary Load(string name = Name)
     {
-        if (Volatile.Read(ref _loaded) is { } loaded) return loaded;
-        if (!NativeLibrary.TryLoad(Name, out var library))
-            throw new JournalException(
-                $"{Name} is not installed, and Weir needs it to read a journal: install the package libsystemd0 "
-                + "(Debian, Ubuntu) or systemd-libs (Fedora, Arch); Alpine has none: use an image based on Debian");
+        if (name == Name && Volatile.Read(ref _loaded) is { } loaded) return loaded;
+        if (!NativeLibrary.TryLoad(name, out var library))
+            throw new JournalException(JournalFaults.LibraryMissing.Create(name));
         try
         {
             loaded = new JournalLibrary(library);
         }
         catch (EntryPointNotFoundException missing)
         {
-            throw new JournalException($"{Name} is too old: {missing.Message}; install systemd 230 or newer");
+            throw new JournalException(JournalFaults.LibraryMissing.Create(name).With("error", missing.Message));
         }
 
         Volatile.Write(ref _loaded, loaded);

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Sources.Journal.Native;
 
@@ -9,6 +10,7 @@ internal sealed class SystemdJournal : IJournal
 {
     private const int LocalOnly = 1;
     private const int ErrorInvalid = -22;
+    private const int ErrorTruncated = -61, ErrorDamaged = -74, ErrorUnsupported = -93;
     private const string BootField = "_BOOT_ID";
     private const string RunningBootFile = "/proc/sys/kernel/random/boot_id";
 
@@ -17,6 +19,7 @@ internal sealed class SystemdJournal : IJournal
     private readonly DescriptorWatch _watch;
     private readonly string _path;
     private readonly string _name;
+    private Dictionary<string, int> _openResults = [];
     private nint _journal;
     private bool _enumerates;
 
@@ -143,7 +146,18 @@ internal sealed class SystemdJournal : IJournal
         return result > 0;
     }
 
-    public string CheckAccess() => CheckAccess(_path);
+    /// <remarks>libsystemd silently skips the files of a directory that it cannot use, so each new file is opened
+    /// alone. It must fail two checks, because journald may just be creating it.</remarks>
+    public Fault? CheckAccess()
+    {
+        var (access, before) = (CheckAccess(_path), _openResults);
+        _openResults = access.Files.ToDictionary(
+            file => file, file => before.GetValueOrDefault(file, -1) >= 0 ? 0 : OpenAlone(file));
+        return access.Fault ?? _openResults
+            .Where(one => one.Value is ErrorTruncated or ErrorDamaged or ErrorUnsupported)
+            .Where(one => before.ContainsKey(one.Key))
+            .Select(one => JournalFaults.FileSkipped.Create(one.Key).With("error", Text(one.Value))).FirstOrDefault();
+    }
 
     public async ValueTask WaitAsync(TimeSpan limit, CancellationToken cancel)
     {
@@ -165,10 +179,22 @@ internal sealed class SystemdJournal : IJournal
         _journal = 0;
     }
 
-    private static string CheckAccess(string path)
+    private unsafe int OpenAlone(string file)
+    {
+        fixed (byte* path = Terminated(file))
+        {
+            var paths = stackalloc byte*[] { path, null };
+            nint journal;
+            var result = _library.OpenFiles(&journal, paths, 0);
+            if (result >= 0) _library.Close(journal);
+            return result;
+        }
+    }
+
+    private static JournalAccess CheckAccess(string path)
     {
         var access = JournalAccess.Of(path);
-        return access.CanRead ? access.Text : throw new JournalException(access.Text);
+        return access.CanRead ? access : throw new JournalException(access.Fault!);
     }
 
     private static unsafe void Prepare(JournalLibrary library, nint journal, JournalSourceOptions options, string name)
@@ -186,9 +212,9 @@ internal sealed class SystemdJournal : IJournal
 
         // From here on no change goes unnoticed.
         var descriptor = library.GetDescriptor(journal);
-        if (descriptor < 0)
-            throw new JournalException($"{name} cannot be watched: {Text(descriptor)}; "
-                + "raise fs.inotify.max_user_instances and fs.inotify.max_user_watches");
+        if (descriptor >= 0) return;
+        throw new JournalException(JournalFaults.Unreadable.Create()
+            .With("error", $"{name} cannot be watched: {Text(descriptor)}").With("watch", true));
     }
 
     /// <returns>"": unknown, as under <c>ProcSubset=pid</c>.</returns>

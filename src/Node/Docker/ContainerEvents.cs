@@ -1,0 +1,127 @@
+using System.Text;
+using System.Text.Json;
+using System.Threading.Channels;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Pipeline.Components;
+using Message = Docker.DotNet.Models.Message;
+
+namespace Weir.Node.Docker;
+
+/// <summary>Writes a line when a container exits, runs out of memory, restarts or changes health. It has its own event
+/// stream and position, so that backpressure on events never delays the start of a tail.</summary>
+/// <param name="report">As in <see cref="EngineEventFeed"/>.</param>
+/// <seealso href="docs/formats/docker-positions.md"/>
+internal sealed class ContainerEvents(TailContext context, Action<IOException?> report)
+{
+    /// <summary>The key of the position.</summary>
+    public const string Key = "events";
+
+    private const int QueuedMax = 4096, ExitedMax = 256, ShortIdLength = 12;
+
+    /// <summary>Events are never further out of order, so an earlier one means that the clock was set back.</summary>
+    private const long DisorderMax = UnixNanoseconds.PerSecond;
+
+    /// <summary>How long an event waits for discovery to report its container.</summary>
+    private static readonly TimeSpan TargetWait = TimeSpan.FromSeconds(3), FirstTargetWait = TimeSpan.FromSeconds(10);
+
+    // Docker reports no "restart" for a restart policy, so a start after an exit counts as the restart.
+    private static readonly string[] Actions = ["die", "oom", "start", "health_status"];
+
+    private readonly SourceKey _source = new(context.Host.Id, Key);
+    private volatile bool _isIdle;
+
+    public EventTargets Targets { get; } = new(context);
+
+    /// <summary>All events that the engine has sent are written.</summary>
+    public bool IsIdle => _isIdle;
+
+    private TimeProvider Time => context.Host.Time;
+
+    public Task RunAsync(CancellationToken cancel) => context.Host.Supervisor
+        .CreateChild(Key, "stream", $"{_source.Component}/{Key}").RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+
+    private async Task RunOnceAsync(CancellationToken cancel)
+    {
+        if (await context.Positions.ResumeAsync(_source, cancel) is not { } position)
+        {
+            position = new SourcePosition(_source, UnixNanoseconds.Of(Time.GetUtcNow()), "");
+            context.Positions.Begin(position).Release();
+        }
+
+        var queue = Channel.CreateBounded<Queued>(QueuedMax);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task[] loops = [ReadAsync(position.Offset, queue, both.Token), WriteAsync(position.Context, queue, both.Token)];
+        await Task.WhenAny(loops);
+        await both.CancelAsync();
+        await Task.WhenAll(loops);
+    }
+
+    private Task ReadAsync(long latest, ChannelWriter<Queued> queue, CancellationToken cancel)
+    {
+        var (resumed, startup) = (latest, new Deadline(Time, FirstTargetWait));
+        return new EngineEventFeed(FollowAsync, report, Time).RunAsync(cancel);
+
+        Task FollowAsync(Action opened, CancellationToken stop) =>
+            context.Engine.FollowEventsAsync(opened, TakeAsync, stop, Actions, since: resumed = latest);
+
+        ValueTask TakeAsync(Message message, CancellationToken stop)
+        {
+            if (message.TimeNano is not (long time and > 0)) return default;
+            if (time <= resumed && time > resumed - DisorderMax) return default;
+            if (time > latest || time <= latest - DisorderMax) latest = time;
+            if (Describe(message) is not { } line) return default;
+            var deadline = startup.Left > TargetWait ? startup : new Deadline(Time, TargetWait);
+            return queue.WriteAsync(
+                new Queued(message.GetContainerId(), message.Action, line, time, latest, deadline), stop);
+        }
+    }
+
+    /// <param name="stored">The short ids of the containers that have exited and not started again.</param>
+    private async Task WriteAsync(string stored, ChannelReader<Queued> queue, CancellationToken cancel)
+    {
+        List<string> exited = [.. stored.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
+        using var inlet = new FanOut(context.Receivers) { Source = context.Host };
+        while (true)
+        {
+            _isIdle = queue.Count == 0;
+            var one = await queue.ReadAsync(cancel);
+            _isIdle = false;
+            var id = one.Id[..Math.Min(one.Id.Length, ShortIdLength)];
+            if (one.Action == "start" && !exited.Remove(id)) continue;
+            if (await Targets.FindAsync(one.Id, one.Deadline, cancel) is not { } labels) continue;
+            if (one.Action == "die") exited = [.. exited.Where(other => other != id).TakeLast(ExitedMax - 1), id];
+            var checkpoint = context.Positions.Begin(new SourcePosition(_source, one.Offset, string.Join(' ', exited)));
+            var batch = new LogBatch(one.Line.Length, 1) { Checkpoint = checkpoint };
+            batch.Add(one.Time, labels, one.Line, resume: one.Offset - 1);
+            await inlet.SendAsync(batch, cancel);
+            await inlet.ReleaseAsync(ending: true, cancel); // no later line continues an event
+        }
+    }
+
+    /// <returns>The event in logfmt; null for other events.</returns>
+    private static byte[]? Describe(Message message)
+    {
+        var container = $"container={Quote(Find("name") ?? message.GetContainerId())}";
+        var line = message.Action?.Split(':', 2, StringSplitOptions.TrimEntries) switch
+        {
+            ["die"] => $"event=die {container} exit_code={Quote(Find("exitCode") ?? Find("containerExitCode") ?? "")}",
+            ["oom"] => $"event=oom {container}",
+            ["start"] => $"event=restart {container}",
+            ["health_status", var health] => $"event=health_status {container} health={Quote(health)}",
+            _ => null,
+        };
+        return line is null ? null : Encoding.UTF8.GetBytes(line);
+
+        string? Find(string name) =>
+            message.Actor?.Attributes is { } all && all.TryGetValue(name, out var value) ? value : null;
+
+        static string Quote(string value) =>
+            value.All(one => char.IsAsciiLetterOrDigit(one) || one is '_' or '.' or '-')
+                ? value : $"\"{JsonEncodedText.Encode(value)}\"";
+    }
+
+    /// <param name="Offset">The position after this event.</param>
+    private sealed record Queued(string Id, string Action, byte[] Line, long Time, long Offset, Deadline Deadline);
+}

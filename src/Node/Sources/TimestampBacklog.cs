@@ -1,0 +1,65 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources;
+
+/// <summary>Measures the backlog of a log whose size is unknown, as the time between the entry in hand and the log's
+/// last entry. Any thread. All timestamps are Unix nanoseconds.</summary>
+internal sealed class TimestampBacklog(TimeProvider time)
+{
+    private const long PerMillisecond = 1_000_000;
+
+    /// <summary>Only a reader that is further behind the clock causes a request for the log's last entry.</summary>
+    private const long BehindMin = 8 * UnixNanoseconds.PerSecond;
+
+    /// <summary>A shorter wait for data is a gap in the transfer, and not the end of the log.</summary>
+    private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private Task<long>? _finding;
+    private long? _waitingSince;
+    private long _position, _end, _contact;
+
+    /// <summary>Finds the timestamp of the log's last entry. If it fails or returns 0, the clock is used.</summary>
+    public Func<Task<long>>? FindEndAsync { get; set; }
+
+    public DateTimeOffset? LastContact =>
+        Volatile.Read(ref _contact) is > 0 and var at ? UnixNanoseconds.ToTime(at) : null;
+
+    private long Now => UnixNanoseconds.Of(time.GetUtcNow());
+
+    public void NoteContact() => Volatile.Write(ref _contact, Now);
+
+    /// <summary>The reader is passing on the entries from this timestamp on.</summary>
+    public void NoteSending(long timestamp)
+    {
+        lock (_gate) (_position, _waitingSince) = (timestamp, null);
+        NoteContact();
+    }
+
+    /// <summary>The reader has no data in hand.</summary>
+    public void NoteWaiting()
+    {
+        lock (_gate) _waitingSince ??= time.GetTimestamp();
+    }
+
+    /// <summary>Uses the end that was found since the last call, and starts the next search.</summary>
+    /// <returns>Null if the reader has caught up.</returns>
+    public UnreadData? Measure(string subject)
+    {
+        lock (_gate)
+        {
+            if (_finding is { IsCompleted: true } found)
+                (_end, _finding) = (found.IsCompletedSuccessfully ? found.Result : 0, null);
+            if (_position == 0 || (_waitingSince is { } since && time.GetElapsedTime(since) > GapMax)) return null;
+            if (Now - _position > BehindMin && FindEndAsync is { } find) _finding ??= Task.Run(find);
+            // An end before the position is left over from an earlier backlog.
+            var amount = Math.Max(1, ((_end >= _position ? _end : Now) - _position) / PerMillisecond);
+            return new UnreadData(subject, _position / PerMillisecond, amount, UnreadUnit.Milliseconds);
+        }
+    }
+
+    public static SourceProgress Combine(IReadOnlyList<(string Subject, TimestampBacklog Backlog)> readers) => new(
+        [.. readers.Select(one => one.Backlog.Measure(one.Subject)).OfType<UnreadData>()],
+        readers.Max(one => one.Backlog.LastContact));
+}
