@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
+using Weir.Node.Tests.Docker;
+using Weir.Protocol.Time;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Faults;
+
+/// <summary>A denied socket needs another user, and is in <c>OrdinaryUserTests</c>.</summary>
+public sealed class DockerMatrixTests : TailMatrixTrial
+{
+    private readonly ConcurrentQueue<LogMessage> _log = new();
+    private FakeEngine _engine = null!;
+    private string _host = "";
+    private volatile string _fault = "";
+
+    protected override string Source => $$"""
+        discovery.docker "d" { host = "{{_host}}" }
+        loki.source.docker "s" {
+          host    = "{{_host}}"
+          targets = discovery.docker.d.targets
+          labels  = {job = "j"}
+          {{Forward}}
+        }
+        """;
+
+    public override async Task InitializeAsync()
+    {
+        _engine = await FakeEngine.StartAsync();
+        (_host, _engine.Intercept) = (_engine.Host, AnswerAsync);
+        _engine.Put("web");
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await base.DisposeAsync();
+        await _engine.DisposeAsync();
+    }
+
+    [Fact]
+    [Provokes("docker.socket_missing", "docker.not_running")]
+    public async Task An_absent_engine_is_a_problem_until_it_runs()
+    {
+        var path = $"{Folder}/docker.sock";
+        _host = $"unix://{path}";
+        await StartSourceAsync();
+        await ExpectProblemsAsync("docker.socket_missing");
+        using (var deaf = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
+        {
+            deaf.Bind(new UnixDomainSocketEndPoint(path));
+            await ExpectProblemsAsync("docker.not_running");
+        }
+
+        File.CreateSymbolicLink(path, _engine.Socket);
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Theory]
+    [InlineData("denied", "docker.forbidden")]
+    [InlineData("failing", "docker.request_failed")]
+    [InlineData("cut", "docker.unreachable")]
+    [InlineData("frozen", "docker.unresponsive")]
+    [InlineData("error in events", "docker.request_failed")]
+    [InlineData("error in log", "docker.log_unreadable")]
+    [InlineData("log hangs", "docker.log_unreadable")]
+    [Provokes("docker.request_failed", "docker.unreachable", "docker.unresponsive")]
+    public async Task A_fault_after_the_start_is_a_problem_until_it_is_removed(string fault, string code)
+    {
+        await StartHealthyAsync();
+
+        _fault = fault;
+        if (fault != "frozen") await _engine.BreakEventsAsync();
+        await WriteAsync(1);
+        await UntilAsync("the source's own fault", () => Running.Running()
+            .Any(one => one.Name == "loki.source.docker" && one.Health.Faults.Any(found => found.Code == code)));
+        await ExpectProblemsAsync(code);
+        _fault = "";
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Fact]
+    public async Task A_quiet_log_without_headers_and_a_removed_container_raise_no_alarm()
+    {
+        await StartSourceAsync();
+        await _engine.RequestedAsync("/logs");
+        await StayHealthyAsync(AlarmTime);
+
+        _engine.Remove("web");
+        _fault = "removed";
+        await _engine.EventAsync("destroy", "web");
+        _engine.Signals.Raise();
+
+        await StayHealthyAsync(AlarmTime);
+    }
+
+    protected override Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)
+    {
+        foreach (var (time, text) in lines) _log.Enqueue(new LogMessage(false, UnixNanoseconds.Of(time), text + "\n"));
+        _engine.Signals.Raise();
+        return Task.CompletedTask;
+    }
+
+    private Task? AnswerAsync(HttpContext context, CancellationToken closed) =>
+        (_fault, Path.GetFileName(context.Request.Path.Value)) switch
+        {
+            ("denied", _) => Task.FromResult(context.Response.StatusCode = 403),
+            ("failing", _) => Task.FromResult(context.Response.StatusCode = 500),
+            ("cut", _) => throw new OperationCanceledException(),
+            ("frozen", _) or ("log hangs", "logs") => Task.Delay(Timeout.Infinite, closed),
+            ("error in events", "events") => context.Response.WriteAsync("""{"message":"broken"}""", closed),
+            ("error in log", "logs") => context.Response.WriteAsync("\u0003\0\0\0\0\0\0\u0004bad\n", closed),
+            (not "removed", "logs") => SendLogAsync(context, closed),
+            _ => null,
+        };
+
+    /// <summary>Like a buffering proxy, it sends no headers before the first line.</summary>
+    private async Task SendLogAsync(HttpContext context, CancellationToken closed)
+    {
+        var (query, fault) = (context.Request.Query, _fault);
+        for (var sent = query["tail"] == "1" ? _log.Count - 1 : 0; _fault == fault;)
+        {
+            var messages = _log.Skip(sent).ToList();
+            sent += messages.Count;
+            if (LogText.Frames(SourceTrial.SinceOf(query), messages) is { Length: > 0 } frames)
+                await context.Response.Body.WriteAsync(frames, closed);
+            if (query["follow"] != "1") return;
+            await _engine.Signals.UntilAsync(
+                () => _fault != "frozen" && (_log.Count > sent || _fault != fault) ? "" : null, closed);
+        }
+    }
+}

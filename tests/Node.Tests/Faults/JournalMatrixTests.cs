@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Faults;
+
+/// <summary>With libsystemd. A denied journal needs another user, and is in <c>OrdinaryUserTests</c>.</summary>
+[Needs(Need.JournalRemote)]
+public sealed class JournalMatrixTests : TailMatrixTrial
+{
+    protected override string Source => $$"""
+        loki.source.journal "s" {
+          path = "{{Journal}}"
+          {{Forward}}
+        }
+        """;
+
+    private string Journal => $"{Folder}/journal";
+
+    [Fact]
+    [Provokes("journal.missing")]
+    public async Task An_absent_journal_is_a_problem_at_the_start_and_later()
+    {
+        await StartSourceAsync();
+        await ExpectProblemsAsync("journal.missing");
+        await ExpectRecoveryAsync();
+
+        Directory.Move(Journal, $"{Folder}/away");
+        await ExpectProblemsAsync("journal.missing");
+        Directory.Move($"{Folder}/away", Journal);
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Theory]
+    [InlineData(0)] // the signature
+    [InlineData(15)] // the flags of incompatible features
+    [Provokes("journal.file_skipped")]
+    public async Task A_file_that_libsystemd_skips_without_an_error_is_a_problem(int changedByte)
+    {
+        await StartHealthyAsync();
+        var bytes = await File.ReadAllBytesAsync($"{Journal}/a.journal");
+        bytes[changedByte] = 0x40;
+
+        await File.WriteAllBytesAsync($"{Journal}/b.journal", bytes);
+        await ExpectProblemsAsync("journal.file_skipped");
+        File.Delete($"{Journal}/b.journal");
+
+        await ExpectRecoveryAsync();
+    }
+
+    protected override async Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)
+    {
+        Directory.CreateDirectory(Journal);
+        await File.WriteAllLinesAsync($"{Folder}/export",
+            from line in lines
+            let time = line.Time.ToUnixTimeMilliseconds() * 1000
+            select $"__REALTIME_TIMESTAMP={time}\n__MONOTONIC_TIMESTAMP={time}\n_BOOT_ID={new string('1', 32)}\n"
+                + $"MESSAGE={line.Text}\n");
+        using var remote = Process.Start(new ProcessStartInfo(
+            "/lib/systemd/systemd-journal-remote", ["-o", $"{Journal}/a.journal", $"{Folder}/export"])
+        {
+            Environment = { ["SYSTEMD_LOG_LEVEL"] = "err" },
+        })!;
+        await remote.WaitForExitAsync();
+        Assert.Equal(0, remote.ExitCode);
+    }
+}
