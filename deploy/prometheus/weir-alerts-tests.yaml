@@ -320,3 +320,28 @@ tests:
             exp_annotations:
               summary: 'logs-1 cannot store pauses and revocations'
               runbook: docs/runbook.md#weirwriterdatabasefails
+  - interval: 1m
+    input_series:
+      - series: 'weir_node_unclean_restarts{node_name="web-1", instance="writer-1"}'
+        values: '2x10 3x10'
+      - series: 'weir_node_read_lag_seconds{node_name="web-1", instance="writer-1"}'
+        values: '120x20'
+      - series: 'weir_node_lagging_sources{node_name="web-1", instance="writer-1"}'
+        values: '0x10 1x10'
+    alert_rule_test:
+      - {eval_time: 10m, alertname: WeirCrashLoop}
+      - {eval_time: 10m, alertname: WeirReadLag}
+      - eval_time: 20m
+        alertname: WeirCrashLoop
+        exp_alerts:
+          - exp_labels: {node_name: 'web-1', severity: 'critical'}
+            exp_annotations:
+              summary: 'Weir on web-1 crashed or was killed 3 times in ten minutes'
+              runbook: docs/runbook.md#weircrashloop
+      - eval_time: 20m
+        alertname: WeirReadLag
+        exp_alerts:
+          - exp_labels: {node_name: 'web-1', severity: 'warning'}
+            exp_annotations:
+              summary: 'A source on web-1 is 2m 0s behind and is not catching up'
+              runbook: docs/runbook.md#weirreadlag

@@ -61,6 +61,8 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
         _doubts = [.. read.Doubts.Select(doubt => $"{doubt.Place}: {doubt.Message}")];
         List<Fault> faults = _doubts.Count == 0 ? [] : [Summarize(ConfigurationFaults.Suspect, _doubts)];
         if (StartWarning is { } warning) (faults, _doubts) = ([warning, .. faults], [warning.Message, .. _doubts]);
+        foreach (var block in read.Disabled)
+            faults.Add(ConfigurationFaults.Skipped.Create(block.Id).With("reason", block.Reason));
         _loads.Increment();
         _digest.Remove(_digestShown);
         _digestShown = read.Digest;
@@ -81,7 +83,7 @@ internal sealed class ConfigurationState(string file, MetricRegistry metrics, Ti
     }
 
     private ComponentState StateOf(List<Fault> faults, IReadOnlyList<string> errors) => new(
-        Id, Id, Health.Create(faults, "", time.GetUtcNow()), [], null, null,
+        Id, Id, Health.Create(faults, "loaded", time.GetUtcNow()), [], null, null,
         new ConfigurationStatus(file, _since, errors, _doubts));
 
     /// <summary>The first line of the first; the rest shows the place in the file.</summary>

@@ -34,6 +34,7 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Provokes("broker.delivery_limit")]
     public async Task What_came_back_more_often_than_the_limit_is_put_back()
     {
         await using var client = fixture.Broker.Connect();
@@ -50,6 +51,7 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
         var taken = await BrokerClient.TakeAsync(last, Messages);
         Assert.Equal(Enumerable.Range(0, Messages), taken.Order());
         Assert.Equal(Messages, GivenUp(client));
+        Assert.Contains(client.Broker.Status.QueueFaults, fault => fault.Code == "broker.delivery_limit");
         Assert.Contains(client.Log.Lines, line => line.Contains("delivery limit", StringComparison.Ordinal));
     }
 
@@ -130,6 +132,7 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
     }
 
     [Fact]
+    [Provokes("broker.queue_unsafe")]
     public async Task A_queue_that_may_lose_messages_is_named_and_one_of_another_size_is_not()
     {
         await using var client = fixture.Broker.Connect();
@@ -141,7 +144,8 @@ public sealed class DeliveryLimitTests(LimitedBrokerFixture fixture) : IClassFix
         await client.Broker.DeclareAsync(sized, QueueUse.Shard, default);
         await client.Broker.DeclareAsync(risky, QueueUse.Shard, default);
 
-        Assert.Contains(risky, Assert.Single(client.Broker.Status.Risks), StringComparison.Ordinal);
+        var fault = Assert.Single(client.Broker.Status.QueueFaults);
+        Assert.Equal(("broker.queue_unsafe", risky), (fault.Code, fault.Subject));
         await client.PutAsync(risky, BrokerClient.Message(1)); // it is used all the same
     }
 

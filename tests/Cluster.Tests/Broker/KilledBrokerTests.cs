@@ -54,7 +54,7 @@ public sealed class KilledBrokerTests(BrokerFixture fixture)
         await client.Broker.DeclareAsync(queue, QueueUse.Parked, default);
         if (!await client.Broker.HasLeaderAsync(queue, default))
         {
-            Assert.Contains(client.Broker.Status.Risks, risk => risk.StartsWith(queue, StringComparison.Ordinal));
+            Assert.Contains(client.Broker.Status.QueueFaults, fault => fault.Subject == queue);
             await using (var session = await client.Broker.OpenSessionAsync(default))
                 await session.DeleteAsync(queue, default);
             await client.Broker.DeclareAsync(queue, QueueUse.Parked, default);

@@ -158,12 +158,10 @@ public sealed class PublishTests(BrokerFixture fixture)
             Password = new Secret("wr0ng-secret"),
         });
 
-        await client.UntilAsync(status => status.LastError.Contains("password", StringComparison.Ordinal), "an error");
+        await client.UntilAsync(status => status.ConnectionFault?.Code == "broker.credentials_rejected", "an error");
         var outcome = await client.Broker.PublishAsync("q", BrokerClient.Message(1), default).WaitAsync(Patience);
 
         Assert.Equal(PublishOutcome.NotSent, outcome);
-        Assert.Contains("rejected the credentials; check the user name", client.Broker.Status.LastError,
-            StringComparison.Ordinal);
         Assert.DoesNotContain("wr0ng-secret", client.Broker.Status + string.Join('\n', client.Log.Lines),
             StringComparison.Ordinal);
     }

@@ -7,6 +7,7 @@ namespace Weir.Cluster.Tests.Commands;
 public sealed class FailedReloadTests : SinkTrial
 {
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_configuration_that_is_not_taken_over_is_shown_until_one_is()
     {
         var path = Path.Combine(Folder, "config.alloy");

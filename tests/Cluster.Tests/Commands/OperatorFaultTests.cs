@@ -88,7 +88,7 @@ public sealed class OperatorFaultTests : SinkTrial
 
         await NamedAsync(weir,
             ("cannot be reached: Connection refused",
-                "check that the broker is running and that the address is correct"),
+                "check that RabbitMQ is running"),
             ("its disk is full", "free space on the disk"));
     }
 

@@ -37,7 +37,7 @@ public sealed class SupportTests : SinkTrial
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(bundle));
         var files = await ReadAsync(bundle);
         Assert.Contains("loki.write.default", files["components.json"], StringComparison.Ordinal);
-        Assert.Contains("failed to load", files["overview.json"], StringComparison.Ordinal);
+        Assert.Contains("config.load_failed", files["overview.json"], StringComparison.Ordinal);
         Assert.Contains("msg=listening", files["log.txt"], StringComparison.Ordinal);
         Assert.Contains("weir_build_info", files["metrics.txt"], StringComparison.Ordinal);
         Assert.All(files, file => Assert.DoesNotContain(Secret, file.Value, StringComparison.Ordinal));

@@ -14,6 +14,7 @@ public sealed class ClusterHealthTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Provokes("broker.shard_count_differs")]
     public async Task A_node_with_another_number_of_shards_is_refused_everywhere()
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
@@ -28,7 +29,8 @@ public sealed class ClusterHealthTests
         foreach (var refused in new[] { odd, oddAgent })
         {
             await refused.SaidAsync("this node is not participating in the cluster");
-            await refused.HealthSaysAsync("cluster.shards: the cluster weir has 16 shards, but this node has ");
+            await refused.HealthSaysAsync("cluster.shards: ");
+            await refused.ShowsProblemAsync("broker.shard_count_differs");
         }
 
         // The others go on, and show all shards with their owner.
@@ -48,6 +50,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    [Provokes("broker.unreachable")]
     public async Task A_broker_that_is_away_is_named_and_the_other_nodes_are_not_called_gone()
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
@@ -63,7 +66,8 @@ public sealed class ClusterHealthTests
             var cluster = await StatusAsync(node, answer => ConditionsOf(answer).Contains("unknown"));
             Assert.Equal(["alive", "unknown"], ConditionsOf(cluster).Order());
             Assert.Contains("no connection", TroubleOf(cluster), StringComparison.Ordinal);
-            await node.HealthSaysAsync("cluster.broker: no connection to the broker since");
+            await node.HealthSaysAsync("cluster.broker: ");
+            await node.ShowsProblemAsync("broker.unreachable");
         }
 
         await fleet.Brokers[0].ReturnAsync();
@@ -71,6 +75,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    [Provokes("broker.blocked")]
     public async Task An_alarm_of_the_broker_is_named_and_the_other_nodes_are_not_called_gone()
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
@@ -84,19 +89,21 @@ public sealed class ClusterHealthTests
         var cluster = await StatusAsync(agent, answer => ConditionsOf(answer).Contains("unknown"));
         Assert.DoesNotContain("gone", ConditionsOf(cluster));
         Assert.Contains("publishing is blocked", TroubleOf(cluster), StringComparison.Ordinal);
-        await agent.HealthSaysAsync("cluster.broker: the broker has been blocked since");
+        await agent.HealthSaysAsync("cluster.broker: ");
+        await agent.ShowsProblemAsync("broker.blocked");
     }
 
     [Fact]
+    [Provokes("broker.credentials_rejected")]
     public async Task A_writer_with_a_wrong_password_is_not_healthy()
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
 
         var writer = fleet.StartWriter("w0", more: "username = \"guest\"\npassword = \"wrong\"");
 
-        await writer.HealthSaysAsync("rejected the credentials");
-        var cluster = await StatusAsync(writer, answer => TroubleOf(answer).Length > 0);
-        Assert.Contains("rejected the credentials", TroubleOf(cluster), StringComparison.Ordinal);
+        await writer.HealthSaysAsync("cluster.broker: ");
+        await writer.ShowsProblemAsync("broker.credentials_rejected");
+        await StatusAsync(writer, answer => TroubleOf(answer).Length > 0);
     }
 
     private static IEnumerable<JsonElement> ShardsOf(JsonElement cluster) =>

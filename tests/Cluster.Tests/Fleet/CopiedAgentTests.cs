@@ -40,6 +40,7 @@ public sealed class CopiedAgentTests
     }
 
     [Fact]
+    [Provokes("node.duplicate_id")]
     public async Task Cloned_agents_lose_nothing_and_say_that_there_are_two()
     {
         await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
@@ -58,7 +59,8 @@ public sealed class CopiedAgentTests
         foreach (var clone in clones)
         {
             await clone.SaidAsync("another node has this node's id");
-            await clone.HealthSaysAsync("another node has this node's id");
+            await clone.HealthSaysAsync("cluster.node_id: ");
+        await clone.ShowsProblemAsync("node.duplicate_id");
         }
     }
 }

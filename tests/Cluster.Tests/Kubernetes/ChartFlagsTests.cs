@@ -1,5 +1,6 @@
 using Weir.Cluster.Tests.Support;
 using Weir.Node.Cluster.Enrolment;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Kubernetes;
 
@@ -26,6 +27,7 @@ public sealed class ChartFlagsTests : SinkTrial
     [InlineData("true", "true", true)]
     [InlineData("true", "false", false)]
     [InlineData("false", "true", false)]
+    [Provokes("node.unshared_work")]
     public async Task Clustering_outside_a_fleet_is_reported(string flag, string block, bool isReported)
     {
         var path = Configure($$"""
@@ -38,9 +40,9 @@ public sealed class ChartFlagsTests : SinkTrial
         await using var weir = Start(path, $"--cluster.enabled={flag}");
         using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
 
-        var health = await client.GetStringAsync("/-/healthy");
+        var health = await client.GetStringAsync("/api/v1/components");
 
-        Assert.Equal(isReported, health.Contains("sends duplicates; join the replicas", StringComparison.Ordinal));
+        Assert.Equal(isReported, health.Contains("node.unshared_work", StringComparison.Ordinal));
     }
 
     [Fact]

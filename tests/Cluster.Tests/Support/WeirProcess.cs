@@ -136,6 +136,13 @@ public sealed class WeirProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the node's status has a problem with this code.</summary>
+    public async Task ShowsProblemAsync(string code)
+    {
+        using var client = new HttpClient { BaseAddress = await AddressAsync() };
+        await Eventually.SeeAsync(code, () => client.GetStringAsync("api/v1/overview"), text => text.Contains(code));
+    }
+
     /// <summary>SIGKILL: no handler runs, nothing is flushed.</summary>
     public async Task KillAsync()
     {

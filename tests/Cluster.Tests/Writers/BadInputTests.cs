@@ -19,6 +19,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         TrialFleet.TryAsync(output, MistakesOfHostsAsync);
 
     [Fact]
+    [Provokes("fleet.database_failing")]
     public async Task Each_mistake_on_a_writer_is_named_and_counted_and_costs_no_line()
     {
         using var disk = new TinyDisk(mebibytes: 48);
@@ -157,6 +158,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         disk.Fill();
         (await odd.AskAsync("cluster", "limit", "t0", "1GiB")).Expect(0, "not in the writer's database yet");
         await odd.Process.HealthSaysAsync("check the disk of");
+        await DeadEndpointTests.SaysAsync(odd, "fleet.database_failing");
         await odd.MetricAsync("weir_fleet_database_failures_total", failures => failures > 0);
         await fleet.Lines.FlowAsync(fleet.Hosts);
         disk.Free();

@@ -8,6 +8,7 @@ namespace Weir.Cluster.Tests.Writers;
 public sealed class FormerBrokerStatusTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Kind", "Wording")]
     public Task The_warning_about_RabbitMQ_is_cleared_by_its_printed_remedy() =>
         TrialFleet.TryAsync(output, async fleet =>
     {
@@ -16,7 +17,7 @@ public sealed class FormerBrokerStatusTests(ITestOutputHelper output)
         await File.WriteAllTextAsync(Path.Combine(spool.FullName, "epochs"), "");
         await writer.StartAsync("cluster", "create");
         var status = await Eventually.SeeAsync("the warning", () => writer.AskAsync("status", "--check"),
-            it => it.ExitCode == 1 && it.Output.Contains("may remain in RabbitMQ", StringComparison.Ordinal));
+            it => it.ExitCode == 1 && it.Output.Contains("[broker.abandoned]", StringComparison.Ordinal));
 
         var remedy = status.Output.Split('`').Single(part => part.StartsWith("cd ", StringComparison.Ordinal));
         (await Machine.RunAsync(["sh", "-c", remedy])).Expect(0);

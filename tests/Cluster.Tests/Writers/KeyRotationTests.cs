@@ -49,6 +49,7 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Provokes("fleet.writer_left_out")]
     public Task Nodes_that_miss_a_rotation_are_reported_and_join_again_with_their_backlog() =>
         TrialFleet.TryAsync(output, async fleet =>
     {
@@ -64,7 +65,7 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
         (await kept.ClusterAsync("rotate", "--writer", Membership.Read(kept.Storage)!.Id)).Expect(0);
         (await kept.ClusterAsync("rotate", "--finish", "--force")).Expect(0, "h0 ");
 
-        await DeadEndpointTests.SaysAsync(leaked, "rotated without this writer");
+        await DeadEndpointTests.SaysAsync(leaked, "fleet.writer_left_out");
         Assert.False((await leaked.GetAsync("/-/ready")).IsOk);
         Assert.Equal(before.Stored.Key, Membership.Read(leaked.Storage)!.Stored.Key);
         var delivered = fleet.Sinks[0].Count;

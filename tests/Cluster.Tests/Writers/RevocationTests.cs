@@ -12,6 +12,7 @@ public sealed class RevocationTests(ITestOutputHelper output)
     public Task Revocations_survive_new_writers() => TrialFleet.TryAsync(output, ReplaceWriterAsync);
 
     [Fact]
+    [Provokes("fleet.decisions_missing")]
     public Task Revocation_is_possible_after_a_restore() => TrialFleet.TryAsync(output, RestoreAsync);
 
     private static async Task ReplaceWriterAsync(TrialFleet fleet)
@@ -33,7 +34,8 @@ public sealed class RevocationTests(ITestOutputHelper output)
 
         second.Variables.Add($"WEIR_TOKEN={leaked}");
         var starting = second.StartAsync();
-        await Eventually.SeeAsync("a warning", () => Task.FromResult(second.Log), it => it.Contains("serves no host"));
+        await Eventually.SeeAsync(
+            "a warning", () => Task.FromResult(second.Log), it => it.Contains("fleet.decisions_missing"));
         Assert.False(starting.IsCompleted);
         await Task.WhenAll(first.StartAsync(), starting);
         await first.Process.KillAsync();

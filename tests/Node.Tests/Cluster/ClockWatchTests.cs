@@ -6,6 +6,7 @@ namespace Weir.Node.Tests.Cluster;
 public sealed class ClockWatchTests
 {
     [Fact]
+    [Provokes("clock.set_back")]
     public void A_clock_that_was_set_back_shows_until_it_is_right_again()
     {
         var time = new ManualTime();
@@ -17,7 +18,7 @@ public sealed class ClockWatchTests
         var shown = Assert.Single(watch.Shown);
         time.SetClock(TimeSpan.FromHours(2));
 
-        Assert.StartsWith("it was set back by 2 h", shown.Health.Message, StringComparison.Ordinal);
+        Assert.Equal(("clock.set_back", "7200"), (shown.Health.Faults[0].Code, shown.Health.Faults[0]["step"]));
         Assert.Empty(watch.Shown);
     }
 

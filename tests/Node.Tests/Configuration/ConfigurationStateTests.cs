@@ -24,6 +24,7 @@ public sealed class ConfigurationStateTests
     }
 
     [Fact]
+    [Provokes("config.load_failed")]
     public void One_that_is_refused_is_shown_until_another_is_taken()
     {
         _state.Taken(Read("logging { }\n"));
@@ -34,9 +35,8 @@ public sealed class ConfigurationStateTests
         _state.Taken(Read("logging { }\n"));
 
         Assert.Equal(("configuration", HealthState.Unhealthy), (shown.Id, shown.Health.State));
-        Assert.Matches(
-            @"^a\.alloy failed to load at \S+Z, so .* from \S+Z is still running: a\.alloy:2:3: error: first "
-            + @"\(and 1 more\)$", shown.Health.Message);
+        var fault = Assert.Single(shown.Health.Faults);
+        Assert.Equal(("config.load_failed", "a.alloy:2:3: error: first", 1), (fault.Code, fault["error"], fault.More));
         Assert.Equal(2, ((ConfigurationStatus)shown.Status!).Errors.Count);
         Assert.Contains("weir_config_last_load_successful 0\n", refused, StringComparison.Ordinal);
         Assert.Empty(_state.Shown);
@@ -47,6 +47,7 @@ public sealed class ConfigurationStateTests
     [InlineData(
         "loki.write \"w\" { endpoint { url = \"http://loki/\"\n tenant_id = sys.env(\"WEIR_UNSET\") } }",
         "WEIR_UNSET is not set")]
+    [Provokes("config.suspect")]
     public void What_would_only_be_known_by_missing_lines_is_shown(string part, string expected)
     {
         var text = part.Replace("targets = []", "targets = []\nforward_to = [loki.echo.e.receiver]\n",
@@ -55,12 +56,22 @@ public sealed class ConfigurationStateTests
         _state.Taken(Read($"loki.echo \"e\" {{ }}\n{text}\n"));
 
         var shown = Assert.Single(_state.Shown);
-        Assert.Equal(HealthState.Degraded, shown.Health.State);
+        Assert.Equal((HealthState.Degraded, "config.suspect"), (shown.Health.State, shown.Health.Faults[0].Code));
         Assert.Contains(
             ((ConfigurationStatus)shown.Status!).Doubts, doubt => doubt.Contains(expected, StringComparison.Ordinal));
     }
 
+    [Fact]
+    [Provokes("config.component_skipped")]
+    public void A_component_that_is_skipped_on_request_is_a_note()
+    {
+        _state.Taken(Read("pyroscope.write \"p\" { }\n"));
+
+        var health = Assert.Single(_state.Shown).Health;
+        Assert.Equal((HealthState.Healthy, "config.component_skipped"), (health.State, health.Faults[0].Code));
+    }
+
     private static ReadConfiguration Read(string text) => new ConfigurationReader(
-        Stability.Experimental, new ConfigurationFormat(), new HostInspection(), isRunning: true)
+        Stability.Experimental, new ConfigurationFormat(SkipsUnsupported: true), new HostInspection(), isRunning: true)
         .Read([new SourceFile("a.alloy", text)]);
 }

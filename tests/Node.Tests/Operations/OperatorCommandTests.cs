@@ -39,6 +39,7 @@ public sealed class OperatorCommandTests : OperatorTrial
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task Status_says_what_is_wrong_on_a_node_in_lines_of_their_own()
     {
         await using var rig = await ClusterRig.StartAsync();
@@ -52,12 +53,12 @@ public sealed class OperatorCommandTests : OperatorTrial
         Assert.Equal(0, code);
         Assert.Matches($@"(?m)^{Host} .* 1 unhealthy, 1 degraded$", Output.ToString());
         Assert.StartsWith(
-            $"The latest configuration failed to load; 1 more problem.\n\n{Host}: configuration\n  a.alloy was not "
-            + $"taken over\n  → fix the problems that `weir doctor --addr {Address(rig)}` ",
+            $"The latest configuration failed to load; 1 more problem.\n\n{Host}: configuration [config.load_failed]\n"
+            + $"  a.alloy was not taken over\n  → fix the problems that `weir doctor --addr {Address(rig)}` ",
             Output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
-            $"\n\n{Host}: discovery.relabel.c\n  0 of 5 targets kept\n  → ", Output.ToString(),
-            StringComparison.Ordinal);
+            $"\n\n{Host}: discovery.relabel.c [component.unclassified]\n  0 of 5 targets kept\n  → ",
+            Output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -83,7 +84,7 @@ public sealed class OperatorCommandTests : OperatorTrial
             await RunAsync(rig, "lanes", "--json"));
 
         Assert.Equal((0, 0, 0, 0, 0, 0), codes);
-        Assert.Contains("component  health  message\n", Output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("component  health  message  read lag\n", Output.ToString(), StringComparison.Ordinal);
         Assert.Matches($@"(?m)^writer +handed back +error\n{Host} +0\n", Output.ToString());
         Assert.Contains("\"is_paused\": false", Output.ToString(), StringComparison.Ordinal);
     }

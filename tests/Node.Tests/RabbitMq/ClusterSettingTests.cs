@@ -1,7 +1,6 @@
 using Weir.Node.RabbitMq;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.RabbitMq;
@@ -13,25 +12,26 @@ public sealed class ClusterSettingTests
     [Fact]
     public async Task A_block_that_is_as_it_was_at_the_start_is_healthy()
     {
-        await SaysAsync(Block, Block with { Broker = new Secret("amqp://one") }, HealthState.Healthy, "in effect");
-        await SaysAsync(atStart: null, Block, HealthState.Healthy, "in effect");
+        await SaysAsync(Block, Block with { Broker = new Secret("amqp://one") });
+        await SaysAsync(atStart: null, Block);
     }
 
     [Fact]
+    [Provokes("config.needs_restart")]
     public async Task A_block_that_was_changed_since_the_start_says_so()
     {
-        await SaysAsync(Block, Block with { Shards = 8 }, HealthState.Unhealthy, "restart");
-        await SaysAsync(new ClusterBlockOptions(), Block, HealthState.Unhealthy, "restart");
+        await SaysAsync(Block, Block with { Shards = 8 }, "config.needs_restart");
+        await SaysAsync(new ClusterBlockOptions(), Block, "config.needs_restart");
     }
 
     private static async Task SaysAsync(
-        ClusterBlockOptions? atStart, ClusterBlockOptions now, HealthState state, string part)
+        ClusterBlockOptions? atStart, ClusterBlockOptions now, params string[] codes)
     {
         var host = new RecordingHost("cluster");
         await using var setting = new ClusterSetting(host, atStart);
 
         await setting.ApplyAsync((object)now, default);
 
-        await host.ReportedAsync(state, part);
+        Assert.Equal(codes, host.Codes);
     }
 }

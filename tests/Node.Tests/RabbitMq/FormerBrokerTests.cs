@@ -11,16 +11,18 @@ public sealed class FormerBrokerTests : CommandTrial
     [Theory]
     [InlineData("epochs")]
     [InlineData("handovers.db")]
+    [Provokes("broker.abandoned")]
     public void Storage_of_a_broker_fleet_warns_until_the_named_file_is_deleted(string name)
     {
         var path = Write(name, "");
 
         var warnings = FormerBroker.WarnIfUsed(Folder.FullName, _log, default);
-        Assert.Contains(Folder.FullName, Assert.Single(warnings()).Health.Message);
+        var fault = Assert.Single(warnings()).Health.Faults[0];
+        Assert.Equal(("broker.abandoned", Folder.FullName), (fault.Code, fault.Subject));
         File.Delete(path);
 
         Assert.Empty(warnings());
-        Assert.Matches("^Warn .*lines may remain in RabbitMQ.*rabbitmqctl list_queues", Assert.Single(_log.Lines));
+        Assert.Contains(fault.Message, Assert.Single(_log.Lines));
     }
 
     [Fact]

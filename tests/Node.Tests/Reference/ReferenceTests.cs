@@ -44,6 +44,10 @@ public sealed partial class ReferenceTests
 
     public static TheoryData<string> Names => [.. ComponentPages.Names];
 
+    [Fact]
+    [Trait("Kind", "Wording")]
+    public void The_page_of_problems_matches_the_catalogue() => AssertWritten("problems.md", ProblemPage.Render());
+
     [Theory]
     [MemberData(nameof(Names))]
     public void A_page_has_what_option_records_and_their_comments_say(string name)

@@ -99,6 +99,22 @@ groups:
           summary: '{{ $labels.actor }} on {{ $labels.instance }} is failing repeatedly'
           runbook: docs/runbook.md#weirrestartsoften
 
+      - alert: WeirCrashLoop
+        # Over a range, because scrapes fail while the process restarts.
+        expr: max by (node_name) (max_over_time(weir_node_unclean_restarts[5m])) >= 3
+        labels: {severity: critical}
+        annotations:
+          summary: 'Weir on {{ $labels.node_name }} crashed or was killed {{ $value }} times in ten minutes'
+          runbook: docs/runbook.md#weircrashloop
+
+      - alert: WeirReadLag
+        expr: max by (node_name) (weir_node_read_lag_seconds and weir_node_lagging_sources > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A source on {{ $labels.node_name }} is {{ $value | humanizeDuration }} behind and is not catching up'
+          runbook: docs/runbook.md#weirreadlag
+
       - alert: WeirOpenFilesShort
         expr: process_open_fds / process_max_fds > 0.8 and on (instance, job) weir_build_info
         for: 5m

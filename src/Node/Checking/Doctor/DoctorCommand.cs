@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
@@ -16,6 +17,10 @@ namespace Weir.Node.Checking.Doctor;
 /// checks its configuration itself, so the findings are true for its user, environment and container.</summary>
 internal static class DoctorCommand
 {
+    private const string ConfigurationPath = "/api/v1/configuration";
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
+
     private static readonly Dictionary<string, FleetRole> Roles = new()
     {
         ["standalone"] = FleetRole.None, ["host"] = FleetRole.Host, ["writer"] = FleetRole.Writer,
@@ -65,9 +70,40 @@ internal static class DoctorCommand
             ValidateCommand.Print(name, read, streams.Output, streams.Error);
             if (reader is { Role: null, CheckedRole: not FleetRole.None })
                 streams.Output.WriteLine(DescribeInference(reader.CheckedRole));
-            return read.Plans is null || read.Warnings.Count > 0 ? ExitCodes.Failed : ExitCodes.Done;
+            var found = read.Warnings.Count + await PrintNodeFindingsAsync(options, parsed, name, read, cancel);
+            return read.Plans is null || found > 0 ? ExitCodes.Failed : ExitCodes.Done;
         });
         return command;
+    }
+
+    /// <summary>If a node runs this file, prints what only its user and sandbox reveal.</summary>
+    /// <returns>The number of findings printed.</returns>
+    private static async Task<int> PrintNodeFindingsAsync(
+        AdminClient.Options options, ParseResult parsed, string path, ReadConfiguration read, CancellationToken cancel)
+    {
+        // A connection to weir.socket would start a service that the operator has stopped.
+        if (!options.HasAddress(parsed) && !IsAnotherWeirRunning()) return 0;
+        var answer = await options.TryGetAsync<ConfigurationAnswer>(parsed, ConfigurationPath, AnswerWithin, cancel);
+        if (answer?.File != Path.GetFullPath(path) && answer?.File != path) return 0;
+        var findings = answer!.Findings
+            .Where(one => !read.Findings.Any(own => own.Code == one.Code && own.Place.Line == one.Line)).ToList();
+        var screen = Screen.Of(parsed.InvocationConfiguration.Output);
+        screen.WriteLine("The running node also checked it, with its own user and sandbox: "
+            + $"{Amount.Of(findings.Count, "more finding")}.");
+        foreach (var finding in findings) ProblemText.Print(CreateProblem("", finding), default, screen);
+        return findings.Count;
+    }
+
+    private static bool IsAnotherWeirRunning() =>
+        Array.Exists(Process.GetProcessesByName("weir"), process => process.Id != Environment.ProcessId);
+
+    private static Problem CreateProblem(string node, FindingAnswer finding)
+    {
+        var fault = ConfigurationFaults.Finding.Create().With("error", finding.Cause).With("hint", finding.Remedy)
+            .With("no_hint", finding.Remedy is null);
+        return Problem.Create(
+            finding.Severity == "error" ? fault with { Level = FaultLevel.Error } : fault, node,
+            $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", null);
     }
 
     private static string DescribeInference(FleetRole role) => (role == FleetRole.Host
@@ -80,7 +116,7 @@ internal static class DoctorCommand
     {
         var overview = await client.GetOverviewAsync(cancel);
         var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
-        var configuration = await client.GetAsync<ConfigurationAnswer>("/api/v1/configuration", cancel);
+        var configuration = await client.GetAsync<ConfigurationAnswer>(ConfigurationPath, cancel);
         var own = FindInConfiguration(overview.Node, configuration).Concat(FindOtherVersion(overview.Node, cluster));
         var problems = overview.Problems.Concat(own.Select(client.Remedies.AddTo))
             .OrderByDescending(problem => problem.Level).ToList();
@@ -105,15 +141,7 @@ internal static class DoctorCommand
 
     private static IEnumerable<Problem> FindInConfiguration(string node, ConfigurationAnswer configuration)
     {
-        foreach (var finding in configuration.Findings)
-        {
-            var fault = ConfigurationFaults.Finding.Create().With("error", finding.Cause).With("hint", finding.Remedy)
-                .With("no_hint", finding.Remedy is null);
-            yield return Problem.Create(
-                finding.Severity == "error" ? fault with { Level = FaultLevel.Error } : fault, node,
-                $"{finding.File}:{finding.Line}:{finding.Column} [{finding.Code}]", "configuration", null);
-        }
-
+        foreach (var finding in configuration.Findings) yield return CreateProblem(node, finding);
         if (!configuration.IsValid) yield break; // a reload would be refused
         foreach (var file in configuration.Files.Where(file => file.IsChanged))
         {
@@ -123,7 +151,7 @@ internal static class DoctorCommand
     }
 
     /// <summary>An upgrade of the package leaves the former program running.</summary>
-    private static IEnumerable<Problem> FindOtherVersion(string node, ClusterAnswer cluster) => cluster.Members
+    internal static IEnumerable<Problem> FindOtherVersion(string node, ClusterAnswer cluster) => cluster.Members
         .Where(member => member.Id == cluster.Node && member.Version != NodeVersion.Text)
         .Select(member => Problem.Create(
             NodeFaults.OtherVersion.Create().With("running", member.Version).With("installed", NodeVersion.Text),

@@ -63,8 +63,8 @@ internal sealed class DecisionSync(
                 break;
             }
 
-            if (isLate && !_isLate)
-                log.Write(LogSeverity.Warn, "cluster", FleetFaults.DecisionsMissing.Create().Message);
+            if (isLate && !_isLate && FleetFaults.DecisionsMissing.Create() is var fault)
+                log.Write(LogSeverity.Warn, "cluster", fault.Message, new LogField("code", fault.Code));
             _isLate = isLate;
             await Task.Delay(Pause.Delay(round), time, cancel);
         }

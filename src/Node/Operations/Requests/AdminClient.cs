@@ -226,7 +226,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
                 var client = new AdminClient(http, Screen.Of(streams.Output), streams.Error)
                 {
                     Remedies = new RemedyOptions(
-                        (address.Name, parsed.GetResult(address) is { Implicit: false } ? asked : null),
+                        (address.Name, HasAddress(parsed) ? asked : null),
                         (_token.Name, parsed.GetValue(_token))),
                 };
                 return parsed.GetValue(_watch) ? await WatchAsync(client, ask, cancel) : await ask(client, cancel);
@@ -262,6 +262,28 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
 
             return failure;
+        }
+
+        public bool HasAddress(ParseResult parsed) => parsed.GetResult(address) is { Implicit: false };
+
+        /// <summary>For commands that also work without a node.</summary>
+        /// <returns>Null if no node gives that answer in time.</returns>
+        public async Task<T?> TryGetAsync<T>(ParseResult parsed, string path, TimeSpan within, CancellationToken cancel)
+            where T : class
+        {
+            try
+            {
+                var node = AdminAddress.Url(parsed.GetValue(address)!, "/");
+                using var http = CreateClient(node, ReadToken(parsed.GetValue(_token)));
+                http.Timeout = within;
+                return await new AdminClient(http, Screen.Of(TextWriter.Null), TextWriter.Null)
+                    .GetAsync<T>(path, cancel);
+            }
+            catch (Exception failure) when (failure is AdminRefusalException or UriFormatException
+                or HttpRequestException or IOException or UnauthorizedAccessException or TaskCanceledException)
+            {
+                return null;
+            }
         }
 
         private static async Task<int> WatchAsync(

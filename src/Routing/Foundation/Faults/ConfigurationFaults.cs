@@ -21,6 +21,14 @@ internal static class ConfigurationFaults
         Runbook = "WeirConfigurationRefused",
     };
 
+    public static readonly FaultKind Skipped = new("config.component_skipped", FaultLevel.Note)
+    {
+        Meaning = "`--skip-unsupported` disabled a component that Weir does not implement, or one that depends on it.",
+        Cause = "{subject} does not run: {reason}",
+        Remedy = "replace it with a supported component, or remove it",
+        Runbook = "WeirConfigurationRefused",
+    };
+
     public static readonly FaultKind NeedsRestart = new("config.needs_restart", FaultLevel.Error)
     {
         Meaning = "The `cluster` block changed, and a reload cannot apply it.",

@@ -15,9 +15,6 @@ internal static partial class FaultText
     public static string Render(string template, Fault fault) =>
         Render(template, name => name == "subject" ? fault.Subject : fault[name]);
 
-    /// <summary>For the reference page: all parts, with each fact's name in upper case.</summary>
-    public static string RenderExample(string template) => Render(template, name => name.ToUpperInvariant());
-
     /// <summary>Never splits a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax) => text.Length <= lengthMax
         ? text : text[..(char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)];
@@ -27,7 +24,8 @@ internal static partial class FaultText
         + $"/etc/systemd/system/weir.service.d /usr/share/weir/systemd/{name}.conf && sudo systemctl daemon-reload "
         + "&& sudo systemctl restart weir`";
 
-    private static string Render(string template, Func<string, string> find)
+    /// <param name="find">Gives the value of a name, or "".</param>
+    public static string Render(string template, Func<string, string> find)
     {
         var selected = OptionalPart().Replace(template, part =>
             Placeholder().Matches(part.Value).All(fact => find(fact.Groups[1].Value).Length > 0)

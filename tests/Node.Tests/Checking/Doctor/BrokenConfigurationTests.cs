@@ -143,7 +143,7 @@ public sealed class BrokenConfigurationTests : CommandTrial
         InvokeAsync([ValidateCommand.Create(new ScriptedHost())], ["validate", Path.Combine(Cases, name), .. options]);
 
     /// <summary>A host with Docker's usual socket and a few log files, on which nobody may read the journal.</summary>
-    private sealed class ScriptedHost : IHostInspection
+    internal sealed class ScriptedHost : IHostInspection
     {
         public string? SocketProblem(string path) =>
             path == "/var/run/docker.sock" ? null : $"{path} does not exist";

@@ -1,11 +1,13 @@
 using Weir.Node.Checking.Doctor;
 using Weir.Node.Configuration;
+using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Node.Tests.Cluster;
 using Weir.Node.Tests.Operations;
 using Weir.Node.Tests.Platform.Http.Server;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -21,6 +23,7 @@ public sealed class DoctorCommandTests : OperatorTrial
     [InlineData(HealthState.Degraded, "--check", 1)]
     [InlineData(HealthState.Degraded, "--check=error", 0)]
     [InlineData(HealthState.Unhealthy, "--check=error", 1)]
+    [Provokes("component.unclassified")]
     public async Task A_check_ends_with_1_where_there_is_a_problem(HealthState state, string option, int expected)
     {
         await using var rig = await StartAsync(state);
@@ -28,7 +31,7 @@ public sealed class DoctorCommandTests : OperatorTrial
         var code = await RunAsync(rig, "status", option);
 
         Assert.Equal((expected, ""), (code, Errors.ToString()));
-        Assert.Equal(state != HealthState.Healthy, Output.ToString().Contains("it is so", StringComparison.Ordinal));
+        Assert.Equal(state != HealthState.Healthy, Output.ToString().Contains("[component.unclassified]"));
         Assert.DoesNotContain("uptime", Output.ToString(), StringComparison.Ordinal);
     }
 
@@ -59,6 +62,7 @@ public sealed class DoctorCommandTests : OperatorTrial
     }
 
     [Fact]
+    [Provokes("config.finding", "config.not_reloaded")]
     public async Task The_doctor_lists_problems_of_the_node_and_of_its_configuration_worst_first()
     {
         await using var rig = await StartAsync(HealthState.Unhealthy);
@@ -70,9 +74,37 @@ public sealed class DoctorCommandTests : OperatorTrial
 
         Assert.Equal((1, ""), (code, Errors.ToString()));
         Assert.Matches(
-            @"(?s)^3 problems:\n.*it is so.*a\.alloy:3:\d+ \[path-matches-nothing\]\n.*none\.log matches no file.*"
-            + $"the node still runs the previous version\n  → `weir reload --addr {node.Address.Authority}`\n$",
-            Output.ToString());
+            @"(?s)^3 problems:\n.*\[component.unclassified\].*a\.alloy:3:\d+ \[path-matches-nothing\] "
+            + @"\[config.finding\].*\[config.not_reloaded\]", Output.ToString());
+    }
+
+    [Theory]
+    [InlineData("a.alloy", 1)]
+    [InlineData("copy.alloy", 0)]
+    public async Task The_doctor_asks_the_node_that_runs_a_file_what_it_can_read(string name, int expected)
+    {
+        await using var rig = await StartAsync(HealthState.Unhealthy);
+        var path = WriteReading(Write("hidden-from-the-service.log", ""));
+        Write("copy.alloy", await File.ReadAllTextAsync(path));
+        await using var node = await ServeAsync(rig, path, new BrokenConfigurationTests.ScriptedHost());
+
+        var code = await InvokeAsync(
+            WeirCommand.Create(), "doctor", Path.Combine(Folder.FullName, name), "--addr", node.Address.Authority);
+
+        Assert.Equal((expected, expected == 1), (code, Output.ToString().Contains("[path-matches-nothing]")));
+    }
+
+    [Fact]
+    [Provokes("node.other_version")]
+    public async Task The_doctor_notices_a_node_that_was_not_restarted_after_an_upgrade()
+    {
+        await using var rig = await StartAsync(HealthState.Healthy);
+        var cluster = await new AdminClient(rig.Admin.Client, Screen.Of(Output), Errors)
+            .GetAsync<ClusterAnswer>("/api/v1/cluster", default);
+        var older = cluster with { Members = [cluster.Members[0] with { Version = "0.3.0" }] };
+
+        Assert.Empty(DoctorCommand.FindOtherVersion("a", cluster));
+        Assert.Equal("node.other_version", Assert.Single(DoctorCommand.FindOtherVersion("a", older)).Code);
     }
 
     [Theory]
@@ -160,13 +192,13 @@ public sealed class DoctorCommandTests : OperatorTrial
     }
 
     /// <summary>The node with a configuration in force.</summary>
-    private static Task<AdminRig> ServeAsync(ClusterRig rig, string path)
+    private static Task<AdminRig> ServeAsync(ClusterRig rig, string path, IHostInspection? host = null)
     {
         var state = new ConfigurationState(path, new MetricRegistry(), TimeProvider.System);
         state.Taken(CreateReader().ReadPath(path));
         return AdminRig.StartAsync([.. rig.Part.Routes, new ConfigurationRoutes(state, path, CreateReader)]);
 
-        static ConfigurationReader CreateReader() => new(
-            Stability.GenerallyAvailable, new ConfigurationFormat(null, false, false, false), new HostInspection());
+        ConfigurationReader CreateReader() => new(
+            Stability.GenerallyAvailable, new ConfigurationFormat(), host ?? new HostInspection());
     }
 }

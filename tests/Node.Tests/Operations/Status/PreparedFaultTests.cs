@@ -32,7 +32,7 @@ public sealed partial class PreparedFaultTests : OperatorTrial
         { "label explosion", "Maximum active stream limit exceeded", "cardinality_guard { action = \"demote\" }" },
         { "dead endpoint", "Connection refused (loki:3100)", "check that the server is running and listening" },
         { "broken reload", "a.alloy failed to load at", "fix the problems that `weir doctor" },
-        { "broker down", "no connection: Connection refused (rabbit:5672)", "check that RabbitMQ is running" },
+        { "broker down", "be reached: Connection refused (rabbit:5672)", "check that RabbitMQ is running" },
         { "unreadable file", "/var/log/a.log: permission denied", "let the user that runs weir read the file" },
         { "clock set back", "it was set back by 2 h", "check its time synchronisation" },
         { "shard without owner",

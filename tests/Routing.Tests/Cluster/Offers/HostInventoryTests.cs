@@ -5,6 +5,7 @@ using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Support;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
 
@@ -24,6 +25,7 @@ public sealed class HostInventoryTests
     [InlineData(HostLifetime.Ephemeral, false, 9, HostStatus.Stopped, HostStatus.Stopped)]
     [InlineData(HostLifetime.Unspecified, true, 0, HostStatus.Missing, HostStatus.Retired)]
     [InlineData(HostLifetime.Unspecified, true, 9, HostStatus.Missing, HostStatus.Missing)]
+    [Provokes("fleet.host_missing", "fleet.host_stopped")]
     internal void A_host_that_goes_has_its_status_at_once_and_a_day_after_a_restart_of_the_writer(
         HostLifetime lifetime, bool crashes, long backlog, HostStatus atOnce, HostStatus later)
     {
@@ -37,6 +39,7 @@ public sealed class HostInventoryTests
 
         Assert.Equal((atOnce, later, backlog), (first.Status, restarted.Host.Status, restarted.Host.BacklogBytes));
         Assert.Equal(atOnce == HostStatus.Missing || backlog > 0 ? 1 : 0, problems.Count);
+        Assert.All(problems, one => Assert.Equal(crashes ? "fleet.host_missing" : "fleet.host_stopped", one.Code));
         Assert.Equal(later == HostStatus.Missing || backlog > 0 ? 1 : 0, restarted.Problems.Count);
     }
 
@@ -80,7 +83,7 @@ public sealed class HostInventoryTests
     {
         var writer = StartWithHost(backlog: 9);
         writer.Lose();
-        Assert.Contains("`weir cluster forget h`", Assert.Single(writer.Problems).Remedy);
+        Assert.Equal("h", Assert.Single(writer.Problems).Fault!["id"]);
 
         writer.Inventory.Forget("h");
         Assert.Empty(writer.Problems);
@@ -163,7 +166,7 @@ public sealed class HostInventoryTests
 
         writer.Lose();
 
-        Assert.Equal(isForgottenAtOnce ? 0 : 1, writer.Problems.Count(one => one.Remedy.Contains("cluster forget h")));
+        Assert.Equal(isForgottenAtOnce ? 0 : 1, writer.Problems.Count(one => one.Fault!["id"] == "h"));
         writer.Decisions.Decide(new ClusterDecision { Writer = new() { Id = "h", IsForgotten = true } });
         Assert.Empty(writer.Problems);
     }
@@ -192,6 +195,7 @@ public sealed class HostInventoryTests
     }
 
     [Fact]
+    [Provokes("fleet.host_rejected")]
     public void A_host_that_calls_with_an_outdated_certificate_is_rejected_and_not_stopped()
     {
         var writer = StartWithHost();
@@ -199,6 +203,7 @@ public sealed class HostInventoryTests
 
         writer.Inventory.Rejected.Add("h");
         Assert.Equal(HostStatus.Rejected, Assert.Single(writer.Inventory.FindAbsent()).Status);
+        Assert.Equal("fleet.host_rejected", writer.Inventory.Rejected.Review(_ => false)?.Code);
 
         _time.Advance(TimeSpan.FromMinutes(3));
         Assert.Equal(HostStatus.Stopped, writer.Host.Status);

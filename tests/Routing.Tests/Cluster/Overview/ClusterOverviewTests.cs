@@ -185,7 +185,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Fact]
-    public void Files_are_counted_and_what_follows_from_another_problem_is_none()
+    public void The_texts_of_an_older_node_are_split_and_their_consequences_are_left_out()
     {
         var node = NodeNamed("a");
         node.Unhealthy.Add("loki.source.file.app: /a.log: permission denied; let weir read it (and 2 more)");
@@ -196,10 +196,10 @@ public sealed class ClusterOverviewTests
 
         var overview = Of(node);
 
-        Assert.Equal("3 files cannot be read; 1 more problem.", overview.Sentence);
+        Assert.Equal("1 component is unhealthy; 1 more problem.", overview.Sentence);
         Assert.Equal(
-            ("/a.log: permission denied, and 2 more files", "let weir read it", Now),
-            (overview.Problems[0].Cause, overview.Problems[0].Remedy, overview.Problems[0].Since));
+            ("/a.log: permission denied", "let weir read it (and 2 more)", Now),
+            (overview.Problems[0].Fault!["cause"], overview.Problems[0].Fault!["remedy"], overview.Problems[0].Since));
     }
 
     [Fact]
@@ -236,6 +236,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Fact]
+    [Provokes("broker.no_writer", "broker.shards_unowned")]
     public void Shards_without_an_owner_name_what_is_missing()
     {
         var agent = NodeNamed("a");
@@ -246,7 +247,10 @@ public sealed class ClusterOverviewTests
         var overview = Of(agent);
 
         Assert.Equal("4 shards have no owner.", overview.Sentence);
-        Assert.Contains("start a writer", Assert.Single(overview.Problems).Remedy, StringComparison.Ordinal);
+        Assert.Equal("broker.no_writer", Assert.Single(overview.Problems).Code);
+        agent.Roles.Add(NodeSelf.Writer);
+        agent.Destinations[0].Endpoints.Add("loki");
+        Assert.Equal("broker.shards_unowned", Assert.Single(Of(agent).Problems).Code);
     }
 
     [Fact]
@@ -260,9 +264,7 @@ public sealed class ClusterOverviewTests
 
         var problem = Assert.Single(Of(writer).Problems);
 
-        Assert.Equal(
-            ("no connection: it cannot be reached", "start it; until then, new data stays in the spools"),
-            (problem.Cause, problem.Remedy));
+        Assert.Equal("broker.unreachable", problem.Code);
     }
 
     /// <summary>It becomes the broker's problem when it lasts.</summary>
@@ -283,6 +285,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void The_same_trouble_of_many_nodes_is_one_problem()
     {
         NodeState[] nodes = [.. Enumerable.Range(0, 5).Select(i =>
@@ -301,6 +304,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Fact]
+    [Provokes("clock.differs")]
     public void A_clock_that_differs_from_the_others_is_named()
     {
         NodeState[] nodes = [NodeNamed("a"), NodeNamed("b"), NodeNamed("c")];
@@ -308,10 +312,11 @@ public sealed class ClusterOverviewTests
 
         var problem = Assert.Single(Of(nodes).Problems);
 
-        Assert.Equal(("b", "clock", "it is 5 min behind that of a"), (problem.Node, problem.Subject, problem.Cause));
+        Assert.Equal(("b", "clock.differs", "300"), (problem.Node, problem.Code, problem.Fault!["behind"]));
     }
 
     [Fact]
+    [Provokes("node.silent")]
     public void A_node_that_went_silent_is_a_problem_and_one_that_left_is_none()
     {
         MemberCondition[] conditions = [MemberCondition.Alive, MemberCondition.Gone, MemberCondition.Left];
@@ -321,7 +326,7 @@ public sealed class ClusterOverviewTests
         var overview = ClusterOverview.Of("n0", members, new LanePauses(new ManualTime()), Now, null);
 
         Assert.Equal("1 node went silent.", overview.Sentence);
-        Assert.Equal("nodes/n1", Assert.Single(overview.Problems).Link);
+        Assert.Equal([("node.silent", "nodes/n1")], overview.Problems.Select(one => (one.Code, one.Link)));
     }
 
     [Theory]

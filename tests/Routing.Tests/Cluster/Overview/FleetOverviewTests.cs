@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Support;
 using LaneState = Weir.Protocol.Cluster.LaneState;
 
 namespace Weir.Routing.Tests.Cluster.Overview;
@@ -12,19 +13,20 @@ public sealed class FleetOverviewTests
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     [Theory]
-    [InlineData("agent", "upgrade it to deliver the backlog")]
-    [InlineData("agent,writer", "upgrade it, or let the newer writers take its shards: `weir drain old`")]
+    [InlineData("agent", "")]
+    [InlineData("agent,writer", "old")]
     [InlineData("writer", null)]
-    public void A_writer_that_does_not_read_the_queues_of_newer_agents_is_named(string roles, string? remedy)
+    [Provokes("broker.older_writer")]
+    public void A_writer_that_does_not_read_the_queues_of_newer_agents_is_named(string roles, string? drain)
     {
         var (newer, old) = (Node("new"), Node("old"));
         newer.State.Roles.Add(roles.Split(','));
         (newer.State.Broker, old.State.Broker, old.State.ClockMs) = (new(), new(), 0);
         old.State.Shards.Add(new ShardState { Destination = "loki.write.default" });
 
-        var problems = Of(newer, old).Problems.Select(one => (one.Level, one.Node, one.Remedy));
+        var problems = Of(newer, old).Problems.Select(one => (one.Code, one.Node, one.Fault!["drain"]));
 
-        Assert.Equal(remedy is null ? [] : [(ProblemLevel.Error, "old", remedy)], problems);
+        Assert.Equal(drain is null ? [] : [("broker.older_writer", "old", drain)], problems);
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 using static Weir.Routing.Tests.Pipeline.Components.GraphRig;
 
 namespace Weir.Routing.Tests.Pipeline.Components;
@@ -55,12 +56,13 @@ public sealed class GraphChangeTests
         rig.ProbeOf("docker").Host.Export("good");
         await rig.SeenAsync("end takes e+good");
 
-        Assert.Equal((HealthState.Unhealthy, "cannot be used"), (bad.State, bad.Message));
+        Assert.Equal((HealthState.Unhealthy, "cannot be used"), (bad.State, bad.Faults[0]["error"]));
         Assert.Equal("picky good", options);
         Assert.Equal(HealthState.Healthy, rig.HealthOf("picky").State);
     }
 
     [Fact]
+    [Provokes("component.crashed")]
     public async Task A_fault_restarts_the_work_after_a_delay_and_it_is_healthy_once_it_has_settled()
     {
         await using var rig = new GraphRig();
@@ -73,10 +75,11 @@ public sealed class GraphChangeTests
         var faulted = rig.HealthOf("file");
         rig.Time.Advance(delay);
         await rig.SeenAsync("file runs");
+        rig.ProbeOf("file").Host.Report(HealthState.Healthy, "started");
         var restarted = rig.HealthOf("file");
         rig.Time.Advance(GraphNode.SettledAfter);
 
-        Assert.Equal(HealthState.Unhealthy, faulted.State);
+        Assert.Equal((HealthState.Unhealthy, "component.crashed"), (faulted.State, faulted.Faults[0].Code));
         Assert.Equal(HealthState.Unhealthy, restarted.State);
         Assert.Equal(HealthState.Healthy, rig.HealthOf("file").State);
         Assert.DoesNotContain("file disposed", rig.Journal);
@@ -121,6 +124,7 @@ public sealed class GraphChangeTests
     }
 
     [Fact]
+    [Provokes("source.blocked")]
     public async Task A_source_is_blocked_while_the_spool_takes_nothing_and_other_components_are_not()
     {
         await using var rig = new GraphRig();
@@ -133,7 +137,7 @@ public sealed class GraphChangeTests
         new CommitterEvents(rig.Events).SpoolHasRoom(usage);
 
         Assert.Equal(HealthState.Blocked, source.State);
-        Assert.Contains("held back by the spool: its disk is full", source.Message);
+        Assert.Equal("source.blocked", Assert.Single(source.Faults).Code);
         Assert.Equal(HealthState.Healthy, other.State);
         Assert.Equal(HealthState.Healthy, rig.HealthOf("loki.source.file.a").State);
     }
@@ -149,7 +153,7 @@ public sealed class GraphChangeTests
         rig.Events.HeldSources.Remove("loki.source.file.a");
 
         Assert.Equal(HealthState.Blocked, held.State);
-        Assert.Contains("held back by loki.write.b, which has no endpoint", held.Message);
+        Assert.Equal("loki.write.b", Assert.Single(held.Faults)["destination"]);
         Assert.Equal(HealthState.Healthy, rig.HealthOf("loki.source.file.a").State);
     }
 

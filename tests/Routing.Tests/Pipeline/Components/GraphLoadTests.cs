@@ -1,4 +1,5 @@
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 using static Weir.Routing.Tests.Pipeline.Components.GraphRig;
 
 namespace Weir.Routing.Tests.Pipeline.Components;
@@ -125,6 +126,7 @@ public sealed class GraphLoadTests
     }
 
     [Fact]
+    [Provokes("component.arguments_rejected")]
     public async Task Changed_arguments_that_a_running_component_refuses_leave_it_with_those_it_had()
     {
         await using var rig = new GraphRig();
@@ -135,7 +137,9 @@ public sealed class GraphLoadTests
         await rig.LoadAsync(Plan("write", "w"));
 
         Assert.Empty(errors);
-        Assert.Equal((HealthState.Unhealthy, "refused cannot work"), (refused.Health.State, refused.Health.Message));
+        var fault = Assert.Single(refused.Health.Faults);
+        Assert.Equal(("component.arguments_rejected", "refused cannot work"), (fault.Code, fault["error"]));
+        Assert.Equal(HealthState.Unhealthy, refused.Health.State);
         Assert.Equal("w", refused.Options);
         Assert.Equal(HealthState.Healthy, rig.HealthOf("write").State);
     }

@@ -1,0 +1,39 @@
+using System.Text;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Tests.Reference;
+
+/// <summary>Generates <c>docs/reference/problems.md</c> from the catalogue.</summary>
+internal static class ProblemPage
+{
+    private const string Introduction = """
+        # Problem codes
+
+        <!-- Generated from src/Routing/Foundation/Faults by docs/reference/generate.sh. -->
+
+        `weir status` prints a code with each problem. Codes are stable across releases, and the wording is not.
+        [Health](../health.md) explains the levels. In the remedies below, words in upper case stand for values, and
+        parts in square brackets are printed only where they apply.
+
+        """;
+
+    public static string Render()
+    {
+        var page = new StringBuilder(Introduction);
+        var kinds = FaultCatalogue.All.OrderBy(kind => kind.Code, StringComparer.Ordinal);
+        foreach (var area in kinds.GroupBy(kind => kind.Code.Split('.')[0]))
+        {
+            page.Append($"\n## {area.Key}\n\n| code | level | meaning | remedy |\n|---|---|---|---|\n");
+            foreach (var kind in area)
+            {
+                var remedy = FaultText.Render(
+                    kind.Remedy.Replace("[[", @"\[").Replace("]]", @"\]"), name => name.ToUpperInvariant());
+                var section = kind.Runbook.ToLowerInvariant().Replace(' ', '-');
+                page.Append($"| `{kind.Code}` | {kind.Level.ToString().ToLowerInvariant()} | {kind.Meaning} | ")
+                    .Append($"{remedy.Replace("|", @"\|")} ([runbook](../runbook.md#{section})) |\n");
+            }
+        }
+
+        return page.ToString();
+    }
+}
