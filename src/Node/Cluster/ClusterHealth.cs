@@ -1,7 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster;
@@ -42,16 +41,9 @@ internal sealed class ClusterHealth(
         .Where(lane => lane is { State: LaneState.Orphaned, BacklogFragments: > 0 })
         .GroupBy(lane => LanePauses.IdOf(lane.Lane)).Take(OrphansMax).Select(lane =>
         {
-            var (first, fragments) = (lane.First().Lane, lane.Sum(one => one.BacklogFragments));
-            var tenant = first.Tenant.Length > 0 ? $" for tenant {first.Tenant}" : "";
-            return StateOf($"lane.{lane.Key}", time.GetUtcNow() - lane.Max(one => one.OldestAge),
-                $"the endpoint {first.Endpoint} of {first.Destination} is not configured, but has a backlog of "
-                + $"{Amount.Of(fragments, "fragment")}{tenant}: restore it, or run weir lanes move {lane.Key} or weir "
-                + $"lanes discard {lane.Key}",
-                HealthState.Degraded);
+            var all = lane.First() with { BacklogFragments = lane.Sum(one => one.BacklogFragments) };
+            return ComponentState.Create(
+                $"lane.{lane.Key}", LaneErrors.Summarize(all, FaultLevel.Warning),
+                time.GetUtcNow() - lane.Max(one => one.OldestAge));
         });
-
-    public static ComponentState StateOf(
-        string id, DateTimeOffset since, string message, HealthState state = HealthState.Unhealthy) =>
-        new(id, id, new Health(state, message, since), [], null, null, null);
 }

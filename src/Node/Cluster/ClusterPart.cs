@@ -76,6 +76,7 @@ internal sealed class ClusterPart
         Protocol.Cluster.NodeState Describe()
         {
             var state = description.Describe();
+            SpoolReport.AddTo(state.Spool, spool, events);
             ties.Amend?.Invoke(state);
             (state.Managed, state.SupportsRevisions) = (DescribeManaged?.Invoke(), true);
             state.UncleanRestarts = Exits?.Count ?? 0;

@@ -10,6 +10,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -39,7 +40,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     {
         _ledger = ledger;
         (_member, _settings, _events, _time) = (member, settings, events, time);
-        _side = new HostSide(member, streams, () => _link!.Trouble?.Text, events, time, settings.Proxy);
+        _side = new HostSide(member, streams, () => _link!.Trouble?.Fault, events, time, settings.Proxy);
         _link = new HostLink(_side.Calls, _side.Route.Addresses, _side.Route.Refusals, time, Random.Shared);
         _loops = new FleetLoops(new Supervisor("writers", "link", events, time));
     }
@@ -132,7 +133,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 _member.Change(stored => stored.Certificate = ByteString.Empty); // one that is not stored is none
-                _link.NoteTrouble(failure.Message);
+                _link.NoteTrouble(LinkFaults.NotEnrolled.Create().With("error", failure.Message));
                 _side.Route.Refusals.WasRefused(
                     (failure as EnrolmentException)?.Refusal ?? Refusals.Of("not_enrolled", failure.Message), "");
                 await Task.Delay(EnrolmentPause.Delay(failures, Random.Shared), _time, cancel);
@@ -163,13 +164,9 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
 
     private IEnumerable<ComponentState> FindTroubles()
     {
-        if (_link.Trouble is var (text, since) && _time.GetUtcNow() - since >= ClusterHealth.GraceMax)
-            yield return ClusterHealth.StateOf("cluster.writers", since, $"{text}; nothing is lost");
+        if (_link.Trouble is var (fault, since) && _time.GetUtcNow() - since >= ClusterHealth.GraceMax)
+            yield return ComponentState.Create("cluster.writers", fault, since);
         if (_link.Notice is var (notice, noticedAt))
-        {
-            yield return ClusterHealth.StateOf(
-                $"cluster.{notice.Reason}", noticedAt, notice.Text,
-                notice.Reason == Refusals.ClockReason ? HealthState.Degraded : HealthState.Unhealthy);
-        }
+            yield return ComponentState.Create($"cluster.{notice.Reason}", Refusals.ReadFault(notice), noticedAt);
     }
 }

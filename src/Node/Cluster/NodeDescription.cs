@@ -72,6 +72,7 @@ internal sealed class NodeDescription(
     {
         var state = new NodeState();
         AddLanes(state, ListedLanesMax);
+        foreach (var lane in state.Lanes) lane.Fault?.Facts.Remove("error"); // it is also in the last error
         return state;
     }
 
@@ -132,6 +133,7 @@ internal sealed class NodeDescription(
         InFlightFragments = lane.InFlightFragments,
         BytesPerSecond = lane.BytesPerSecond,
         LastError = Cut(lane.LastError),
+        Fault = lane.Fault is { } fault ? LaneErrors.Write(fault) : null,
         NextAttemptAtMs = lane.NextAttemptAt?.ToUnixTimeMilliseconds() ?? 0,
         RefusedEntries = lane.RefusedEntries,
         RefusedLately = lane.RefusedLately,

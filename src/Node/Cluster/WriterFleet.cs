@@ -249,8 +249,7 @@ internal sealed class WriterFleet : IFleet
     }
 
     /// <summary>The writer's own lanes learn their endpoints once it has tried to read its journal.</summary>
-    private string? DescribeStartup() =>
-        _journal.Tried.IsCompleted ? null : "the writer is starting; wait until it is ready";
+    private Fault? DescribeStartup() => _journal.Tried.IsCompleted ? null : LinkFaults.NoOwner.Create();
 
     private IEnumerable<ComponentState> FindTroubles()
     {

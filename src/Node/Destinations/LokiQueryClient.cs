@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -35,7 +36,7 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
         catch (HttpRequestException fault)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(OutcomeOf(fault), FailureText.Of(fault));
+            return Failed(OutcomeOf(fault), FailureText.Of(fault)) with { Failure = RequestFailures.Classify(fault) };
         }
         catch (IOException fault)
         {
@@ -45,7 +46,7 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
         catch (OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(QueryOutcome.Failed, _server.TimedOut);
+            return Failed(QueryOutcome.Failed, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
         }
     }
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Text;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -32,9 +33,10 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         CancellationToken cancel, byte[]? rented = null, int attempts = 0)
     {
         using var content = new PushContent(body, options, mayLeave) { Rented = rented };
-        if (!LokiServer.IsTenant(tenant)) return new(PushOutcome.NotSent, 0, default, LokiServer.NoTenant);
+        if (!LokiServer.IsTenant(tenant))
+            return PushAnswer.CreateUnsent(EndpointFaults.InvalidTenant, LokiServer.NoTenant);
         if (HttpAddress.PlaceholderOf(_server.Url) is { } placeholder)
-            return new(PushOutcome.NotSent, 0, default, placeholder);
+            return PushAnswer.CreateUnsent(EndpointFaults.Unresolved, placeholder);
         using var timeout = _server.StartTimeout();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         using var request = _server.Request(HttpMethod.Post, _server.Url, tenant);
@@ -51,12 +53,12 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         catch (HttpRequestException fault)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(content, FailureText.Of(fault));
+            return Failed(content, FailureText.Of(fault)) with { Failure = RequestFailures.Classify(fault) };
         }
         catch (OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(content, _server.TimedOut);
+            return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
         }
     }
 

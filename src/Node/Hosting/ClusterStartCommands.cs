@@ -99,7 +99,7 @@ internal static class ClusterStartCommands
         {
             var warning = plan.Preview() is not { } options ? null
                 : isWriter ? RoleWarnings.FindOnWriter(options, collects: false) : RoleWarnings.FindOnHost(options);
-            if (warning is not null) errors.WriteLine($"weir: warning: {plan.Id}: {warning}");
+            if (warning is not null) errors.WriteLine($"weir: warning: {plan.Id}: {warning.Message} [{warning.Code}]");
         }
     }
 

@@ -51,6 +51,9 @@ internal sealed class HeldFile : IDisposable
         Erase();
     }
 
+    /// <summary>The records that were damaged when the file was opened.</summary>
+    public int LostRecords { get; private set; }
+
     public static bool HasContent(string directory) =>
         new FileInfo(Path.Combine(directory, FileName)) is { Exists: true, Length: > 0 };
 
@@ -191,6 +194,7 @@ internal sealed class HeldFile : IDisposable
         }
 
         if (lost.Count == 0) return;
+        LostRecords = lost.Count;
         _events.HeldLinesLost(lost.Count, _path);
         database.Execute($"DELETE FROM held WHERE offset IN ({string.Join(',', lost)})");
     }

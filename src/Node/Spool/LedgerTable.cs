@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
@@ -38,6 +39,7 @@ internal sealed class LedgerTable
         _database = database;
         _rowsMax = rowsMax;
         _streams = new StreamTable(database);
+        RecentLosses = new LossTable(database);
         _findAccount = database.Prepare("SELECT id FROM accounts WHERE hour = ?1 AND source = ?2");
         _insertAccount = database.Prepare("INSERT INTO accounts VALUES (NULL, ?1, ?2)");
         _add = database.Prepare(
@@ -46,6 +48,8 @@ internal sealed class LedgerTable
             ON CONFLICT DO UPDATE SET lines = lines + excluded.lines, bytes = bytes + excluded.bytes
             """);
     }
+
+    public LossTable RecentLosses { get; }
 
     /// <summary>Starts the ledger's part of a transaction.</summary>
     public void Begin(DateTimeOffset now)
@@ -83,6 +87,7 @@ internal sealed class LedgerTable
     /// <param name="account">0: nothing is written.</param>
     public void Add(long account, string destination, string tenant, string outcome, long lines, long bytes)
     {
+        if (Losses.FindReason(destination, outcome) is { } reason) RecentLosses.Add(destination, reason, lines);
         if (account == 0 || lines == 0) return;
         ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(
             _changes, (account, destination, tenant, outcome), out _);
@@ -121,12 +126,17 @@ internal sealed class LedgerTable
         _streams.Write(_hour);
     }
 
-    public void Committed() => _streams.Committed();
+    public void Committed()
+    {
+        _streams.Committed();
+        RecentLosses.EndTransaction(isCommitted: true);
+    }
 
     /// <summary>The transaction failed.</summary>
     public void Forget()
     {
         _streams.Forget();
+        RecentLosses.EndTransaction(isCommitted: false);
         _changes.Clear();
         _accounts.Clear();
         _hour = 0;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
@@ -54,6 +55,8 @@ internal sealed class SpoolIndex
 
     public long LetterBytes => Volatile.Read(ref _letterBytes);
 
+    public LossTable RecentLosses => _ledger.RecentLosses;
+
     /// <summary>All lanes that had something waiting at the start or later.</summary>
     public IEnumerable<SpoolLane> Lanes => _routes.All.SelectMany(route => route.Lanes.Values);
 
@@ -83,8 +86,13 @@ internal sealed class SpoolIndex
             foreach (var letter in lettersRemoved) _letters.Remove(letter, isResent, change);
             _letters.Discard(_letterBytes, change);
             _ledger.Write();
+            WriteLosses(Losses.LettersEvicted, change.DiscardedEntries, now);
         });
     }
+
+    /// <summary>Records a loss that was found when the spool was opened.</summary>
+    public void AddLoss(string reason, long count, DateTimeOffset now) =>
+        Run(durable: true, _ => WriteLosses(reason, count, now));
 
     /// <summary>Adds fragments that were found in the segments of a spool whose index was lost.</summary>
     public void Restore(IReadOnlyList<Fragment> placed) =>
@@ -123,6 +131,7 @@ internal sealed class SpoolIndex
             _rows.SetOwed(row, 0, change);
             _letters.Discard(_letterBytes, change);
             _ledger.Write();
+            WriteLosses(Losses.FragmentsDamaged, entries, at);
         });
         return entries;
     }
@@ -184,6 +193,13 @@ internal sealed class SpoolIndex
 
         Apply(change);
         return change;
+    }
+
+    /// <summary>Writes the losses that the ledger has counted in this transaction, and one of the spool.</summary>
+    private void WriteLosses(string reason, long count, DateTimeOffset now)
+    {
+        RecentLosses.Add("", reason, count);
+        RecentLosses.Write(now);
     }
 
     private void Set(SourcePosition position) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Ledger;
 
 namespace Weir.Node.Spool;
 
@@ -19,6 +20,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
 
     private readonly string _databasePath = Path.Combine(options.Directory, SpoolSchema.FileName);
     private readonly string _segmentsPath = Path.Combine(options.Directory, "segments");
+    private bool _isIndexSetAside;
 
     /// <exception cref="SpoolException">Another process uses it, or a newer build made it.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -76,14 +78,25 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments));
             var budget = new SpoolBudget(options, events);
             budget.Measure(segments.Bytes);
-            if (isNew && HeldFile.HasContent(options.Directory)) events.HeldLinesUnindexed();
             // After the barrier of FreeSpace: a release must be durable before its lines are erased.
-            var lines = Hold(new HeldFile(options.Directory, database, events));
+            var lines = Hold(OpenHeld(database, index, isNew));
             var positions = reader.ReadPositions().Select(lines.AddTo).ToList();
             return new SpoolParts(
                 gate, database, segments, index, holes, reader, new LedgerReader(_databasePath), marks, positions,
                 budget, reserve, lines);
         }
+    }
+
+    /// <summary>Also records whether held lines or the whole index were lost.</summary>
+    private HeldFile OpenHeld(SqliteDatabase database, SpoolIndex index, bool isNew)
+    {
+        var isUnindexed = isNew && HeldFile.HasContent(options.Directory);
+        if (isUnindexed) events.HeldLinesUnindexed();
+        if (_isIndexSetAside || isUnindexed || (isNew && index.Fragments > 0))
+            index.AddLoss(Losses.IndexDamaged, 1, time.GetUtcNow());
+        var lines = new HeldFile(options.Directory, database, events);
+        if (lines.LostRecords > 0) index.AddLoss(Losses.HeldDamaged, lines.LostRecords, time.GetUtcNow());
+        return lines;
     }
 
     private List<Segment> ListFiles()
@@ -177,6 +190,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         foreach (var suffix in Suffixes)
             if (File.Exists(_databasePath + suffix)) File.Move(_databasePath + suffix, aside + suffix);
         LinuxFile.SyncDirectory(options.Directory);
+        _isIndexSetAside = true;
         events.IndexSetAside(aside, fault.Message);
     }
 

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Spool;
@@ -120,6 +121,8 @@ public sealed class SqliteSpool : ISpool
 
     ValueTask<IReadOnlyList<UnlistedCopies>> ISpool.ListUnlistedAsync(CancellationToken cancel) =>
         new(Task.Run(_parts.Reader.ListUnlisted, cancel));
+
+    IEnumerable<Fault> ISpool.ListLosses() => _parts.Index.RecentLosses.List(_time.GetUtcNow());
 
     void ISpool.MeasureBudget()
     {

@@ -96,7 +96,7 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>What is wrong with the spool, and what to do; null when nothing is. A loss is shown for an hour, its
     /// dead letters stay.</summary>
     public string? SpoolTrouble =>
-        _context.Events.SpoolTrouble ?? _context.Events.HeldSources.ReserveTrouble
+        _context.Events.SpoolTrouble ?? _context.Events.HeldSources.ReserveFault?.Message
         ?? _spool.Usage.Losses.Describe(_context.Time.GetUtcNow());
 
     /// <summary>Lanes that operators have paused.</summary>

@@ -13,7 +13,7 @@ public sealed class BrokerTenantTests(BrokerFixture fixture) : SinkTrial
     {
         var tenants = Configure("- {id: other, bearer_token: of-other}", "tenants.yaml");
         await using var node = StartNode($"tenants_file = \"{tenants}\"");
-        await node.SaidAsync("no tenant entry");
+        await node.SaidAsync("lane.tenant_held");
         Assert.Equal(0, Sink.Count);
 
         await File.WriteAllTextAsync(tenants, "- {id: shop, bearer_token: of-shop}");

@@ -10,7 +10,7 @@ public sealed class OutageTests(ITestOutputHelper output) : NumberedTrial(output
 {
     private const long Mebibyte = 1 << 20;
     private const long ResidentBytesMax = 200 * Mebibyte;
-    private const string SpoolIsFull = "its budget is used up";
+    private const string SpoolIsFull = "code=spool.";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 

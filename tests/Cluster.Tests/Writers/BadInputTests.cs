@@ -15,6 +15,7 @@ namespace Weir.Cluster.Tests.Writers;
 public sealed class BadInputTests(ITestOutputHelper output)
 {
     [Fact]
+    [Provokes("link.copied_storage", "link.clock", "link.not_enrolled")]
     public Task Each_mistake_on_a_host_is_named_and_counted_and_costs_no_line() =>
         TrialFleet.TryAsync(output, MistakesOfHostsAsync);
 
@@ -66,6 +67,8 @@ public sealed class BadInputTests(ITestOutputHelper output)
             fleet.Writers, "writer", "foreign_token", "a token that its cluster did not issue");
         await FleetNode.RefusalAsync(fleet.Writers, "writer", "expired_token", "a token that expired at");
         Assert.Null(Membership.Read(host.Storage));
+        await host.LaunchAsync("run", $"--cluster.token-file={other}/hosts/token");
+        await DeadEndpointTests.SaysAsync(host, "link.not_enrolled");
     }
 
     private static async Task RevokeAsync(TrialFleet fleet)
@@ -77,7 +80,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await fleet.Writers[1].ShowsAsync("/api/v1/hosts", "name", host.Name, "is_revoked", "true");
         fleet.Lines.Write(host.Name, 10);
 
-        await RefusedAsync(fleet, host, "revoked", "its certificate is revoked");
+        await RefusedAsync(fleet, host, "revoked", "link.revoked");
         await host.ShowsAsync("lanes", "tenant", "t0", "state", "misconfigured");
         Assert.Equal(1, fleet.Lines.CountArrived(fleet.Sinks[0], host.Name, "t0"));
         await JoinAgainAsync(fleet, host);
@@ -90,7 +93,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
 
         fleet.Lines.Write(host.Name, 10);
 
-        await RefusedAsync(fleet, host, "tenant", "for which the host is not enrolled");
+        await RefusedAsync(fleet, host, "tenant", "lane.tenant_forbidden");
         await fleet.Lines.ArrivedAsync(host.Name, "t0");
         Assert.Equal(0, fleet.Lines.CountArrived(fleet.Sinks[0], host.Name, "t1"));
         await JoinAgainAsync(fleet, host);
@@ -106,7 +109,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await copy.StartAsync();
 
         foreach (var twin in (FleetNode[])[host, copy])
-            await RefusedAsync(fleet, twin, "copied_storage", "a storage folder was copied");
+            await RefusedAsync(fleet, twin, "copied_storage", "link.copied_storage");
         await fleet.Lines.FlowAsync(host, copy);
     }
 
@@ -117,7 +120,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
 
         await host.JoinAsync(fleet.HostToken);
 
-        await RefusedAsync(fleet, host, "clock", "behind the writer's");
+        await RefusedAsync(fleet, host, "clock", "link.clock");
         await fleet.Lines.FlowAsync(host);
     }
 
@@ -209,7 +212,8 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await fleet.Lines.ArrivedAsync(host.Name);
     }
 
-    private static Task RefusedAsync(TrialFleet fleet, FleetNode host, string reason, string text) => Task.WhenAll(
-        FleetNode.RefusalAsync([host], "host", reason, text),
-        FleetNode.RefusalAsync(fleet.Writers, "writer", reason, text));
+    private static Task RefusedAsync(TrialFleet fleet, FleetNode host, string reason, string code) => Task.WhenAll(
+        DeadEndpointTests.SaysAsync(host, code),
+        FleetNode.RefusalAsync([host], "host", reason, $"reason={reason}"),
+        FleetNode.RefusalAsync(fleet.Writers, "writer", reason, $"reason={reason}"));
 }

@@ -24,7 +24,7 @@ public sealed class DeadEndpointTests(ITestOutputHelper output)
             await WriteAsync(fleet, "shared", Lines);
             await ArrivedAsync(census[0], Lines);
 
-            await SaysAsync(asked, "drop_oldest has dropped");
+            await SaysAsync(asked, "loss.backlog_dropped");
             await fleet.Sinks[1].ReturnAsync();
             var (read, delivered) = await host.Process.BalanceAsync();
             Assert.Equal((Lines, Lines + census[1].Different), (read, delivered));

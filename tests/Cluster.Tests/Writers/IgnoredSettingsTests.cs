@@ -10,9 +10,11 @@ public sealed class IgnoredSettingsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Provokes("destination.client_ignored")]
     public async Task Each_role_reports_the_settings_that_it_ignores_at_join_and_in_status()
     {
-        string[] expected = ["does not apply external_labels", "tenant_id = \"payroll\"", "ignores its client block"];
+        string[] expected =
+            ["destination.ignored_on_writer", "destination.tenant_ignored", "destination.client_ignored"];
         await using var sink = await LokiSink.StartAsync();
         var (file, address) = ($"{_folder}/both.alloy", $"127.0.0.1:{LoopbackPort.Pick()}");
         await File.WriteAllTextAsync($"{_folder}/token", "t");

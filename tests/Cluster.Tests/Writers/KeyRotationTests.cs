@@ -50,6 +50,7 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
 
     [Fact]
     [Provokes("fleet.writer_left_out")]
+    [Provokes("link.rotated_key")]
     public Task Nodes_that_miss_a_rotation_are_reported_and_join_again_with_their_backlog() =>
         TrialFleet.TryAsync(output, async fleet =>
     {
@@ -73,6 +74,8 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
         await host.StartAsync();
         await DeadEndpointTests.SaysAsync(kept, "the certificate of h0");
         await kept.ShowsAsync("/api/v1/hosts", "name", "h0", "status", "rejected");
+        await DeadEndpointTests.SaysAsync(host, "link.rotated_key");
+        (await host.AskAsync("status", "--check", "error")).Expect(1);
         Assert.Equal(delivered, fleet.Sinks[0].Count);
 
         await File.WriteAllTextAsync(tokenFile, (await kept.ClusterAsync("token")).Expect(0));

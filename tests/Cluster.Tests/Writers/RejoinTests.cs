@@ -18,7 +18,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
         var (writer, host) = (fleet.Writers[0], await fleet.AddGuestAsync("h"));
         await host.JoinAsync((await writer.ClusterAsync("token", "--tenant", "t0")).Expect(0));
         fleet.Lines.Write(host.Name, 10);
-        await host.Process.SaidAsync("for which the host is not enrolled");
+        await host.Process.SaidAsync("lane.tenant_forbidden");
         await host.StopAsync();
         var (id, alias) = (Membership.Read(host.Storage)!.Id, await writer.Machine.AddAliasAsync());
         var token = (await writer.ClusterAsync("token", "--address", alias)).Expect(0);
@@ -72,7 +72,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
 
         await fleet.Lines.FlowAsync(host);
         (await writer.AskAsync("cluster", "revoke", host.Name)).Expect(0);
-        await host.Process.SaidAsync("its certificate is revoked");
+        await host.Process.SaidAsync("reason=revoked");
         await host.StopAsync();
         await ExpireAsync(writer, host);
         await host.StartAsync();

@@ -1,5 +1,7 @@
 using Weir.Node.Tests.Configuration;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Faults;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Destinations;
 
@@ -7,11 +9,12 @@ namespace Weir.Node.Tests.Destinations;
 public sealed class RoleWarningTests
 {
     [Theory]
-    [InlineData("", "tenant_id = \"payroll\"", "set tenant_id = \"payroll\" on the component")]
-    [InlineData("tenant_id = \"payroll\"", "tenant_id = \"payroll\"", "url, tenant_id; configure")]
-    [InlineData("", "bearer_token = \"t\"", "url, bearer_token; configure the endpoint on the writers, and remove the")]
-    [InlineData("", "batch_wait = \"2s\"\ntenant { id = \"a\" }", "endpoint's tenant; configure")]
+    [InlineData("", "tenant_id = \"payroll\"", "destination.tenant_ignored payroll")]
+    [InlineData("tenant_id = \"payroll\"", "tenant_id = \"payroll\"", "destination.ignored_on_host url, tenant_id")]
+    [InlineData("", "bearer_token = \"t\"", "destination.ignored_on_host url, bearer_token")]
+    [InlineData("", "batch_wait = \"2s\"\ntenant { id = \"a\" }", "destination.ignored_on_host tenant")]
     [InlineData("external_labels = {a = \"b\"}", "queue_config { min_shards = 2 }", null)]
+    [Provokes("destination.tenant_ignored", "destination.ignored_on_host")]
     public void A_host_ignores_how_lines_are_pushed(string component, string endpoint, string? expected) =>
         AssertWarns(expected, RoleWarnings.FindOnHost(Read<WriteOptions>("loki.write", component, endpoint)));
 
@@ -22,18 +25,19 @@ public sealed class RoleWarningTests
         warns, RoleWarnings.FindOnHost(new WriteOptions { Endpoints = [new() { Url = url }] }) is not null);
 
     [Theory]
-    [InlineData("external_labels = {a = \"b\"}", "", true, "does not apply external_labels to")]
-    [InlineData("max_streams = 5", "batch_wait = \"2s\"", false, "max_streams, batch_wait to")]
+    [InlineData("external_labels = {a = \"b\"}", "", true, "destination.ignored_on_writer external_labels")]
+    [InlineData("max_streams = 5", "batch_wait = \"2s\"", false, "max_streams, batch_wait")]
     [InlineData("max_streams = 5", "batch_wait = \"2s\"", true, null)]
     [InlineData("", "tenant_id = \"a\"\nbatch_size = \"2MiB\"\nbatch_wait = \"1s\"", false, null)]
+    [Provokes("destination.ignored_on_writer")]
     public void A_writer_ignores_how_lines_are_collected(
         string component, string endpoint, bool collects, string? expected) => AssertWarns(
         expected, RoleWarnings.FindOnWriter(Read<WriteOptions>("loki.write", component, endpoint), collects));
 
     [Theory]
-    [InlineData("headers = {\"X-Scope-OrgID\" = \"a\"}", "set tenant_id = \"a\"", null)]
+    [InlineData("headers = {\"X-Scope-OrgID\" = \"a\"}", "destination.tenant_ignored a", null)]
     [InlineData("write_relabel_config { action = \"drop\" }", null, "write_relabel_config")]
-    [InlineData("queue_config {\nmax_backoff = \"9s\"\ncapacity = 5\n}", "url, max_backoff;", null)]
+    [InlineData("queue_config {\nmax_backoff = \"9s\"\ncapacity = 5\n}", "url, max_backoff", null)]
     public void Remote_write_settings_belong_to_one_role(string endpoint, string? onHost, string? onWriter)
     {
         var options = Read<RemoteWriteOptions>("prometheus.remote_write", "", endpoint);
@@ -42,10 +46,10 @@ public sealed class RoleWarningTests
         AssertWarns(onWriter, RoleWarnings.FindOnWriter(options, collects: false));
     }
 
-    private static void AssertWarns(string? expected, string? warning)
+    private static void AssertWarns(string? expected, Fault? warning)
     {
         if (expected is null) Assert.Null(warning);
-        else Assert.Contains(expected, warning);
+        else Assert.EndsWith(expected, $"{warning?.Code} {warning?.Subject}");
     }
 
     private static T Read<T>(string name, string component, string endpoint)

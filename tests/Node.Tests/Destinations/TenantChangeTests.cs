@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Destinations;
 
@@ -21,13 +22,13 @@ public sealed class TenantChangeTests
             """);
         rig.Write("a", "b", "none");
         await rig.AwaitSentAsync(1);
-        await rig.AwaitErrorAsync("b", "no tenant entry for \"b\"; add it");
-        await rig.AwaitErrorAsync("", "without a tenant");
+        await rig.AwaitFaultAsync("b", "lane.tenant_held");
+        await rig.AwaitFaultAsync("", "lane.tenant_held");
 
         rig.Graph.Write("t.yaml", "tenants: [{id: b, bearer_token: of-b}]");
         await rig.AwaitSentAsync(2);
         rig.Write("a");
-        await rig.AwaitErrorAsync("a", "no tenant entry");
+        await rig.AwaitFaultAsync("a", "lane.tenant_held");
 
         Assert.Equal(["POST a Bearer of-a", "POST b Bearer of-b"], rig.Requests);
     }
@@ -51,7 +52,7 @@ public sealed class TenantChangeTests
             """);
         rig.Write("a", "b");
         await rig.AwaitSentAsync(1);
-        await rig.AwaitErrorAsync("b", "line 3");
+        await rig.AwaitFaultAsync("b", "lane.tenant_unusable", "line 3");
 
         rig.Graph.Write("t.yaml", "- {id: a, bearer_token: of-a}\n- id: b\n  bearer_token: '!of-b'");
         await rig.AwaitSentAsync(2);
@@ -60,6 +61,7 @@ public sealed class TenantChangeTests
     }
 
     [Fact]
+    [Provokes("lane.tenant_unusable", "destination.tenants_file_stale")]
     public async Task All_tenants_wait_for_a_first_valid_file_which_then_outlives_a_broken_one()
     {
         const string Body = """
@@ -74,12 +76,13 @@ public sealed class TenantChangeTests
         await using var rig = await TenantRig.StartAsync();
         await rig.LoadAsync(Body);
         rig.Write("a");
-        await rig.AwaitErrorAsync("a", "no such file");
+        await rig.AwaitFaultAsync("a", "lane.tenant_unusable", "no such file");
         rig.Graph.Write("t.yaml", "tenants: [{id: a, bearer_token: of-a}]");
         await rig.AwaitSentAsync(1);
 
         rig.Graph.Write("t.yaml", "");
-        await rig.Graph.HealthAsync(TenantRig.Id, "lists no tenants; fix the file: its last valid version");
+        await rig.Graph.UntilAsync("the broken file", () => rig.Graph[TenantRig.Id].Health.Faults.Any(
+            fault => fault.Code == "destination.tenants_file_stale" && fault["error"].Contains("lists no tenants")));
         await rig.LoadAsync(Body.Replace("1ms", "2ms"));
         rig.Write("a");
         await rig.AwaitSentAsync(2);
@@ -99,8 +102,8 @@ public sealed class TenantChangeTests
         rig.Graph.Write("token", "wrong");
         await LoadAsync("wrong");
         rig.Write("a", "b", "c");
-        await rig.AwaitErrorAsync("a", "401");
-        await rig.AwaitErrorAsync("b", "401");
+        await rig.AwaitFaultAsync("a", "endpoint.unauthorized");
+        await rig.AwaitFaultAsync("b", "endpoint.unauthorized");
         await rig.Graph.UntilAsync("the push of c", () => rig.Requests.Length == 3);
 
         await LoadAsync("right");
@@ -149,7 +152,7 @@ public sealed class TenantChangeTests
         await rig.Graph.UntilAsync("the push", () => !rig.Server.Seen.IsEmpty);
         await LoadAsync("b");
         release.SetResult();
-        await rig.AwaitErrorAsync("a", "no tenant entry");
+        await rig.AwaitFaultAsync("a", "lane.tenant_held");
 
         await LoadAsync("a");
         await rig.AwaitSentAsync(1);
@@ -192,6 +195,7 @@ public sealed class TenantChangeTests
     }
 
     [Fact]
+    [Provokes("rejected.too_many_tenants")]
     public async Task A_tenant_over_the_maximum_is_not_sent_as_another_and_a_listed_one_is_always_admitted()
     {
         await using var rig = await TenantRig.StartAsync();
@@ -211,7 +215,7 @@ public sealed class TenantChangeTests
         rig.Write("b", "c");
         await rig.AwaitSentAsync(2);
         await rig.Graph.UntilAsync("the overflow", () => rig.Lanes.Any(
-            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.LastRefusal.Contains("than max_tenants")));
+            lane => lane.Lane.Tenant == TenantChoice.Overflow && lane.Fault?.Code == "rejected.too_many_tenants"));
 
         Assert.Equal(["POST a url:user", "POST c url:user"], rig.Requests);
     }

@@ -71,8 +71,9 @@ internal sealed class TenantRig(LoopbackServer server) : IAsyncDisposable
 
     public Task AwaitSentAsync(int lines) => Graph.MetricsAsync($"loki_write_sent_entries_total={lines}");
 
-    public Task AwaitErrorAsync(string tenant, string part) => Graph.UntilAsync($"{tenant}: {part}", () => Lanes.Any(
-        lane => lane.Lane.Tenant == tenant && lane.State == LaneState.Misconfigured && lane.LastError.Contains(part)));
+    public Task AwaitFaultAsync(string tenant, string code, string error = "") => Graph.UntilAsync(
+        $"{tenant}: {code}", () => Lanes.Any(lane => lane.Lane.Tenant == tenant && lane.Fault?.Code == code
+            && lane.Fault["error"].Contains(error)));
 
     public async ValueTask DisposeAsync()
     {

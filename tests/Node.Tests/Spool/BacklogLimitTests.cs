@@ -52,13 +52,14 @@ public sealed class BacklogLimitTests : BacklogRig
     }
 
     [Fact]
+    [Provokes("spool.at_reserve")]
     public async Task A_stuck_tenant_leaves_the_reserve_to_the_others()
     {
         Down = ["a/t"];
         await Delivery.ApplyAsync(Id, Settings("a"));
 
         var sending = SendManyAsync(100);
-        await UntilAsync(() => Delivery.SpoolTrouble?.Contains("reserve") == true);
+        await UntilAsync(() => Events.HeldSources.ReserveFault?.Code == "spool.at_reserve");
         await SendManyAsync(100, "other");
 
         Assert.False(sending.IsCompleted);

@@ -24,6 +24,8 @@ public abstract class BacklogRig : IAsyncLifetime
 
     private protected SpoolRig Rig { get; } = new();
 
+    protected NodeEvents Events { get; private set; } = null!;
+
     protected NodeDelivery Delivery { get; private set; } = null!;
 
     /// <summary>Endpoints, or <c>endpoint/tenant</c>, that refuse connections.</summary>
@@ -32,8 +34,8 @@ public abstract class BacklogRig : IAsyncLifetime
     public Task InitializeAsync()
     {
         Rig.Options = Rig.Options with { BytesMax = SpoolOptions.BytesMin };
-        var events = new NodeEvents(Rig.Log, new MetricRegistry());
-        Delivery = new NodeDelivery(Rig.Open(), _labels, events, TimeProvider.System, new Random(1));
+        Events = new NodeEvents(Rig.Log, new MetricRegistry());
+        Delivery = new NodeDelivery(Rig.Open(), _labels, Events, TimeProvider.System, new Random(1));
         return Delivery.StartAsync(default);
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Node.Spool;
 using Weir.Routing.Foundation.Ports;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Spool;
 
@@ -54,6 +55,7 @@ public sealed class HeldFileTests : IAsyncLifetime
     [Theory]
     [InlineData("keptdamaXed")]
     [InlineData("keptdam")]
+    [Provokes("loss.held_lines_damaged")]
     public async Task A_damaged_record_is_counted_and_loses_no_other(string content)
     {
         await CommitAsync("kept"u8.ToArray(), "damaged"u8.ToArray());
@@ -62,6 +64,7 @@ public sealed class HeldFileTests : IAsyncLifetime
 
         Assert.Equal(["kept"], ReadHeld(_rig.Open()));
         Assert.Equal(1, _rig.Metric("weir_spool_lost_entries_total"));
+        Assert.Equal("loss.held_lines_damaged", Assert.Single(((ISpool)await _rig.ReopenAsync()).ListLosses()).Code);
     }
 
     [Fact]

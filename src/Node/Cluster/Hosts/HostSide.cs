@@ -6,6 +6,7 @@ using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -21,7 +22,7 @@ internal sealed class HostSide : IDisposable
 
     /// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
     public HostSide(
-        Membership member, IMaterializer streams, Func<string?> linkTrouble, NodeEvents events, TimeProvider time,
+        Membership member, IMaterializer streams, Func<Fault?> linkTrouble, NodeEvents events, TimeProvider time,
         ConfiguredProxy? proxy = null)
     {
         (_member, _saved, _events) = (member, member.Stored, events);

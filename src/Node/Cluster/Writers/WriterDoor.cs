@@ -15,8 +15,8 @@ internal sealed class WriterDoor(
     WriterKeys keys, Decisions decisions, RejectedHosts rejected, Task ready, RefusalEvents refusals, TimeProvider time)
 {
     private static readonly Refusal Unknown = Refusals.Of("foreign_certificate",
-        "the writer rejected a node without a certificate from its cluster; on that node, run `weir cluster leave "
-        + "--force`, then `weir cluster join`");
+        "the writer rejected a node without a certificate from its cluster",
+        "on that node, run `weir cluster leave --force`, then `weir cluster join`");
 
     /// <summary>Which cluster key has issued a certificate.</summary>
     private enum Issuer { Current, BeingRotated, RotatedOut }
@@ -83,8 +83,8 @@ internal sealed class WriterDoor(
         // A thief of the old key can issue certificates, but not for the keys of the hosts that were enrolled.
         if ((known.Issuer, record) is (Issuer.RotatedOut, _) or (Issuer.BeingRotated, null)) return Refusals.RotatedKey;
         return known.ExpiresAt >= time.GetUtcNow() ? null : Refusals.Of("expired_certificate",
-            $"the writer rejected the host because its certificate expired at {known.ExpiresAt:u}; if the writer's "
-            + "clock is correct, run `weir cluster join` with a new token on the host");
+            $"the writer rejected the host because its certificate expired at {known.ExpiresAt:u}",
+            "if the writer's clock is correct, run `weir cluster join` with a new token on the host");
     }
 
     /// <summary>Lists a host that joined after the backup which this writer was restored from.</summary>

@@ -3,7 +3,6 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Membership;
-using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Text;
 
@@ -73,7 +72,7 @@ internal static class LedgerCommand
             screen.WriteLine($"dropped by rules, {reason}: {Readable.Count(lines)}");
         foreach (var (reason, lines) in MissedIn(answer))
         {
-            var meaning = reason == MissedLines.FileRemoved
+            var meaning = reason == Losses.FileRemoved
                 ? "this counts files that were removed unread, because their number of lines is unknown"
                 : "Weir could not accept these lines, and their source cannot replay them";
             screen.WriteLine($"missed, {reason}: {Readable.Count(lines)}; {meaning}", Tone.Bad);

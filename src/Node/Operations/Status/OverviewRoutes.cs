@@ -30,7 +30,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var lines = await ReadLinesAsync().WaitAsync(context.RequestAborted);
         var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
         {
-            Lines = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
+            Ledger = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
         };
         await AdminServer.JsonAsync(context, ClusterOverview.Of(cluster.Self.Id, facts), JsonText.PageAnswers);
     });
@@ -45,7 +45,7 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         }
     }
 
-    /// <returns>Null where a node did not answer: its lines would be missing.</returns>
+    /// <returns>Null if the fleet is too large to ask.</returns>
     private async Task<RecentLines?> AskAsync()
     {
         if (cluster.Members.All.Count > AskedMax) return null;
@@ -55,11 +55,11 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
         var now = time.GetUtcNow();
         var ledger = await new ClusterLedger(cluster).ReadAsync(
             SinceParameter.HourOf(now - oldest), LedgerGrouping.Source, CancellationToken.None);
-        if (ledger.Missing.Count > 0) return null;
         // It counts by the hour, and a new node has not run for so long.
         var since = ledger.Began > ledger.Since && ledger.Began < now ? ledger.Began : ledger.Since;
         return new RecentLines(since, now, [.. ledger.Rows.Select(row => row.As(LedgerGrouping.Source))])
         {
+            IsPartial = ledger.Missing.Count > 0,
             Signals = SignalBalance.Sum(ledger.ByDestination),
         };
     }

@@ -180,8 +180,7 @@ internal static class StatusCommand
 
     private static void PrintTroubled(ClusterAnswer cluster, Screen screen)
     {
-        var troubled = cluster.Lanes.Where(LanesCommand.IsTroubled)
-            .OrderByDescending(lane => lane.LagSeconds).ToList();
+        var troubled = TroubledLanes.Summarize(cluster.Lanes, AdminClient.NamesOf(cluster.Members));
         if (troubled.Count == 0) return;
         screen.WriteLine();
         LanesCommand.Print(troubled.Take(TroubledMax), cluster.Members, screen);

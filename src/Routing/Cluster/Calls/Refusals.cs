@@ -1,36 +1,28 @@
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Text;
+using Weir.Routing.Cluster.OlderNodes;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Calls;
 
 /// <summary>Why a writer refuses a node. Both of them log the text, so it is true on either side.</summary>
 internal static class Refusals
 {
-    /// <summary>Of a notice that refuses nothing.</summary>
-    public const string ClockReason = "clock";
+    public static Refusal Twin { get; } = Of("copied_storage", LinkFaults.CopiedStorage.Create());
 
-    public static Refusal Twin { get; } = Of("copied_storage",
-        "two hosts use one certificate: a storage folder was copied; on the copy, stop Weir, and run "
-        + "`weir cluster leave --force` and then `weir cluster join`");
+    public static Refusal Revoked { get; } = Of("revoked", LinkFaults.Revoked.Create());
 
-    public static Refusal Revoked { get; } = Of("revoked",
-        "the writer rejected the host because its certificate is revoked; to enrol it again, run `weir cluster leave "
-        + "--force` and `weir cluster join` on the host");
-
-    public static Refusal RotatedKey { get; } = Of("rotated_key",
-        "the writer rejected a certificate from before the key rotation; stop the rejected host, and run `weir cluster "
-        + "join` on it with a new token");
+    public static Refusal RotatedKey { get; } = Of("rotated_key", LinkFaults.RotatedKey.Create());
 
     public static Refusal RotatedToken { get; } = Of("rotated_token",
         "the token is from before the key rotation; create a new one with `weir cluster token` on a writer");
 
     public static Refusal NoEndpoint { get; } = Of("unknown_endpoint",
-        "the writer has no such endpoint; give all writers the same endpoints");
+        "the writer has no such endpoint", "give all writers the same endpoints");
 
     /// <returns>Null when the version is served.</returns>
     public static Refusal? OfProtocol(uint version) => version <= OfferLimits.Protocol ? null : Of("newer_protocol",
-        $"the writer supports protocol {OfferLimits.Protocol}, but the caller uses {version}; upgrade the writers "
-        + "first");
+        $"the writer supports protocol {OfferLimits.Protocol}, but the caller uses {version}",
+        "upgrade the writers first");
 
     /// <returns>Null when a link may begin with it.</returns>
     public static Refusal? OfHello(Hello? hello) => hello is null
@@ -39,18 +31,28 @@ internal static class Refusals
         ? OfMalformed("malformed", "a link with an invalid handshake")
         : OfProtocol(hello.Protocol);
 
-    public static Refusal OfTenant(string tenant) => Of("tenant",
-        $"the writer rejected the tenant \"{tenant}\", for which the host is not enrolled; join it again with a token "
-        + "from `weir cluster token --tenant`, or change the tenant in its pipeline");
+    public static Refusal OfTenant(string tenant) =>
+        Of("tenant", LaneFaults.TenantForbidden.Create().With("tenant", tenant));
 
     /// <param name="ahead">How far the host's clock is ahead of the writer's.</param>
-    public static Refusal OfClock(TimeSpan ahead) => Of(ClockReason,
-        $"the host's clock is {Amount.Time(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the "
-        + "writer's; check the time synchronisation of both (`timedatectl`)");
+    public static Refusal OfClock(TimeSpan ahead) =>
+        Of("clock", LinkFaults.Clock.Create().With(ahead > TimeSpan.Zero ? "ahead" : "behind", ahead.Duration()));
 
     /// <param name="what">What the caller has sent.</param>
     public static Refusal OfMalformed(string reason, string what) => Of(reason,
-        $"the writer rejected {what}; if the host runs Weir, report this as a bug");
+        $"the writer rejected {what}", "if the host runs Weir, report this as a bug");
 
+    /// <summary>For a refusal that is only logged, or printed by a command.</summary>
     public static Refusal Of(string reason, string text) => new() { Reason = reason, Text = text };
+
+    public static Refusal Of(string reason, string cause, string remedy) => new(Of(reason, $"{cause}; {remedy}"))
+    {
+        Fault = FaultMessages.Write(LinkFaults.Rejected.Create().With("cause", cause).With("remedy", remedy)),
+    };
+
+    public static Fault ReadFault(Refusal refusal) =>
+        refusal.Fault is { } fault ? FaultMessages.Read(fault) : OlderLanes.ReadRefusal(refusal);
+
+    private static Refusal Of(string reason, Fault fault) =>
+        new() { Reason = reason, Text = fault.Message, Fault = FaultMessages.Write(fault) };
 }

@@ -4,6 +4,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -45,11 +46,11 @@ internal sealed class HostLink(
     private Outbox? _outbox;
     private NodeMessage? _goodbye;
     private LinkMessage? _state; // the newest, whether it was reported or not
-    private (string Text, DateTimeOffset Since)? _trouble = ("no writer has responded yet", time.GetUtcNow());
+    private (Fault Fault, DateTimeOffset Since)? _trouble = (LinkFaults.Unreachable.Create(), time.GetUtcNow());
     private (Refusal Notice, DateTimeOffset Since, long At)? _notice;
 
-    /// <summary>Why there is no link, with the remedy; null while there is one.</summary>
-    public (string Text, DateTimeOffset Since)? Trouble
+    /// <summary>Why there is no link; null while there is one.</summary>
+    public (Fault Fault, DateTimeOffset Since)? Trouble
     {
         get
         {
@@ -68,9 +69,12 @@ internal sealed class HostLink(
         }
     }
 
-    public void NoteTrouble(string text)
+    public static Fault CreateUnreachable(string address, string error) =>
+        LinkFaults.Unreachable.Create().With("address", address).With("error", error);
+
+    public void NoteTrouble(Fault fault)
     {
-        lock (_gate) _trouble = (text, _trouble?.Since ?? time.GetUtcNow());
+        lock (_gate) _trouble = (fault, _trouble?.Since ?? time.GetUtcNow());
     }
 
     /// <summary>A host answers writers, and tells them how it is. It asks nobody, and tells other hosts
@@ -144,12 +148,11 @@ internal sealed class HostLink(
             catch (CallException failure)
             {
                 if (Trouble is null) failures = 1;
-                NoteTrouble($"no writer is reachable: {address}: {failure.Message}; check that the writers are running "
-                    + "and reachable; if all have new addresses, run `weir cluster join` with a new token");
+                NoteTrouble(CreateUnreachable(address, failure.Message));
             }
             catch (RefusedException refused)
             {
-                NoteTrouble(refused.Message);
+                NoteTrouble(refused.Fault);
             }
 
             addresses.NoteFailure(address);
@@ -223,7 +226,7 @@ internal sealed class HostLink(
                 break;
             case LinkMessage.BodyOneofCase.Refusal:
                 refusals.WasRefused(message.Refusal, address);
-                throw new RefusedException(message.Refusal.Text);
+                throw new RefusedException(Refusals.ReadFault(message.Refusal));
         }
     }
 
@@ -247,5 +250,8 @@ internal sealed class HostLink(
         _peers.Clear();
     }
 
-    private sealed class RefusedException(string text) : Exception(text);
+    private sealed class RefusedException(Fault fault) : Exception(fault.Message)
+    {
+        public Fault Fault => fault;
+    }
 }

@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
@@ -44,14 +46,7 @@ internal sealed class OfferForwarder : LaneRunner
         _offer = new LaneOffer(lane, InFlight, route, context.Time);
     }
 
-    public override LaneStatus Status
-    {
-        get
-        {
-            var status = _lane.Refusals.AddTo(base.Status);
-            return status.LastError.Length > 0 ? status : status with { LastError = status.LastRefusal };
-        }
-    }
+    public override LaneStatus Status => _lane.Refusals.AddTo(base.Status);
 
     public override bool MayBePaused => _mayBePaused || _route.LinkTrouble() is not null || base.MayBePaused;
 
@@ -67,8 +62,10 @@ internal sealed class OfferForwarder : LaneRunner
         var state = Enum.TryParse<LaneState>(trouble.State, ignoreCase: true, out var known)
             ? known : LaneState.Retrying;
         _mayBePaused = state == LaneState.Paused;
+        var fault = trouble.Fault is { } told
+            ? LaneErrors.Read(told, trouble.Text) : OlderLanes.ReadError(_lane.Key, trouble.State, trouble.Text);
         if (_mayBePaused) Progress.Paused();
-        else Progress.Troubled(state, trouble.Text, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
+        else Progress.Troubled(state, fault, TimeSpan.FromMilliseconds(trouble.NextAttemptInMs));
     }
 
     /// <inheritdoc cref="ILaneQueue.FindWitnessAsync"/>
@@ -89,8 +86,7 @@ internal sealed class OfferForwarder : LaneRunner
             _call.Close();
             _route.Addresses.NoteFailure(attempt.Address);
             ReleaseProposal();
-            _delay = Retry($"no writer is reachable: {attempt.Address}: {attempt.Failure!.Message}; check that the "
-                + "writers are running and that this host can reach their port");
+            _delay = Retry(HostLink.CreateUnreachable(attempt.Address, attempt.Failure!.Message));
         }
 
         _offer.EndAttempt(attempt.Last);
@@ -132,7 +128,7 @@ internal sealed class OfferForwarder : LaneRunner
             _attempts++;
             if (_route.Addresses.Choose(_owner) is { } address) return CreateAttempt(address, cancel);
             ReleaseProposal();
-            _delay = Retry(_route.LinkTrouble() ?? "no writer is known; run `weir cluster join`");
+            _delay = Retry(_route.LinkTrouble() ?? LinkFaults.NotEnrolled.Create());
         }
     }
 
@@ -162,24 +158,20 @@ internal sealed class OfferForwarder : LaneRunner
                 return Settle(said.Outcome, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when said.MovedTo.Length > 0:
                 _owner = said.MovedTo;
-                return _attempts == 1 ? TimeSpan.Zero : Retry(
-                    "no writer accepts the lane; see `weir nodes` on a writer");
+                return _attempts == 1 ? TimeSpan.Zero : Retry(LinkFaults.NoOwner.Create());
             case WriterMessage.BodyOneofCase.IsLeased:
                 var delay = TimeSpan.FromTicks(Math.Clamp(_offer.LeaseLeft.Ticks, 0, Pause.Max.Ticks));
-                Progress.Troubled(
-                    LaneState.Retrying,
-                        "the writer that had the last offer may still push it; waiting for its lease to expire",
-                    delay);
+                Progress.Troubled(LaneState.Retrying, LinkFaults.NoOwner.Create().With("is_leased", true), delay);
                 return delay;
             case WriterMessage.BodyOneofCase.Refusal:
                 _route.Refusals.WasRefused(said.Refusal, address);
                 var pause = RefusedPause.Delay(_attempts, _random);
-                Progress.Troubled(LaneState.Misconfigured, said.Refusal.Text, pause);
+                Progress.Troubled(LaneState.Misconfigured, Refusals.ReadFault(said.Refusal), pause);
                 return pause;
             default:
                 _route.Addresses.NoteFailure(address);
                 _owner = null;
-                return Retry($"no writer is reachable: {address} is stopping; start a writer");
+                return Retry(HostLink.CreateUnreachable(address, "it is stopping"));
         }
     }
 
@@ -197,14 +189,15 @@ internal sealed class OfferForwarder : LaneRunner
         _attempts = 0;
         if (outcome.IsStillFailing)
         {
-            Progress.Troubled(LaneState.Retrying, "status 500", SetAsideLimits.RetryEvery);
+            var fault = AnswerFaults.Create(_lane.Key, new PushAnswer(PushOutcome.Answered, 500, default, ""));
+            Progress.Troubled(LaneState.Retrying, fault, SetAsideLimits.RetryEvery);
             return SetAsideLimits.RetryEvery;
         }
 
         return TimeSpan.Zero;
     }
 
-    private TimeSpan Retry(string trouble)
+    private TimeSpan Retry(Fault trouble)
     {
         var delay = Pause.Delay(_attempts, _random);
         if (_attempts > QuietAttempts) Progress.Troubled(LaneState.Retrying, trouble, delay);

@@ -1,17 +1,14 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Hosts;
 
 /// <summary>Says why fragments wait for a destination as a whole. It is stopped when the endpoints are known.</summary>
 /// <param name="linkTrouble">Why no writer has told its endpoints; null when one has.</param>
-internal sealed class UnassignedLane(ILaneQueue lane, Func<string?> linkTrouble, WriterContext context)
+internal sealed class UnassignedLane(ILaneQueue lane, Func<Fault?> linkTrouble, WriterContext context)
     : LaneRunner("forwarder", lane, endpoint: null, lineBytesMax: 0, context)
 {
-    private const string Undefined =
-        "no writer has endpoints for this destination; add it to the configuration of the writers, with the same "
-        + "label and with any endpoint that this host declares";
-
     /// <summary>The first contact takes less.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(3);
 
@@ -23,7 +20,7 @@ internal sealed class UnassignedLane(ILaneQueue lane, Func<string?> linkTrouble,
         while (true)
         {
             await DelayAsync(LookEvery, cancel);
-            Progress.Troubled(LaneState.Retrying, linkTrouble() ?? Undefined, LookEvery);
+            Progress.Troubled(LaneState.Retrying, linkTrouble() ?? LaneFaults.NoDestination.Create(), LookEvery);
         }
     }
 }

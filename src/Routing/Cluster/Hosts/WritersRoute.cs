@@ -3,6 +3,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -29,8 +30,8 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
-    /// <summary>Why no writer has told its endpoints, with the remedy; null when one has.</summary>
-    public Func<string?> LinkTrouble { get; init; } = () => null;
+    /// <summary>Why no writer has told its endpoints; null when one has.</summary>
+    public Func<Fault?> LinkTrouble { get; init; } = () => null;
 
     /// <summary>How long an unanswered offer stays with its writer, given the time that a push can take.</summary>
     public Func<TimeSpan, TimeSpan> LeaseEnd { get; init; } =

@@ -1,6 +1,8 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.OlderNodes;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Membership;
@@ -10,19 +12,16 @@ namespace Weir.Routing.Cluster.Membership;
 /// <param name="members">Of <see cref="Members.All"/>.</param>
 public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses)
 {
-    /// <summary>In the error of a host's lane whose cause the writer keeps to itself.</summary>
-    internal const string AskAWriter = "`weir status` on a writer says more";
-
     /// <summary>No cluster has more; a larger count is a mistake of its sender.</summary>
     private const int ShardsMax = 4096;
 
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
 
     // A host is told how its lane is, and only the writer knows why.
-    private readonly ILookup<string, string> _causes = members
+    private readonly ILookup<string, Protocol.Cluster.LaneState> _causes = members
         .Where(member => member is { IsShown: true, IsWriter: true, State.Broker: null })
         .SelectMany(member => member.State.Lanes).Where(lane => lane is { BacklogBytes: 0, LastError.Length: > 0 })
-        .ToLookup(lane => LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant), lane => lane.LastError);
+        .ToLookup(lane => LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant));
 
     public IReadOnlyList<MemberView> Members => [.. members.Select(Describe)];
 
@@ -114,6 +113,15 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         }
     }
 
+    /// <returns>Null if the lane has no error.</returns>
+    internal static Fault? ReadFault(Protocol.Cluster.LaneState lane)
+    {
+        if (lane.Fault is { } fault) return LaneErrors.Read(fault, lane.LastError);
+        var tenant = lane.Tenant.Length > 0 ? lane.Tenant : lane.PushedAs;
+        return lane.LastError.Length == 0 ? null : OlderLanes.ReadError(
+            new LaneKey(lane.Destination, lane.Endpoint, tenant, lane.Partition), lane.State, lane.LastError);
+    }
+
     private static MemberView Describe(Member member)
     {
         var state = member.State;
@@ -156,15 +164,16 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     {
         var id = LanePauses.IdOf(
             lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant);
+        var fault = ReadFault(lane);
+        var onWriter = LaneErrors.IsWithheld(fault) ? _causes[id].FirstOrDefault() : null;
         return new LaneView(
             id, member.Id, lane.Destination, lane.Endpoint, lane.PushedAs, lane.Partition, lane.State,
             pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
             lane.InFlightFragments, double.IsFinite(lane.BytesPerSecond) ? Math.Round(lane.BytesPerSecond, 1) : 0,
-            lane.LastError.Contains(AskAWriter, StringComparison.Ordinal)
-                ? _causes[id].FirstOrDefault(lane.LastError) : lane.LastError,
-            lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
+            (onWriter ?? lane).LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
         {
-            IsWriterError = lane.LastError.Contains(AskAWriter, StringComparison.Ordinal),
+            Fault = onWriter is null ? fault : ReadFault(onWriter),
+            IsWriterError = LaneErrors.IsWithheld(fault),
             RefusedEntries = lane.RefusedEntries,
             RefusedLately = lane.RefusedLately,
             LookupsOffForSeconds = Seconds(lane.LookupsOffForMs),

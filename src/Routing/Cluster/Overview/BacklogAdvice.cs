@@ -1,54 +1,44 @@
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Explains the consequences of a lane's backlog, and how to get rid of one that has no endpoint.</summary>
+/// <summary>Adds the facts that only the whole cluster knows to a lane's fault: the consequences of its backlog, and
+/// the other endpoints that could take it.</summary>
 internal static class BacklogAdvice
 {
     private const int SourcesMax = 5;
 
-    /// <param name="parts">Of one lane, on all nodes.</param>
-    public static (ProblemLevel Level, string Cause, string Remedy) AddConsequences(
-        ClusterFacts facts, LaneView[] parts, ProblemLevel level, string cause, string remedy)
+    /// <param name="parts">The same lane on all nodes.</param>
+    public static Fault AddFacts(Fault fault, ClusterFacts facts, LaneView lane, LaneView[] parts)
     {
+        var others = ListOtherEndpoints(facts, lane);
+        fault = fault.Kind == LaneFaults.Orphaned
+            ? fault.With(others.Count == 1 ? "endpoint" : "endpoints", string.Join(" or ", others))
+            : fault.With("can_move", others.Count > 0)
+                .With("can_retarget", !facts.HasBroker && lane.Key.Tenant.Length > 0);
         if (parts.SelectMany(part => part.BlockedSources).Distinct().ToList() is [_, ..] sources)
         {
-            var more = sources.Count > SourcesMax ? " and other sources" : "";
-            var discard = $"`weir lanes discard {parts[0].Id} --force`";
-            if (CanDrop(facts, parts[0]))
-                remedy += "; to keep other endpoints current, give this one backlog { when_full = \"drop_oldest\" }";
-            return (ProblemLevel.Error,
-                $"{cause}; its backlog is full and blocks {string.Join(", ", sources.Take(SourcesMax))}{more}",
-                remedy.Contains(discard, StringComparison.Ordinal) || parts[0].Endpoint == LaneKey.Broker
-                    ? remedy : $"{remedy}; to discard the backlog instead: {discard}");
+            var offersDiscard = fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.Unrouted;
+            return (fault with { Level = FaultLevel.Error })
+                .With("blocked", string.Join(", ", sources.Take(SourcesMax)))
+                .With("blocks_more", sources.Count > SourcesMax)
+                .With("can_discard", !offersDiscard && lane.Endpoint != LaneKey.Broker)
+                .With("can_drop", others.Count > 0
+                    && lane is { State: "retrying", IsPaused: false, DroppedEntries: 0, Endpoint: not ['@', ..] });
         }
 
         if (parts.Sum(part => part.DroppedEntries) is > 0 and var dropped)
-            cause += $"; drop_oldest has dropped {Counted.Of(dropped, [parts[0].Destination])} from its backlog";
-        else if (parts[0].State != "orphaned" && parts.Min(part => part.SpoolFullInSeconds) is { } seconds)
-        {
-            var left = TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
-            cause += $"; at this rate the spool is full in about {Amount.Time(left)}";
-        }
-
-        return (level, cause, remedy);
+            return fault.With("dropped", Counted.Of(dropped, [lane.Destination]));
+        return lane.State != "orphaned" && parts.Min(part => part.SpoolFullInSeconds) is { } seconds
+            ? fault.With("full_in", (long)seconds) : fault;
     }
 
-    public static string GetOrphanRemedy(ClusterFacts facts, LaneView lane)
-    {
-        var endpoints = GetEndpoints(facts, lane);
-        var move = facts.HasBroker || endpoints.Count == 0 ? ""
-            : endpoints is [var only] ? $"send the backlog to {only} with `weir lanes move {lane.Id}`, "
-            : $"send the backlog to {string.Join(" or ", endpoints)} with `weir lanes move {lane.Id} ENDPOINT`, ";
-        return $"configure the endpoint again, {move}or delete the backlog with `weir lanes discard {lane.Id}`";
-    }
-
-    private static bool CanDrop(ClusterFacts facts, LaneView lane) =>
-        lane is { State: "retrying", IsPaused: false, DroppedEntries: 0, Endpoint: not ['@', ..] } && !facts.HasBroker
-        && GetEndpoints(facts, lane).Count > 1;
-
-    private static IReadOnlyList<string> GetEndpoints(ClusterFacts facts, LaneView lane) =>
-        facts.Destinations.FirstOrDefault(one => one.Id == lane.Destination)?.Endpoints ?? [];
+    /// <summary>Backlogs in RabbitMQ cannot be moved.</summary>
+    private static List<string> ListOtherEndpoints(ClusterFacts facts, LaneView lane) => facts.HasBroker ? [] :
+    [
+        .. facts.Destinations.Where(one => one.Id == lane.Destination).SelectMany(one => one.Endpoints)
+            .Where(endpoint => endpoint != lane.Endpoint),
+    ];
 }

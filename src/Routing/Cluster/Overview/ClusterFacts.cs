@@ -57,7 +57,10 @@ internal sealed class ClusterFacts
     public bool HasBroker => Shown.Any(member => member.State.Broker is not null);
 
     /// <summary>Null where not all nodes have told.</summary>
-    public RecentLines? Lines { get; init; }
+    public RecentLines? Lines => Ledger is { IsPartial: false } ? Ledger : null;
+
+    /// <summary>Of the nodes that answered; null if none was asked.</summary>
+    public RecentLines? Ledger { get; init; }
 
     /// <summary>Of the inventory: missing, or stopped with a backlog.</summary>
     public IReadOnlyList<InventoryHost> AbsentHosts { get; init; } = [];

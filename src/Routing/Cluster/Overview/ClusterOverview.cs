@@ -25,7 +25,7 @@ public sealed record ClusterOverview(
     // Of two problems of one level, the kind that stands first is shown first.
     private static readonly IProblemKind[] Kinds =
     [
-        new LedgerProblems(), new MissedLines(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
+        new LedgerProblems(), new LossProblems(), new SpoolProblems(), new LaneProblems(), new ShardProblems(),
         new FormerWriterProblems(), new NodeProblems(), new HostProblems(), new ComponentProblems(),
         new ClockProblems(), new LookupProblems(), new DeadLetterProblems(),
     ];
@@ -35,7 +35,7 @@ public sealed record ClusterOverview(
     /// <param name="lines">Null where not all nodes have told.</param>
     public static ClusterOverview Of(
         string self, IReadOnlyList<Member> members, LanePauses pauses, DateTimeOffset now, RecentLines? lines) =>
-        Of(self, new ClusterFacts(members, pauses, now) { Lines = lines });
+        Of(self, new ClusterFacts(members, pauses, now) { Ledger = lines });
 
     internal static ClusterOverview Of(string self, ClusterFacts facts)
     {

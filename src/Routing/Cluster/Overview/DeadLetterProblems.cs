@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -9,11 +10,8 @@ internal sealed class DeadLetterProblems : IProblemKind
     {
         // What is refused now is the lane's problem.
         if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
-        yield return new Problem(
-            ProblemLevel.Warning, "", "dead letters", "deadletters",
-            $"{Amount.Of(kept, "dead letter")} with entries that endpoints permanently rejected",
-            "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
-            + "`weir deadletters discard --all` deletes them", null);
+        yield return Problem.Create(
+            RejectionFaults.DeadLetters.Create().With("count", kept), "", "dead letters", "deadletters", null);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>

@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -10,11 +11,9 @@ internal sealed class LookupProblems : IProblemKind
         // One that refuses pushes too has a worse problem.
         .Where(lane => lane.LookupsOffForSeconds > 0 && lane.State != "misconfigured")
         .DistinctBy(lane => (lane.Destination, lane.Endpoint))
-        .Select(lane => new Problem(
-            ProblemLevel.Warning, facts.Names.Of(lane.Node), $"{lane.Destination} → {lane.Endpoint.Split('#')[0]}",
-            $"lanes/{lane.Id}",
-                "the endpoint rejects queries, so pushes with an unknown outcome are resent and may be duplicated",
-            "add credentials with read access to the reconcile block", null));
+        .Select(lane => Problem.Create(
+            EndpointFaults.QueriesRejected.Create(lane.Id), facts.Names.Of(lane.Node),
+            $"{lane.Destination} → {lane.Endpoint.Split('#')[0]}", $"lanes/{lane.Id}", null));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         $"{Amount.Of(found.Count, "endpoint rejects", "endpoints reject")} queries";

@@ -10,6 +10,9 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     /// <summary>The same counts by signal; empty if the caller has only <see cref="Sources"/>.</summary>
     internal IReadOnlyList<SignalBalance> Signals { get; init; } = [];
 
+    /// <summary>Some nodes did not answer, so their lines are missing.</summary>
+    internal bool IsPartial { get; init; }
+
     // Samples are no lines, and too many to be news.
     private List<LedgerBalance> OfLines =>
         [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
@@ -26,7 +29,11 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
         var sources = lines.Select(one => one.Key);
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";
         List<string> fates = ["delivered"];
-        if (lines.Exists(one => one.Dropped.Count > 0)) fates.Add("dropped by your rules");
+        var dropped = lines.SelectMany(one => one.Dropped).ToList();
+        if (dropped.Exists(one => !Losses.IsLoss(one.Reason))) fates.Add("dropped by your rules");
+        // The ledger counts whole hours, so it can still include a loss that is no longer a problem.
+        fates.AddRange(dropped.Where(one => Losses.IsLoss(one.Reason)).Concat(lines.SelectMany(one => one.Missed))
+            .Select(one => $"dropped as {one.Reason}").Distinct());
         if (lines.Exists(one => one.Discarded.Lines > 0)) fates.Add("discarded by an operator");
         if (!isAllDelivered || lines.Exists(one => one.Waiting.Lines > 0)) fates.Add("in transit");
         var last = fates.Count > 1 ? $" or {fates[^1]}" : "";

@@ -1,4 +1,6 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.OlderNodes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -11,26 +13,21 @@ internal sealed class SpoolProblems : IProblemKind
 
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Shown
         .Where(member => member.State.Spool is not null)
-        .Select(member => Find(facts.Names.Of(member.Id), member.State.Spool)).OfType<Problem>();
+        .SelectMany(member => ReadFaults(member.State.Spool)
+            .Select(fault => Problem.Create(fault, facts.Names.Of(member.Id), "spool", "spool", null)));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
-        var full = found.Count(one => one.Level == ProblemLevel.Error);
-        return full > 0 ? $"the spool of {Amount.Of(full, "node")} is unhealthy: {found[0].Cause}"
+        var errors = found.Where(one => one.Level == ProblemLevel.Error).DistinctBy(one => one.Node).ToList();
+        return errors.Count > 0 ? $"the spool of {Amount.Of(errors.Count, "node")} is unhealthy: {errors[0].Cause}"
             : $"the spool of {Amount.Of(found.Count, "node")} is nearly full";
     }
 
-    private static Problem? Find(string node, SpoolState spool)
+    private static IEnumerable<Fault> ReadFaults(SpoolState spool)
     {
-        if (!spool.IsHealthy)
-        {
-            var (cause, remedy) = Advice.Of(spool.Trouble);
-            return new Problem(ProblemLevel.Error, node, "spool", "spool", cause, remedy, null);
-        }
-
-        return spool.BytesMax <= 0 || spool.Bytes < NearlyFull * spool.BytesMax ? null : new Problem(
-            ProblemLevel.Warning, node, "spool", "spool",
-            $"{Amount.Bytes(spool.Bytes)} of {Amount.Bytes(spool.BytesMax)} used; a full spool blocks the sources",
-            "find the stalled endpoints with `weir lanes`, or raise --spool.max-bytes", null);
+        foreach (var fault in spool.Faults) yield return FaultMessages.Read(fault);
+        if (spool is { IsHealthy: false, Faults: [], Losses: [] }) yield return OlderLanes.ReadText(spool.Trouble);
+        if (spool is { IsHealthy: true, BytesMax: > 0 } && spool.Bytes >= NearlyFull * spool.BytesMax)
+            yield return SpoolFaults.NearlyFull.Create().With("bytes", spool.Bytes).With("limit", spool.BytesMax);
     }
 }

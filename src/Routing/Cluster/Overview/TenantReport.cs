@@ -61,8 +61,8 @@ internal sealed class TenantReport(
             _ => (worst, destinations.ContainsKey(key.Destination) ? "" : "on the writers"),
         };
         // A host is told only that its lane fails. The writer's lane has the cause.
-        var error = lanes.Select(lane => lane.LastError).Where(text => text.Length > 0)
-            .MinBy(text => text.Contains(ClusterView.AskAWriter, StringComparison.Ordinal));
+        var error = lanes.Where(lane => lane.LastError.Length > 0)
+            .MinBy(lane => LaneErrors.IsWithheld(ClusterView.ReadFault(lane)))?.LastError;
         var rate = lanes.Sum(lane => lane.BytesPerSecond);
         return new TenantRow(
             key.Tenant, key.Destination, key.Endpoint, state, double.IsFinite(rate) ? Math.Round(rate, 1) : 0,

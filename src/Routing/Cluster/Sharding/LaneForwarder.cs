@@ -4,6 +4,7 @@ using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Sharding;
@@ -73,7 +74,7 @@ internal sealed class LaneForwarder : LaneRunner
             if (outcome == PublishOutcome.Confirmed) break;
             if (outcome == PublishOutcome.TooLarge) return false;
             var delay = Pause.Delay(failures, _random);
-            Progress.Troubled(LaneState.Retrying, Describe(outcome), delay);
+            Progress.Troubled(LaneState.Retrying, Classify(outcome), delay);
             if (outcome == PublishOutcome.Unknown && !isResent)
                 message = Message(fragment, isResent = true);
             await DelayAsync(delay, cancel);
@@ -94,9 +95,7 @@ internal sealed class LaneForwarder : LaneRunner
         while (_route.HeldBackBy(_lane.Key.Destination, _lane.Key.Tenant, _shard) is { Length: > 0 } endpoint)
         {
             Progress.Troubled(
-                LaneState.Throttled,
-                $"endpoint {endpoint} is failing, and this tenant's parked queues are full: data stays in the spool",
-                HeldBackPoll);
+                LaneState.Throttled, LaneFaults.ParkedFull.Create().With("endpoint", endpoint), HeldBackPoll);
             await DelayAsync(HeldBackPoll, cancel);
         }
     }
@@ -160,17 +159,12 @@ internal sealed class LaneForwarder : LaneRunner
         ];
     }
 
-    private string Describe(PublishOutcome outcome)
+    private Fault Classify(PublishOutcome outcome) => (outcome, _route.Broker.Status) switch
     {
-        var status = _route.Broker.Status;
-        return outcome switch
-        {
-            PublishOutcome.Refused =>
-                $"the queue of shard {_shard} rejects messages: it is full, or the broker is failing",
-            PublishOutcome.Unknown => "the connection was lost before the broker confirmed",
-            _ when status.Refusal.Length > 0 => status.Refusal,
-            _ when status.BlockedBy.Length > 0 => $"the broker blocks publishing: {status.BlockedBy}",
-            _ => $"no connection to the broker: {status.LastError}",
-        };
-    }
+        (PublishOutcome.Refused, _) => LaneFaults.QueueRejects.Create().With("shard", _shard),
+        (_, { ShardFault: { } fault }) => fault,
+        (_, { IsConnected: true, BlockedBy: "" }) =>
+            BrokerFaults.Unreachable.Create().With("error", "the connection was lost before the broker confirmed"),
+        var (_, status) => status.CreateOutageFault(),
+    };
 }

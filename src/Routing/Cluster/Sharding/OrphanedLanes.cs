@@ -1,6 +1,7 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Sharding;
@@ -33,9 +34,8 @@ internal sealed class OrphanedLanes(
 
             var lane = KeyOf(found.Key);
             var age = ParkingId.AgeOf(found.First().Note.Parking, context.Time.GetUtcNow());
-            statuses.Add(new LaneStatus(
-                lane, LaneState.Orphaned, fragments, bytes, age, 0, 0,
-                "no endpoint has this name: its parked fragments are kept until it is configured", null));
+            statuses.Add(new LaneStatus(lane, LaneState.Orphaned, fragments, bytes, age, 0, 0, "", null)
+                .With(LaneFaults.Orphaned.Create()));
             if (_said.Add(found.Key)) context.LaneEvents.LaneOrphaned(lane, fragments, bytes);
         }
 

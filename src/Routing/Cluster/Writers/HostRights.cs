@@ -9,11 +9,11 @@ namespace Weir.Routing.Cluster.Writers;
 internal static class HostRights
 {
     private static readonly Refusal OtherId = Refusals.Of("other_name",
-        "the writer rejected a message that a host sent as another node; check what runs on that host, and revoke it "
-        + "with `weir cluster revoke`");
+        "the writer rejected a message that a host sent as another node",
+        "check what runs on that host, and revoke it with `weir cluster revoke`");
 
     private static readonly Refusal NoOperator = Refusals.Of("not_an_operator",
-        "the writer rejected a host's request to other nodes; this requires an operator token");
+        "the writer rejected a host's request to other nodes", "this requires an operator token");
 
     /// <summary>Takes out of a state what only a writer may say, and names its endpoints for operators.</summary>
     /// <returns>Null when the host may send it.</returns>

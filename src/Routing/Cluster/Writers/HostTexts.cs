@@ -2,8 +2,8 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Snappy;
-using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
@@ -15,18 +15,19 @@ internal static partial class HostTexts
 {
     private const string Withheld = "the response also concerns other hosts, so it is only in the writer's log";
 
-    public static LaneTrouble Of(LaneStatus trouble, DateTimeOffset now) => new()
+    private static readonly string[] SharedFacts = ["status", "is_loki", "is_format"];
+
+    public static LaneTrouble Of(LaneStatus trouble, DateTimeOffset now)
     {
-        State = trouble.State.ToString().ToLowerInvariant(),
-        NextAttemptInMs = (long)Math.Max(((trouble.NextAttemptAt ?? now) - now).TotalMilliseconds, 0),
-        Text = Status().Match(trouble.LastError) is { Success: true } status
-            ? $"{status.Value}: the endpoint rejects the writer's push; {ClusterView.AskAWriter}"
-            : trouble.LastError.StartsWith(TenantList.NoEntry, StringComparison.Ordinal)
-                ? $"the writer has no entry for this tenant at the endpoint; {ClusterView.AskAWriter}"
-            : trouble.State == LaneState.Throttled
-                ? $"the writer is rate limiting the tenant; {ClusterView.AskAWriter}"
-                : $"the writer cannot push to the endpoint; {ClusterView.AskAWriter}",
-    };
+        var fault = Redact(trouble.Fault ?? EndpointFaults.Failed.Create(), trouble).With(LaneErrors.Withheld, true);
+        return new LaneTrouble
+        {
+            State = trouble.State.ToString().ToLowerInvariant(),
+            NextAttemptInMs = (long)Math.Max(((trouble.NextAttemptAt ?? now) - now).TotalMilliseconds, 0),
+            Text = LaneErrors.GetText(fault),
+            Fault = LaneErrors.Write(fault),
+        };
+    }
 
     /// <param name="isJoined">The push had entries of several hosts.</param>
     /// <param name="address">The endpoint's host and port.</param>
@@ -39,6 +40,22 @@ internal static partial class HostTexts
         return Address().Replace(text, "(address)");
     }
 
+    /// <summary>Hosts of 0.3.0 interpret these answers, so their wording is part of the protocol.</summary>
+    private static Fault Redact(Fault fault, LaneStatus lane)
+    {
+        if (fault.Kind == LaneFaults.TenantHeld || fault.Kind == LaneFaults.TenantUnusable)
+        {
+            return TenantList.CreateHold(lane.Lane.Tenant)
+                .With(LaneErrors.Answer, "the writer has no entry for this tenant at the endpoint");
+        }
+
+        return SharedFacts.Aggregate(fault.Kind.Create(), (shared, name) => shared.With(name, fault[name])).With(
+            LaneErrors.Answer,
+            fault["status"] is { Length: > 0 } status ? $"status {status}: the endpoint rejects the writer's push"
+            : lane.State == LaneState.Throttled ? "the writer is rate limiting the tenant"
+            : "the writer cannot push to the endpoint");
+    }
+
     /// <summary>Loki says a line about each stream that it refuses, and writes the stream as it was pushed.</summary>
     private static string KeepOwn(DeadLetter letter)
     {
@@ -48,9 +65,6 @@ internal static partial class HostTexts
             && streams.All(stream => request.AsSpan().IndexOf(Encoding.UTF8.GetBytes(stream.Value)) >= 0));
         return string.Join('\n', own) is { Length: > 0 } kept ? kept : Withheld;
     }
-
-    [GeneratedRegex(@"^status \d{3}")]
-    private static partial Regex Status();
 
     [GeneratedRegex("""\{(?:[^"{}]|"(?:[^"\\]|\\.)*")*\}""")]
     private static partial Regex Labels();

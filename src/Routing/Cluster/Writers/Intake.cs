@@ -164,7 +164,7 @@ internal sealed class Intake(
             if (slot is null)
             {
                 refusal = FindEndpoint(key.Destination, key.Endpoint) is null ? Refusals.NoEndpoint
-                    : Refusals.Of("full", "the writer is stopping, or has reached its tenant limit; add a writer");
+                    : Refusals.Of("full", "the writer is stopping, or has reached its tenant limit", "add a writer");
                 return false;
             }
         }

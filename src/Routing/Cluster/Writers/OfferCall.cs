@@ -181,8 +181,8 @@ internal sealed class OfferCall(
 
         offer.Renew(_askedAt);
         return offer.HasArrivedWhole() ? null : Refusals.Of("checksum",
-            "the writer rejected a fragment that was corrupted in transit; the host will retry; if this persists, test "
-            + "the memory of both machines");
+            "the writer rejected a fragment that was corrupted in transit",
+            "the host will retry; if this persists, test the memory of both machines");
     }
 
     /// <returns>Null when the host has answered.</returns>

@@ -111,7 +111,7 @@ internal sealed class Slot
                 return StatusOf(status.State) with
                 {
                     InFlightFragments = _inHand.Sum(offer => offer.Fragments.Count), LastError = status.LastError,
-                    NextAttemptAt = status.NextAttemptAt,
+                    Fault = status.Fault, NextAttemptAt = status.NextAttemptAt,
                     LookupsOffFor = Endpoint.GetLookup(Key.Tenant)?.OffFor ?? TimeSpan.Zero,
                 };
             }

@@ -4,6 +4,7 @@ using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Writers;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
@@ -334,11 +335,8 @@ internal sealed class LaneSet(
         new(GetStatus(lane), route, lane.CanDrop, IsRunning: FindRunner(lane.Key) is { MayBePaused: false });
 
     private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status
-        ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan : lane.StatusAsOrphan with
-        {
-            State = LaneState.Misconfigured,
-            LastError = "every endpoint skips this tenant; add a tenant entry for it to an endpoint",
-        }));
+        ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan
+            : lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }));
 
     private Lane Create(LaneKey key)
     {

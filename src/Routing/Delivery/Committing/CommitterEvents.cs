@@ -1,4 +1,4 @@
-using System.Globalization;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -31,6 +31,9 @@ internal sealed class CommitterEvents(NodeEvents node)
     private readonly Metric _spoolIsHealthy = HealthyAtFirst(node.Metrics.Gauge(
         "weir_spool_healthy", "1 while commits succeed, 0 while the disk fails or the budget is used up.").With());
 
+    public static Fault CreateBudgetFault(FaultKind kind, SpoolUsage usage) =>
+        kind.Create().With("limit", usage.BytesMax).With(usage.IsReduced ? "is_reduced" : "is_whole", true);
+
     public void Committed(int fragments, TimeSpan took)
     {
         _commits.Increment();
@@ -41,9 +44,7 @@ internal sealed class CommitterEvents(NodeEvents node)
     public void CommitFailed(int failures, IOException failure)
     {
         _commitFailures.Increment();
-        SetSpoolTrouble(
-            $"its disk failed ({failure.Message}): sources are blocked while Weir retries; check the disk (kernel "
-            + "log)");
+        SetSpoolTrouble(SpoolFaults.DiskFailed.Create().With("error", failure.Message));
         if (failures == 1)
         {
             node.Log.Write(LogSeverity.Error, "spool",
@@ -70,23 +71,12 @@ internal sealed class CommitterEvents(NodeEvents node)
     {
         var usage = full.Usage;
         (full.Limit == SpoolLimit.Disk ? _diskFull : _budgetFull).Increment();
-        var (state, remedy) = full.Limit switch
-        {
-            SpoolLimit.Disk => (
-                $"its disk is full, {Mebibytes(full.DiskFree)} are free",
-                "free space on the disk; delivery continues and also frees space"),
-            _ when usage.IsReduced => (
-                $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}, "
-                + "which is less than --spool.max-bytes because the disk has little free space",
-                "free space on the disk, or find the stalled endpoints (weir lanes)"),
-            _ => (
-                $"its budget is used up, {Mebibytes(usage.Bytes)} of {Mebibytes(usage.BytesMax)}",
-                "find the stalled endpoints (weir lanes), or raise --spool.max-bytes"),
-        };
-        SetSpoolTrouble($"{state}: sources are blocked; {remedy}");
-        node.Log.Write(LogSeverity.Error, "spool", $"{state}: sources are blocked; {remedy}",
+        var fault = full.Limit == SpoolLimit.Disk ? SpoolFaults.DiskFull.Create().With("free", full.DiskFree)
+            : CreateBudgetFault(SpoolFaults.Full, usage).With("bytes", usage.Bytes);
+        SetSpoolTrouble(fault);
+        node.Log.Write(LogSeverity.Error, "spool", fault.Message,
             new("bytes", usage.Bytes), new("bytes_max", usage.BytesMax), new("fragments", usage.Fragments),
-            new("disk_free_bytes", full.DiskFree));
+            new("disk_free_bytes", full.DiskFree), new("code", fault.Code));
     }
 
     public void SpoolHasRoom(SpoolUsage usage)
@@ -97,27 +87,24 @@ internal sealed class CommitterEvents(NodeEvents node)
     }
 
     /// <param name="trouble">Why sources are blocked to protect the spool's reserve; null when none is.</param>
-    public void SetReserveTrouble(string? trouble, bool isNew)
+    public void SetReserveTrouble(Fault? trouble, bool isNew)
     {
         if (trouble is not null && isNew) _budgetFull.Increment();
-        node.HeldSources.ReserveTrouble = trouble;
+        node.HeldSources.ReserveFault = trouble;
         UpdateHealth();
     }
 
-    private void SetSpoolTrouble(string? trouble)
+    private void SetSpoolTrouble(Fault? trouble)
     {
-        node.SpoolTrouble = trouble;
+        node.SpoolFault = trouble;
         UpdateHealth();
     }
 
     private void UpdateHealth()
     {
         lock (_spoolIsHealthy)
-            _spoolIsHealthy.Set(node is { SpoolTrouble: null, HeldSources.ReserveTrouble: null } ? 1 : 0);
+            _spoolIsHealthy.Set(node is { SpoolFault: null, HeldSources.ReserveFault: null } ? 1 : 0);
     }
-
-    private static string Mebibytes(long bytes) =>
-        string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
 
     private static MetricFamily SpoolFullOf(MetricRegistry metrics) => metrics.Counter(
         "weir_spool_full_total", "Times that a full spool blocked the sources.", "limit");

@@ -76,6 +76,7 @@ internal sealed class CommitterLoop(
     /// <summary>Runs until it is stopped or cancelled. After a fault it goes on with what it had.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
+        events.Ledger.RequestCommit = inbox.Work.Set;
         for (var stopping = false; !stopping;)
         {
             if (_full is not null) await inbox.Work.WaitAsync(FullRetryInterval, time, cancel);
@@ -84,7 +85,7 @@ internal sealed class CommitterLoop(
             stopping = Collect();
             await RunStepsAsync(cancel);
             await ChooseAsync(stopping, cancel);
-            if (_round.Count + _waiting.Count + _ready.Count > 0) _groupedAt = time.GetTimestamp();
+            if (_round.Count + _waiting.Count + _ready.Count + _notes.Count > 0) _groupedAt = time.GetTimestamp();
             if (!await TryCommitAsync(cancel))
             {
                 stopping &= _failures >= StopAttemptsMax;

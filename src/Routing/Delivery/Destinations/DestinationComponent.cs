@@ -1,11 +1,10 @@
-using Weir.Protocol.Fragments;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -34,7 +33,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
     private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
     private readonly List<OpenEndpoint> _endpoints = [];
-    private (string? Collecting, string? Otherwise) _roleWarnings;
+    private (Fault? Collecting, Fault? Otherwise) _roleWarnings;
     private bool _hasCollected;
     private long? _undefinedSince;
 
@@ -45,9 +44,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     /// <summary>Whether what waits under a former name of an endpoint is found again.</summary>
     private protected bool RemembersNames { get; set; } = true;
 
-    private protected virtual string TooManyTenants =>
-        "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead letters if "
-        + "tenant entries or tenant_label are used; check stage.tenant and tenant_label, or raise max_tenants";
+    private protected virtual Fault TooManyTenants => DestinationFaults.TooManyTenants.Create();
 
     /// <summary>What is sent here goes to writers of a cluster, which have the endpoints.</summary>
     protected bool IsInCluster => isUndefined is not null;
@@ -78,15 +75,15 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
 
     public override Task RunAsync(CancellationToken cancel)
     {
-        var said = "";
+        Fault[]? reported = null;
         return Tenants.RunAsync(HealthEvery, ReportHealth, cancel);
 
         void ReportHealth()
         {
-            var (state, message) = Look();
-            if (message == said) return;
-            said = message;
-            Host.Report(state, message);
+            Fault[] faults = [.. FindFaults().OfType<Fault>()];
+            if (reported is not null && faults.SequenceEqual(reported)) return;
+            reported = faults;
+            Host.Report(faults, "delivering");
         }
     }
 
@@ -161,9 +158,9 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         var before = _roleWarnings;
         _roleWarnings = (Find(collects: true), Find(collects: false));
         if (_roleWarnings != before && _roleWarnings.Collecting is { } warning)
-            Log.Write(LogSeverity.Warn, Id, warning);
+            Log.Write(LogSeverity.Warn, Id, warning.Message);
 
-        string? Find(bool collects) =>
+        Fault? Find(bool collects) =>
             IsClusterWriter ? RoleWarnings.FindOnWriter(options, collects) : RoleWarnings.FindOnHost(options);
     }
 
@@ -197,40 +194,24 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         settings.Lookup?.Query.Dispose();
     }
 
-    private (HealthState State, string Message) Look()
+    private IEnumerable<Fault?> FindFaults()
     {
-        if (Delivery.IsHeld(Id) && Events.HeldSources.IsLeftOut(Id))
-        {
-            return (HealthState.Degraded, "it has no endpoint, so its data is dropped and counted while other "
-                + "destinations continue; add an endpoint, or remove it from forward_to");
-        }
-
         // A host may share the writers' configuration without having their files.
         if (Tenants.BrokenFile is { } file && (IsClusterWriter || !IsInCluster))
         {
-            return file.Tenants is null
-                ? (HealthState.Unhealthy,
-                    $"tenants_file {file.Problem}; fix the file: its tenants' data stays in the spool")
-                : (HealthState.Degraded, $"tenants_file {file.Problem}; fix the file: its last valid version is used");
+            var isUnusable = file.Tenants is null;
+            yield return (isUnusable ? DestinationFaults.TenantsFileUnusable : DestinationFaults.TenantsFileStale)
+                .Create().With("error", file.Problem);
         }
 
-        if (Trouble() is { } trouble) return (HealthState.Unhealthy, trouble);
-        if (Lanes.FirstOrDefault(lane => lane.State == LaneState.Throttled && lane.OldestAge >= LagMax) is { } late)
-        {
-            return (HealthState.Degraded,
-                $"{NameOf(late)}: delivery is more than {LagMax.TotalMinutes:0} minutes behind; {late.LastError}");
-        }
-
-        if (Delivery.HasTooManyTenants(Id)) return (HealthState.Degraded, TooManyTenants);
-        return Delivery.Cardinality.FirstOrDefault(IsExploding) is { } label
-            ? (HealthState.Degraded,
-                $"the label {label.Label} has more than {label.ValuesMax} values, and each creates new streams; move "
-                + "it to structured metadata: action = \"demote\" in cardinality_guard")
-            : FindRoleWarning() is { } warning ? (HealthState.Degraded, warning)
-            : (HealthState.Healthy, "delivering");
+        yield return FindDeliveryFault();
+        if (Delivery.HasTooManyTenants(Id)) yield return TooManyTenants;
+        foreach (var label in Delivery.Cardinality.Where(IsExploding))
+            yield return DestinationFaults.HighCardinality.Create(label.Label).With("limit", label.ValuesMax);
+        yield return FindRoleWarning();
     }
 
-    private string? FindRoleWarning()
+    private Fault? FindRoleWarning()
     {
         if (_roleWarnings.Otherwise is null) return null;
         _hasCollected = _hasCollected || Delivery.Lanes.Any(lane => lane.Lane.Destination == Id);
@@ -241,46 +222,26 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private bool IsExploding(LabelCardinality label) =>
         label.Destination == Id && label is { IsOverBudget: true, Action: CardinalityAction.Warn };
 
-    private static string NameOf(LaneStatus lane) =>
-        lane.Lane.Endpoint + (lane.Lane.Tenant.Length > 0 ? $", tenant {lane.Lane.Tenant}" : "");
-
-    private string? Trouble()
+    private Fault? FindDeliveryFault()
     {
         if (Delivery.IsHeld(Id))
         {
-            return "it has no endpoint, so its sources are blocked unless they have another destination; add an "
-                + "endpoint, or join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost";
+            return Events.HeldSources.IsLeftOut(Id)
+                ? DestinationFaults.LeftOut.Create() : DestinationFaults.NoEndpoint.Create();
         }
 
         _undefinedSince = isUndefined?.Invoke(Id) ?? false ? _undefinedSince ?? Time.GetTimestamp() : null;
         if (_undefinedSince is { } since && Time.GetElapsedTime(since) >= UndefinedMin)
-        {
-            return DestinationMatch.NoWriter
-                + " of the cluster has endpoints for this destination, so its data is buffered; start a writer that "
-                + "has endpoints for it; nothing is lost";
-        }
-
-        foreach (var lane in Lanes)
-        {
-            if (TroubleOf(lane) is { } trouble) return $"{NameOf(lane)}: {trouble}";
-        }
-
-        return null;
+            return DestinationFaults.NoWriter.Create();
+        return Lanes.MaxBy(GetLevel) is { } lane && GetLevel(lane) is { } level
+            ? LaneErrors.Summarize(lane, level) : null;
     }
 
-    private static string? TroubleOf(LaneStatus lane) => lane.State switch
+    private static FaultLevel? GetLevel(LaneStatus lane) => lane switch
     {
-        LaneState.Misconfigured => $"{lane.LastError}; nothing is lost",
-        LaneState.Retrying when Carrier.Of(lane.Lane) is { NamesRemedy: true } => $"{lane.LastError}; nothing is lost",
-        LaneState.Retrying => $"{lane.LastError}; check that the endpoint is running, and read its log; "
-            + $"{FragmentKinds.ContentOf(lane.Lane.Destination)} stay in the spool until it recovers",
-        LaneState.Orphaned when lane.BacklogFragments > 0 && Carrier.Of(lane.Lane) is { } carrier =>
-            $"a backlog of {Amount.Of(lane.BacklogFragments, "fragment")} is waiting for {carrier.WhenGone}",
-        LaneState.Orphaned when lane.BacklogFragments > 0 =>
-            "this endpoint is no longer configured, but has a backlog of "
-            + $"{Amount.Of(lane.BacklogFragments, "fragment")}; `weir status` shows how to move or discard it",
-        _ when lane.RefusedLately > 0 =>
-            $"{lane.LastRefusal}: weir deadletters lists them with the responses",
+        { State: LaneState.Misconfigured or LaneState.Retrying } or { RefusedLately: > 0 }
+            or { State: LaneState.Orphaned, BacklogFragments: > 0 } => FaultLevel.Error,
+        { State: LaneState.Throttled } when lane.OldestAge >= LagMax => FaultLevel.Warning,
         _ => null,
     };
 

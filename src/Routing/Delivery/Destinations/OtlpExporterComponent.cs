@@ -1,4 +1,5 @@
 using Weir.Protocol.Otlp;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
@@ -11,7 +12,7 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
 {
     private readonly SignalDestinations _signals;
     private readonly bool _isFleetHost;
-    private volatile string? _roleWarning;
+    private volatile Fault? _roleWarning;
 
     /// <param name="open">Makes the client of an endpoint; the component disposes it.</param>
     public OtlpExporterComponent(
@@ -52,11 +53,6 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
         Host.Export(new TelemetryExports { Input = this });
     }
 
-    private void Report()
-    {
-        var (state, message) = _signals.Health;
-        if (state == HealthState.Healthy && _roleWarning is { } warning)
-            (state, message) = (HealthState.Degraded, warning);
-        Host.Report(state, message);
-    }
+    private void Report() =>
+        Host.Report(_roleWarning is { } warning ? [.. _signals.Faults, warning] : _signals.Faults, "delivering");
 }

@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Delivery.Destinations;
 
@@ -28,23 +29,17 @@ internal static class RoleWarnings
         ["batch_size", "max_samples_per_send", "sample_age_limit", "drain_timeout"];
 
     /// <param name="options">Of any component.</param>
-    /// <returns>The cause and, after a semicolon, the remedy; null if all settings have an effect.</returns>
-    public static string? FindOnHost(object options)
+    /// <returns>Null if all settings have an effect.</returns>
+    public static Fault? FindOnHost(object options)
     {
         // With from_context, a host needs the client block to know which value to pass on.
         if (options is IOtlpExporterOptions { ClientOptions: { Passed: null } })
-        {
-            return "a host ignores its client block, including a tenant in its headers; configure the client on the "
-                + "writers, and remove the block here once its backlog is delivered";
-        }
+            return DestinationFaults.ClientIgnored.Create();
 
         var endpoints = GetEndpoints(options);
         var tenant = endpoints.Select(one => one.TenantId).FirstOrDefault(id => id.Length > 0);
         if (tenant is not null && !ListChanged(options).Contains("tenant_id"))
-        {
-            return $"a host ignores its endpoint's tenant \"{tenant}\", so the writers' default tenant is used; "
-                + $"to keep it, set tenant_id = \"{tenant}\" on the component, outside the endpoint block";
-        }
+            return DestinationFaults.TenantIgnored.Create(tenant);
 
         var changed = endpoints.SelectMany(ListChanged).ToList();
         var ignored = changed.Except(Collecting).Except(Shared).ToList();
@@ -52,15 +47,14 @@ internal static class RoleWarnings
         var isNeeded = changed.Except(ignored).Any();
         if (isNeeded || options is WriteOptions { Endpoints: [{ Url: OwnStoreUrl }] })
             ignored.RemoveAll(name => name is "url" or "name");
-        return ignored.Count == 0 ? null
-            : $"a host ignores its endpoint's {Join(ignored)}; configure the endpoint on the writers, and remove "
-                + $"{(isNeeded ? "these settings" : "the endpoint block")} here once its backlog is delivered";
+        return ignored.Count == 0 ? null : DestinationFaults.IgnoredOnHost.Create(Join(ignored))
+            .With(isNeeded ? "is_needed" : "is_unneeded", true);
     }
 
     /// <param name="collects">The writer has data of its own for this destination, so its limits have an
     /// effect.</param>
     /// <inheritdoc cref="FindOnHost"/>
-    public static string? FindOnWriter(object options, bool collects)
+    public static Fault? FindOnWriter(object options, bool collects)
     {
         var endpoints = GetEndpoints(options);
         if (endpoints.Count == 0) return null;
@@ -68,9 +62,7 @@ internal static class RoleWarnings
             .Concat(endpoints.SelectMany(ListChanged).Intersect(Collecting))
             .Where(name => !collects || Labeling.Contains(name)).ToList();
         return ignored.Count == 0 ? null
-            : $"a writer does not apply {Join(ignored)} to the data of hosts; move "
-                + $"{(ignored.Count == 1 ? "it" : "them")} to the same component on the hosts"
-                + (collects ? ", and use a relabel component for this writer's own data" : "");
+            : DestinationFaults.IgnoredOnWriter.Create(Join(ignored)).With("collects", collects);
     }
 
     private static IReadOnlyList<IEndpointOptions> GetEndpoints(object options) => options switch

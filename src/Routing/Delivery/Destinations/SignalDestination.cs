@@ -3,6 +3,7 @@ using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -18,9 +19,8 @@ internal sealed class SignalDestination(
 {
     private bool _isUsed;
 
-    private protected override string TooManyTenants =>
-        $"the forwarded header has reached {PassedValue.ValuesMax} values, so requests with new values are rejected; "
-        + "check who sends them, or spread the tenants over several exporters";
+    private protected override Fault TooManyTenants =>
+        DestinationFaults.TooManyHeaders.Create().With("limit", PassedValue.ValuesMax);
 
     /// <param name="endpoint">Null: the signal has none here. In a cluster writers may have one.</param>
     /// <param name="passed">Becomes the tenant of a request; null: requests have none.</param>
@@ -66,11 +66,10 @@ internal sealed class SignalDestination(
 }
 
 /// <summary>What a signal's destination has of its component, under a name of its own.</summary>
-/// <param name="reported">Called when <see cref="Health"/> changes.</param>
+/// <param name="reported">Called when <see cref="Faults"/> changes.</param>
 internal sealed class SignalHost(IComponentHost host, OtlpSignal signal, Action reported) : IComponentHost
 {
-    private readonly Lock _gate = new();
-    private (HealthState State, string Message) _health = (HealthState.Healthy, "delivering");
+    private volatile IReadOnlyList<Fault> _faults = [];
 
     public OtlpSignal Signal => signal;
 
@@ -85,22 +84,18 @@ internal sealed class SignalHost(IComponentHost host, OtlpSignal signal, Action 
 
     public LabelSets Labels => host.Labels;
 
-    public (HealthState State, string Message) Health
-    {
-        get
-        {
-            lock (_gate) return _health;
-        }
-    }
+    public IReadOnlyList<Fault> Faults => _faults;
 
     public void Export(object exports)
     {
         // The component exports one receiver for all signals.
     }
 
-    public void Report(HealthState state, string message)
+    public void Report(HealthState state, string message) => host.Report(state, message);
+
+    void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity)
     {
-        lock (_gate) _health = (state, message);
+        _faults = faults;
         reported();
     }
 }

@@ -1,5 +1,6 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -14,7 +15,7 @@ internal sealed class SignalDestinations : IAsyncDisposable
     private readonly SignalDestination[] _destinations;
 
     /// <param name="open">Makes the client of an endpoint; it is disposed here.</param>
-    /// <param name="reported">Called when <see cref="Health"/> may have changed.</param>
+    /// <param name="reported">Called when <see cref="Faults"/> may have changed.</param>
     public SignalDestinations(
         IComponentHost host, NodeDelivery delivery, Func<OtlpEndpointOptions, IPushClient> open, Action reported,
         IClusterWriters? writers = null, Func<string, bool>? isUndefined = null)
@@ -27,14 +28,12 @@ internal sealed class SignalDestinations : IAsyncDisposable
     /// <summary>The lanes of all signals.</summary>
     public List<LaneStatus> Lanes => [.. _destinations.SelectMany(one => (List<LaneStatus>)one.Status!)];
 
-    /// <summary>That of the signal that does worst.</summary>
-    public (HealthState State, string Message) Health => _hosts.Select(one => one.Health).MaxBy(health =>
-        health.State switch
-        {
-            HealthState.Unhealthy => 2,
-            HealthState.Degraded => 1,
-            _ => 0,
-        });
+    /// <summary>The faults of all signals.</summary>
+    public IReadOnlyList<Fault> Faults => [.. _hosts.SelectMany(one => one.Faults).Distinct()];
+
+    public (HealthState State, string Message) Health =>
+        Pipeline.Components.Health.Create(Faults, "delivering", default) is var health
+            ? (health.State, health.Message) : default;
 
     public SignalDestination this[OtlpSignal signal] => _destinations[(int)signal];
 

@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -23,7 +24,8 @@ internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint
     {
         var list = tenants.Current;
         // The lane's gate has checked this, but the tenant may have been removed since.
-        if (list.GetRule(tenant) != TenantRule.Send) return new(PushOutcome.NotSent, 0, default, TenantList.NoEntry);
+        if (list.GetRule(tenant) != TenantRule.Send)
+            return new(PushOutcome.NotSent, 0, default, list.GetHold(tenant).Cause);
         try
         {
             var own = list.Entries.GetValueOrDefault(tenant)?.Push;
@@ -31,7 +33,7 @@ internal sealed class TenantPushClient(TenantTable tenants, IPushClient endpoint
         }
         catch (ComponentException unreadable)
         {
-            return new(PushOutcome.NotSent, 0, default, unreadable.Message);
+            return PushAnswer.CreateUnsent(EndpointFaults.NoCredentials, unreadable.Message);
         }
     }
 }
@@ -43,7 +45,8 @@ internal sealed class TenantQueryClient(TenantTable tenants, ILogQuery endpoint)
     public async ValueTask<QueryAnswer> QueryAsync(LogPageQuery query, string tenant, CancellationToken cancel)
     {
         var list = tenants.Current;
-        if (list.GetRule(tenant) != TenantRule.Send) return new(QueryOutcome.Failed, 0, TenantList.NoEntry, default);
+        if (list.GetRule(tenant) != TenantRule.Send)
+            return new(QueryOutcome.Failed, 0, list.GetHold(tenant).Cause, default);
         try
         {
             return await (list.Entries.GetValueOrDefault(tenant)?.Query is { } own

@@ -1,7 +1,7 @@
 using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Lanes;
 
@@ -30,25 +30,21 @@ internal sealed class BlockedSources(NodeEvents events, TimeProvider time)
             .ToDictionary(lane => lane.Key, lane => lane.Order(StringComparer.Ordinal).ToArray());
         events.HeldSources.Backlogged = blocked.DistinctBy(one => one.Source)
             .ToDictionary(one => one.Source, one => one.By.Lane.Destination);
-        var trouble = blocked.Exists(one => one.By.IsAtReserve) ? Describe(usage) : null;
+        var trouble = blocked.Exists(one => one.By.IsAtReserve)
+            ? CommitterEvents.CreateBudgetFault(SpoolFaults.AtReserve, usage) : null;
         var isNews = trouble is not null
-            ? events.HeldSources.ReserveTrouble is null && IsOlder(_fullAt, SameEventWithin)
+            ? events.HeldSources.ReserveFault is null && IsOlder(_fullAt, SameEventWithin)
             : IsOlder(_loggedAt, LogGapMin);
         if (trouble is not null) _fullAt = time.GetTimestamp();
         _spool.SetReserveTrouble(trouble, isNews);
         if (!isNews || blocked is not [var (source, first), ..]) return;
         _loggedAt = time.GetTimestamp();
         events.Log.Write(LogSeverity.Error, "spool",
-            trouble ?? "a backlog has reached max_bytes, so its sources are blocked; see `weir status`",
+            trouble?.Message ?? "a backlog has reached max_bytes, so its sources are blocked; see `weir status`",
             new("destination", first.Lane.Destination), new("endpoint", first.Lane.Endpoint),
-            new("tenant", first.Lane.Tenant), new("source", source));
+            new("tenant", first.Lane.Tenant), new("source", source),
+            new("code", trouble?.Code ?? ComponentFaults.Blocked.Code));
     }
 
     private bool IsOlder(long? timestamp, TimeSpan age) => timestamp is not { } at || time.GetElapsedTime(at) >= age;
-
-    private static string Describe(SpoolUsage usage) =>
-        $"its budget is used up ({Amount.Bytes(usage.BytesMax)}"
-        + (usage.IsReduced ? ", less than --spool.max-bytes because the disk has little free space" : "")
-        + "), except for the reserve for healthy lanes; fix the stalled endpoints (`weir lanes`), or "
-        + (usage.IsReduced ? "free space on the disk" : "raise --spool.max-bytes");
 }

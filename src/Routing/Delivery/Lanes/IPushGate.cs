@@ -1,11 +1,13 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Whether a push may begin.</summary>
 /// <param name="Wait">Zero: it may, and <see cref="IPushGate.Leave"/> follows it. Else: ask again after this
 /// long.</param>
 /// <param name="State">How a lane is shown that has to wait.</param>
-/// <param name="Reason">Why it waits; "" where that is not worth showing.</param>
-internal readonly record struct PushTurn(TimeSpan Wait, LaneState State = LaneState.Sending, string Reason = "");
+/// <param name="Reason">Why it waits; null where that is not worth showing.</param>
+internal readonly record struct PushTurn(TimeSpan Wait, LaneState State = LaneState.Sending, Fault? Reason = null);
 
 /// <summary>Asked before each push of a lane. Any thread, never waits itself.</summary>
 internal interface IPushGate

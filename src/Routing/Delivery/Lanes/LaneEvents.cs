@@ -1,4 +1,5 @@
 using Weir.Protocol.Fragments;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -57,7 +58,7 @@ internal sealed class LaneEvents(NodeEvents node)
         };
     }
 
-    public void LaneTroubled(LaneKey lane, LaneState state, string error, TimeSpan nextAttempt)
+    public void LaneTroubled(LaneKey lane, LaneState state, Fault fault, TimeSpan nextAttempt)
     {
         var severity = state == LaneState.Misconfigured ? LogSeverity.Error : LogSeverity.Warn;
         var message = state switch
@@ -68,7 +69,8 @@ internal sealed class LaneEvents(NodeEvents node)
             _ => $"the endpoint is not accepting {FragmentKinds.ContentOf(lane.Destination)}; they stay in the spool",
         };
         node.Log.Write(severity, lane.Destination, message, new("endpoint", lane.Endpoint), new("tenant", lane.Tenant),
-            new("error", error), new("next_attempt_seconds", Math.Round(nextAttempt.TotalSeconds, 1)));
+            new("error", LaneErrors.GetText(fault)),
+            new("next_attempt_seconds", Math.Round(nextAttempt.TotalSeconds, 1)), new("code", fault.Code));
     }
 
     public void LaneRecovered(LaneKey lane, TimeSpan trouble) =>

@@ -1,7 +1,6 @@
-using System.Globalization;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Builders;
-using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -9,8 +8,7 @@ namespace Weir.Routing.Delivery.Lanes;
 /// <summary>What an endpoint refused of a lane for good: in all, and lately. Any thread.</summary>
 internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 {
-    /// <summary>Marks a refusal whose count includes samples that the endpoint has stored.</summary>
-    public const string PartlyStored = "are partly stored, and all of them become dead letters";
+    private const string PartlyStored = "are partly stored, and all of them become dead letters";
 
     private static readonly TimeSpan BucketTime = TimeSpan.FromMinutes(1);
 
@@ -21,7 +19,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
     private readonly long _startedAt = time.GetTimestamp();
     private long _bucket;
     private long _all;
-    private string _last = "";
+    private Fault? _last;
 
     /// <param name="detail">What the endpoint said.</param>
     public void Add(int entries, string reason, int status, string detail)
@@ -31,11 +29,12 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             Advance();
             _all += entries;
             _lately[_bucket % Buckets] += entries;
-            var answer = status > 0 ? string.Create(CultureInfo.InvariantCulture, $"status {status}: ") : "";
-            var said = detail.AsSpan().Trim().IsEmpty ? reason : detail.Trim();
-            var areSamples = FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite;
-            var fate = areSamples && reason == DropReason.PartlyStored ? PartlyStored : "become dead letters";
-            _last = $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer}{said})";
+            var answer = LaneErrors.Describe(status, detail.AsSpan().Trim().IsEmpty ? reason : detail);
+            var isPartial = reason == DropReason.PartlyStored
+                && FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite;
+            var fate = isPartial ? PartlyStored : "become dead letters";
+            _last = Rejections.Classify(lane.Tenant, reason, detail).Create().With("is_partial", isPartial)
+                .With(LaneErrors.Answer, $"{FragmentKinds.ContentOf(lane.Destination)} {fate} ({answer})");
         }
     }
 
@@ -63,10 +62,10 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (_all == 0) return status;
             Advance();
             var lately = _lately.Sum();
-            return status with
+            var last = lately > 0 ? _last : null;
+            return (status.Fault is null ? status.With(last) : status) with
             {
-                RefusedEntries = _all, RefusedLately = lately, LastRefusal = lately > 0 ? _last : "",
-                LastError = status.LastError.Length == 0 && lately > 0 ? _last : status.LastError,
+                RefusedEntries = _all, RefusedLately = lately, LastRefusal = last?[LaneErrors.Answer] ?? "",
             };
         }
     }

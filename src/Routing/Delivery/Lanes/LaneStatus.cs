@@ -72,4 +72,12 @@ public sealed record LaneStatus(
 
     /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
     internal Fault? Fault { get; init; }
+
+    /// <summary>Sets the fault and its text.</summary>
+    internal LaneStatus With(Fault? fault)
+    {
+        if (fault is null) return this;
+        if (fault.Subject.Length == 0) fault = fault with { Subject = LanePauses.IdOf(Lane) };
+        return this with { Fault = fault, LastError = LaneErrors.GetText(fault) };
+    }
 }

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>One endpoint and tenant on this node: a bucket of bytes that fills at its share of the rate. It also
@@ -56,7 +58,7 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
     public PushTurn Enter(int lineBytes)
     {
         if (Endpoint?.Tenants?.Current is { } tenants && tenants.GetRule(PushedAs) != TenantRule.Send)
-            return new PushTurn(HoldWait, LaneState.Misconfigured, tenants.DescribeHold(PushedAs, LaneId));
+            return new PushTurn(HoldWait, LaneState.Misconfigured, tenants.GetHold(PushedAs) with { Subject = LaneId });
         lock (_gate)
         {
             Apply(Decided ?? Endpoint?.GetLimits(PushedAs));
@@ -112,7 +114,8 @@ internal sealed class TenantGate(TimeProvider time, Func<int> countServing) : IP
 
         var wait = TimeSpan.FromMilliseconds(Math.Ceiling((needed - _tokens) / rate * 1000));
         if (wait > WaitMax) wait = WaitMax;
-        return new PushTurn(wait, LaneState.Throttled, wait < ShownAfter ? "" :
-            $"limited to {_limits.RateBytes} bytes per second by tenant_limits, shared by {_sharers} writers");
+        if (wait < ShownAfter) return new PushTurn(wait, LaneState.Throttled);
+        var limit = $"limited to {_limits.RateBytes} bytes per second by tenant_limits, shared by {_sharers} writers";
+        return new(wait, LaneState.Throttled, EndpointFaults.RateLimited.Create().With(LaneErrors.Answer, limit));
     }
 }

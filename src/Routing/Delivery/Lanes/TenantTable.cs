@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -20,9 +21,6 @@ internal sealed record TenantEntry(
 internal sealed record TenantList(
     IReadOnlyDictionary<string, TenantEntry> Entries, TenantRule Others, string FileProblem)
 {
-    /// <summary>Begins the error of a lane that waits for a tenant entry.</summary>
-    public const string NoEntry = "no tenant entry";
-
     /// <summary>Tenants whose credentials in <c>tenants_file</c> cannot be used, each with the place and the fix.
     /// </summary>
     public IReadOnlyDictionary<string, string> Held { get; init; } = FrozenDictionary<string, string>.Empty;
@@ -31,17 +29,12 @@ internal sealed record TenantList(
         Entries.ContainsKey(tenant) ? TenantRule.Send : Held.ContainsKey(tenant) ? TenantRule.Hold : Others;
 
     /// <param name="tenant">Its rule is not <see cref="TenantRule.Send"/>.</param>
-    /// <returns>The cause and, after a semicolon, the remedy.</returns>
-    public string DescribeHold(string tenant, string laneId)
-    {
-        if (FileProblem.Length > 0) return $"{NoEntry} is loaded from tenants_file; fix the file: {FileProblem}";
-        if (Held.TryGetValue(tenant, out var mistake)) return $"{NoEntry} for \"{tenant}\" can be used: {mistake}";
-        var others = $"run `weir lanes move {laneId} ENDPOINT` or `weir lanes discard {laneId} --force`";
-        return tenant.Length == 0
-            ? $"{NoEntry} for data without a tenant; give the endpoint a tenant_id that has an entry, or {others}"
-            : $"{NoEntry} for \"{tenant}\"; add it to the endpoint as a tenant block or in tenants_file, or if it "
-                + $"does not belong there, set other_tenants = \"skip\" and {others}";
-    }
+    public Fault GetHold(string tenant) =>
+        (FileProblem.Length > 0 ? FileProblem : Held.GetValueOrDefault(tenant)) is { } error
+            ? LaneFaults.TenantUnusable.Create().With("tenant", tenant).With("error", error) : CreateHold(tenant);
+
+    public static Fault CreateHold(string tenant) =>
+        LaneFaults.TenantHeld.Create().With("tenant", tenant).With("no_tenant", tenant.Length == 0);
 }
 
 /// <summary>Holds the current <see cref="TenantList"/> of an endpoint. The list is replaced while the endpoint's

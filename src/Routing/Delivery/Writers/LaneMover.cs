@@ -4,6 +4,7 @@ using Weir.Protocol.Otlp;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
@@ -34,7 +35,7 @@ internal sealed class LaneMover(
             var own = _lane.Refusals.AddTo(base.Status);
             return FindTrouble() is not { } trouble ? own : own with
             {
-                State = trouble.State, NextAttemptAt = trouble.NextAttemptAt,
+                State = trouble.State, NextAttemptAt = trouble.NextAttemptAt, Fault = trouble.Fault,
                 LastError = $"its backlog goes to {trouble.Lane.Endpoint}: {trouble.LastError}",
             };
         }
@@ -108,7 +109,7 @@ internal sealed class LaneMover(
             lock (_gate) current = _settings;
             if (current.Endpoints.Count == 0)
             {
-                Progress.Troubled(LaneState.Retrying, "there is no backend", TimeSpan.Zero);
+                Progress.Troubled(LaneState.Retrying, LaneFaults.NoBackend.Create(), TimeSpan.Zero);
                 _lane.Release();
                 await _changed.WaitAsync(seen, cancel);
                 continue;

@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
@@ -12,7 +13,7 @@ internal sealed class LaneProgress(LaneKey lane, LaneEvents events, TimeProvider
 
     private readonly Lock _gate = new();
     private LaneState _state = LaneState.Idle;
-    private string _lastError = "";
+    private Fault? _fault;
     private Wait? _wait;
     private int _inFlight;
     private double _rate;
@@ -74,7 +75,7 @@ internal sealed class LaneProgress(LaneKey lane, LaneEvents events, TimeProvider
             if (_troubledAt is { } since) trouble = time.GetElapsedTime(since);
             _troubledAt = null;
             _wait = null;
-            _lastError = "";
+            _fault = null;
             _state = LaneState.Sending;
             Rate(bytes);
         }
@@ -82,7 +83,7 @@ internal sealed class LaneProgress(LaneKey lane, LaneEvents events, TimeProvider
         if (trouble is { } ended) events.LaneRecovered(lane, ended);
     }
 
-    public void Troubled(LaneState state, string error, TimeSpan delay)
+    public void Troubled(LaneState state, Fault fault, TimeSpan delay)
     {
         bool isNews;
         lock (_gate)
@@ -92,11 +93,11 @@ internal sealed class LaneProgress(LaneKey lane, LaneEvents events, TimeProvider
             if (isNews) _saidAt = now;
             _troubledAt ??= now;
             _state = state;
-            _lastError = error;
+            _fault = fault;
             _wait = new Wait(now, delay);
         }
 
-        if (isNews) events.LaneTroubled(lane, state, error, delay);
+        if (isNews) events.LaneTroubled(lane, state, fault, delay);
     }
 
     public LaneStatus Status(ILaneQueue of)
@@ -109,8 +110,8 @@ internal sealed class LaneProgress(LaneKey lane, LaneEvents events, TimeProvider
             if (isIdle) return new LaneStatus(of.Key, LaneState.Idle, 0, 0, oldest, 0, _rate, "", null);
             var state = _state == LaneState.Idle ? LaneState.Sending : _state;
             return new LaneStatus(
-                of.Key, state, fragments, bytes, oldest, _inFlight, _rate, _lastError,
-                _wait is null ? null : time.GetUtcNow() + Left(_wait.Value));
+                of.Key, state, fragments, bytes, oldest, _inFlight, _rate, "",
+                _wait is null ? null : time.GetUtcNow() + Left(_wait.Value)).With(_fault);
         }
     }
 

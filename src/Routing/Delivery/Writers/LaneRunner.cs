@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
@@ -114,7 +115,9 @@ internal abstract class LaneRunner(
             catch (IOException fault)
             {
                 var delay = RestartPolicy.Forever.Delay(failures);
-                var error = fault is SetAsideException ? fault.Message : $"the spool cannot be read: {fault.Message}";
+                var error = fault is SetAsideException
+                    ? LaneFaults.SetAsideFull.Create().With(LaneErrors.Answer, fault.Message)
+                    : SpoolFaults.Unreadable.Create().With("error", fault.Message);
                 Progress.Troubled(LaneState.Retrying, error, delay);
                 await DelayAsync(delay, cancel);
             }

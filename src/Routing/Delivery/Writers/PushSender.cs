@@ -104,8 +104,8 @@ internal sealed class PushSender
                 case Verdict.Misconfigured:
                     var patient = _backoff with { Min = _backoff.Min * MisconfiguredFactor };
                     await WaitAsync(
-                        attempts.Push, LaneState.Misconfigured, $"{Describe(answer)}; {RemedyOf(answer)}",
-                        patient.Delay(++attempts.Refusals, _random), cancel);
+                        attempts.Push, LaneState.Misconfigured, answer, patient.Delay(++attempts.Refusals, _random),
+                        cancel);
                     break;
                 case Verdict.Failed when _endpoint.RetriesMax > 0 && attempts.Failures >= _endpoint.RetriesMax:
                     return attempts.End(
@@ -135,8 +135,7 @@ internal sealed class PushSender
             if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly) return (lookup.Rest ?? push).Places;
             if (lookup.IsNotFound) _reconciliation.TurnOff(lookup); // it has just answered a push
             if (!IsServerAway(lookup)) break;
-            await WaitAsync(push, LaneState.Retrying, lookup.Detail + Reconciliation.Asked,
-                _backoff.Delay(failures, _random), cancel);
+            await WaitAsync(push, LaneState.Retrying, lookup.ToAnswer(), _backoff.Delay(failures, _random), cancel);
         }
 
         return null;
@@ -146,7 +145,7 @@ internal sealed class PushSender
     public Task WaitAsync(Settlement failure, TimeSpan delay, CancellationToken cancel)
     {
         var answer = new PushAnswer(PushOutcome.Answered, failure.Status, default, failure.Detail);
-        _writer.Progress.Troubled(LaneState.Retrying, Describe(answer), delay);
+        _writer.Progress.Troubled(LaneState.Retrying, AnswerFaults.Create(_lane, answer), delay);
         return _writer.DelayAsync(delay, cancel, delay);
     }
 
@@ -167,8 +166,7 @@ internal sealed class PushSender
             var lookup = attempts.Lookup = await LookUpAsync(attempts.Push, tries, cancel);
             if (lookup.Outcome == LookupOutcome.Found)
                 return new PushAnswer(PushOutcome.Answered, 204, TimeSpan.Zero, "found stored");
-            if (IsServerAway(lookup))
-                return new PushAnswer(PushOutcome.NotSent, 0, TimeSpan.Zero, lookup.Detail + Reconciliation.Asked);
+            if (IsServerAway(lookup)) return lookup.ToAnswer();
             if (lookup.Outcome is LookupOutcome.Missing or LookupOutcome.Partly)
                 attempts.Push = (lookup.Rest ?? attempts.Push) with { IsInDoubt = false };
         }
@@ -187,7 +185,7 @@ internal sealed class PushSender
             if (lookup.Outcome is not (LookupOutcome.Failed or LookupOutcome.Unreachable)
                 || IsServerAway(lookup) || --tries == 0) return lookup;
             var delay = _reconciliation.SettleTime;
-            _writer.Progress.Troubled(LaneState.Retrying, lookup.Detail + Reconciliation.Asked, delay);
+            _writer.Progress.Troubled(LaneState.Retrying, AnswerFaults.Create(_lane, lookup.ToAnswer()), delay);
             await _writer.DelayAsync(delay, cancel, default);
         }
     }
@@ -211,7 +209,7 @@ internal sealed class PushSender
         }
 
         var delay = _lane.IsSetAside ? SetAsideLimits.RetryEvery : _backoff.Delay(attempts.Failures, _random);
-        await WaitAsync(attempts.Push, LaneState.Retrying, Describe(answer),
+        await WaitAsync(attempts.Push, LaneState.Retrying, answer,
             delay > answer.RetryAfter ? delay : answer.RetryAfter, cancel);
         return true;
     }
@@ -227,7 +225,7 @@ internal sealed class PushSender
         var isAsked = answer.RetryAfter > TimeSpan.Zero;
         if (isAsked || !isSplit)
         {
-            await WaitAsync(attempts.Push, LaneState.Throttled, Describe(answer),
+            await WaitAsync(attempts.Push, LaneState.Throttled, answer,
                 isAsked ? answer.RetryAfter : _backoff.Delay(attempts.Throttles, _random), cancel);
         }
 
@@ -235,12 +233,12 @@ internal sealed class PushSender
     }
 
     private async ValueTask WaitAsync(
-        PushBody push, LaneState state, string error, TimeSpan delay, CancellationToken cancel)
+        PushBody push, LaneState state, PushAnswer answer, TimeSpan delay, CancellationToken cancel)
     {
         // Before that time, a query may not show yet what the endpoint has stored.
         var least = push.IsInDoubt && CanLookUp ? _reconciliation.SettleTime : TimeSpan.Zero;
         delay = delay < least ? least : delay > RetryAfterMax ? RetryAfterMax : delay;
-        _writer.Progress.Troubled(state, error, delay);
+        _writer.Progress.Troubled(state, AnswerFaults.Create(_lane, answer), delay);
         await _writer.DelayAsync(delay, cancel, least);
         Metrics.Retries.Increment();
         Metrics.RetriedEntries?.Add((long)push.Facts.Entries);
@@ -277,7 +275,7 @@ internal sealed class PushSender
     {
         for (var turn = _gate.Enter(lineBytes); turn.Wait > TimeSpan.Zero; turn = _gate.Enter(lineBytes))
         {
-            if (turn.Reason.Length > 0) _writer.Progress.Troubled(turn.State, turn.Reason, turn.Wait);
+            if (turn.Reason is not null) _writer.Progress.Troubled(turn.State, turn.Reason, turn.Wait);
             await _writer.DelayAsync(turn.Wait, cancel, default);
         }
     }
@@ -308,23 +306,7 @@ internal sealed class PushSender
             new("endpoint", _lane.Endpoint), new("tenant", _tenant), new("detail", Describe(answer)));
     }
 
-    private static string Describe(in PushAnswer answer) => answer.Outcome switch
-    {
-        PushOutcome.Answered when answer.Detail.AsSpan().Trim().IsEmpty => $"status {answer.Status}",
-        PushOutcome.Answered => $"status {answer.Status}: {answer.Detail.Trim()}",
-        _ => answer.Detail,
-    };
-
-    /// <returns>What an operator looks at when the endpoint refuses this node.</returns>
-    private string RemedyOf(in PushAnswer answer) => answer.Status switch
-    {
-        _ when AnswerText.IsInvalidTenant(answer.Detail) => "check its tenant id",
-        400 when AnswerText.IsWrongPath(answer.Detail) => "check the path of its url",
-        401 or 403 => "check its credentials",
-        404 or 405 or (>= 200 and < 400) => "check its url",
-        415 when _kind == FragmentKind.RemoteWrite => "check its url and protobuf_message",
-        _ => "check its url and credentials",
-    };
+    private static string Describe(in PushAnswer answer) => LaneErrors.Describe(answer.Status, answer.Detail);
 
     /// <summary>What has happened to one push so far.</summary>
     private sealed class Attempts(PushBody whole, Patience patience, TimeProvider time)

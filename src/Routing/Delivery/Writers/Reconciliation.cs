@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Writers;
@@ -34,6 +35,13 @@ internal enum LookupOutcome : byte
 /// <param name="Detail">The failure, without secrets.</param>
 internal readonly record struct Lookup(LookupOutcome Outcome, PushBody? Rest = null, string Detail = "")
 {
+    /// <inheritdoc cref="QueryAnswer.Failure"/>
+    public FaultKind? Failure { get; init; }
+
+    /// <summary>A failed lookup, as the reason why its push was not sent.</summary>
+    public PushAnswer ToAnswer() =>
+        PushAnswer.CreateUnsent(Failure ?? EndpointFaults.LookupFailed, $"{Detail}, when asked for the last push");
+
     /// <summary>The answer was 404: from a gateway that is starting, or from an endpoint that only takes pushes.
     /// </summary>
     public bool IsNotFound { get; init; }
@@ -54,9 +62,6 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
 
     /// <summary>Lookups in a row that may fail; then the push is sent again as it is.</summary>
     public const int FailuresMax = 3;
-
-    /// <summary>Ends the error of a lane whose lookup failed.</summary>
-    public const string Asked = ", when asked for the last push";
 
     /// <summary>Uncompressed bytes of a push that is looked up: four times the default <c>batch_size</c>.</summary>
     public const int PushBytesMax = 4 * 1024 * 1024;
@@ -194,8 +199,10 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
 
     private static Lookup? Fault(in QueryAnswer answer) => answer.Outcome switch
     {
-        QueryOutcome.Unreachable => new Lookup(LookupOutcome.Unreachable, Detail: answer.Detail.TrimEnd('.')),
-        QueryOutcome.Failed => new Lookup(LookupOutcome.Failed, Detail: answer.Detail.TrimEnd('.')),
+        QueryOutcome.Unreachable =>
+            new Lookup(LookupOutcome.Unreachable, Detail: answer.Detail.TrimEnd('.')) { Failure = answer.Failure },
+        QueryOutcome.Failed =>
+            new Lookup(LookupOutcome.Failed, Detail: answer.Detail.TrimEnd('.')) { Failure = answer.Failure },
         QueryOutcome.TooLarge => new Lookup(LookupOutcome.SkippedOverLimit),
         _ => answer.Status switch
         {
@@ -203,12 +210,12 @@ internal sealed class Reconciliation(LaneKey lane, EndpointSettings endpoint, st
             // The query or the moment, not the asking: its range, its size, the rate; a gateway that knows no route
             // while it starts (404), a client that was cut off (499). Another try may have better luck.
             400 or 404 or 408 or 413 or 422 or 425 or 429 or 499 or >= 500 and not 501 =>
-                new Lookup(LookupOutcome.Failed, Detail: $"status {answer.Status}: {answer.Detail}")
+                new Lookup(LookupOutcome.Failed, Detail: LaneErrors.Describe(answer.Status, answer.Detail))
                 {
                     IsNotFound = answer.Status == 404 || AnswerText.IsWrongPath(answer.Detail),
                 },
             // 401, 403, 405, 501, a redirect to a login page: it is not for us to read.
-            _ => new Lookup(LookupOutcome.Refused, Detail: $"status {answer.Status}: {answer.Detail}"),
+            _ => new Lookup(LookupOutcome.Refused, Detail: LaneErrors.Describe(answer.Status, answer.Detail)),
         },
     };
 

@@ -19,4 +19,84 @@ internal static class DestinationFaults
         IsConsequence = true,
         Runbook = "WeirDeliveryLate",
     };
+
+    public static readonly FaultKind NoEndpoint = new("destination.no_endpoint", FaultLevel.Error)
+    {
+        Meaning = "The destination has no endpoint, and the node is not in a cluster.",
+        Cause = "it has no endpoint, so its sources are blocked unless they have another destination",
+        Remedy = "add an endpoint, or join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost",
+    };
+
+    public static readonly FaultKind LeftOut = new("destination.left_out", FaultLevel.Warning)
+    {
+        Meaning = "The destination has no endpoint, and all of its sources also feed a destination that has one.",
+        Cause = "it has no endpoint, so its data is dropped and counted while other destinations continue",
+        Remedy = "add an endpoint, or remove it from forward_to",
+    };
+
+    public static readonly FaultKind TenantsFileUnusable = new("destination.tenants_file_unusable", FaultLevel.Error)
+    {
+        Meaning = "`tenants_file` is unreadable or invalid, and has never been loaded.",
+        Cause = "tenants_file {error}",
+        Remedy = "fix the file: its tenants' data stays in the spool",
+    };
+
+    public static readonly FaultKind TenantsFileStale = new("destination.tenants_file_stale", FaultLevel.Warning)
+    {
+        Meaning = "`tenants_file` has become unreadable or invalid.",
+        Cause = "tenants_file {error}",
+        Remedy = "fix the file: its last valid version is used",
+    };
+
+    public static readonly FaultKind TooManyTenants = new("destination.too_many_tenants", FaultLevel.Warning)
+    {
+        Meaning = "The data has more active tenants than `max_tenants` allows.",
+        Cause = "max_tenants is reached: entries of additional tenants go to the default tenant, or become dead "
+            + "letters if tenant entries or tenant_label are used",
+        Remedy = "check stage.tenant and tenant_label, or raise max_tenants",
+    };
+
+    public static readonly FaultKind TooManyHeaders = new("destination.too_many_headers", FaultLevel.Warning)
+    {
+        Meaning = "An OTLP exporter forwards a request header that has too many distinct values.",
+        Cause = "the forwarded header has reached {limit} values, so requests with new values are rejected",
+        Remedy = "check who sends them, or spread the tenants over several exporters",
+    };
+
+    public static readonly FaultKind HighCardinality = new("destination.high_cardinality", FaultLevel.Warning)
+    {
+        Meaning = "A label exceeds the budget of `cardinality_guard`, whose action is to warn.",
+        Cause = "the label {subject} has more than {limit} values, and each creates new streams",
+        Remedy = "move it to structured metadata: action = \"demote\" in cardinality_guard",
+    };
+
+    public static readonly FaultKind ClientIgnored = new("destination.client_ignored", FaultLevel.Warning)
+    {
+        Meaning = "An OTLP exporter on a host has a `client` block, but only writers push.",
+        Cause = "a host ignores its client block, including a tenant in its headers",
+        Remedy = "configure the client on the writers, and remove the block here once its backlog is delivered",
+    };
+
+    public static readonly FaultKind TenantIgnored = new("destination.tenant_ignored", FaultLevel.Warning)
+    {
+        Meaning = "A host sets a tenant in its endpoint block, where it has no effect.",
+        Cause = "a host ignores its endpoint's tenant \"{subject}\", so the writers' default tenant is used",
+        Remedy = "to keep it, set tenant_id = \"{subject}\" on the component, outside the endpoint block",
+    };
+
+    public static readonly FaultKind IgnoredOnHost = new("destination.ignored_on_host", FaultLevel.Warning)
+    {
+        Meaning = "A host has endpoint settings that only writers apply.",
+        Cause = "a host ignores its endpoint's {subject}",
+        Remedy = "configure the endpoint on the writers, and remove [[{is_needed:if}these "
+            + "settings]][[{is_unneeded:if}the endpoint block]] here once its backlog is delivered",
+    };
+
+    public static readonly FaultKind IgnoredOnWriter = new("destination.ignored_on_writer", FaultLevel.Warning)
+    {
+        Meaning = "A writer has settings that apply where data is collected.",
+        Cause = "a writer does not apply {subject} to the data of hosts",
+        Remedy = "move {subject} to the same component on the hosts[[{collects:if}, and use a relabel component for "
+            + "this writer's own data]]",
+    };
 }

@@ -3,7 +3,23 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Reasons for which a lane does not send its backlog. The subject is the lane's id.</summary>
 internal static class LaneFaults
 {
+    /// <summary>Follows the cause of any problem of a lane.</summary>
+    public const string Consequences = "[[; its backlog is full and blocks {blocked}]][[{blocks_more:if} and other "
+        + "sources]][[; drop_oldest has dropped {dropped} from its backlog]][[; at this rate the spool is full in "
+        + "about {full_in:time}]]";
+
+    /// <summary>Follows the remedy of any problem of a lane.</summary>
+    public const string Alternatives = "[[{can_drop:if}; to keep other endpoints current, give this one backlog { "
+        + "when_full = \"drop_oldest\" }]][[{can_discard:if}; to discard the backlog instead: `weir lanes discard "
+        + "{subject} --force`]][[{withheld:if}; the endpoint is configured on the writers: " + AskAWriter + "]]";
+
+    /// <summary>Writers of 0.3.0 look for these words in the last error of a host's lane.</summary>
+    public const string AskAWriter = "`weir status` on a writer says more";
+
     private const string Late = "WeirDeliveryLate";
+
+    private const string Retarget = "[[{can_retarget:if}; if the tenant is mistyped, correct the pipeline and run "
+        + "`weir lanes move {subject} --tenant ID`]]";
 
     private const string GetRid =
         "run [[{can_move:if}`weir lanes move {subject} ENDPOINT` or ]]`weir lanes discard {subject} --force`";
@@ -14,7 +30,7 @@ internal static class LaneFaults
         Cause = "no tenant entry for [[\"{tenant}\"]][[{no_tenant:if}data without a tenant]]",
         Remedy = "[[{tenant:if}add it to the endpoint as a tenant block or in tenants_file, or if it does not belong "
             + "there, set other_tenants = \"skip\" and ]]"
-            + "[[{no_tenant:if}give the endpoint a tenant_id that has an entry, or ]]" + GetRid,
+            + "[[{no_tenant:if}give the endpoint a tenant_id that has an entry, or ]]" + GetRid + Retarget,
         Runbook = Late,
     };
 
@@ -30,7 +46,7 @@ internal static class LaneFaults
     {
         Meaning = "No endpoint of the destination accepts this tenant. Its data stays in the spool.",
         Cause = "every endpoint skips this tenant",
-        Remedy = "add a tenant entry for it to an endpoint, or `weir lanes discard {subject} --force`",
+        Remedy = "add a tenant entry for it to an endpoint, or `weir lanes discard {subject} --force`" + Retarget,
         Runbook = Late,
     };
 
@@ -38,7 +54,8 @@ internal static class LaneFaults
     {
         Meaning = "The host's join token limits it to other tenants.",
         Cause = "the writer rejected the tenant[[ \"{tenant}\"]], for which the host is not enrolled",
-        Remedy = "join it again with a token from `weir cluster token --tenant`, or change the tenant in its pipeline",
+        Remedy = "join it again with a token from `weir cluster token --tenant`, or change the tenant in its pipeline"
+            + Retarget,
         Runbook = "WeirWriterRefusesHosts",
     };
 
@@ -48,6 +65,66 @@ internal static class LaneFaults
         Cause = "no writer has endpoints for this destination",
         Remedy = "add it to the configuration of the writers, with the same label and with any endpoint that this "
             + "host declares",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Paused = new("lane.paused", FaultLevel.Warning)
+    {
+        Meaning = "The lane is paused and has a backlog.",
+        Cause = "an operator paused this lane",
+        Remedy = "`weir lanes resume {subject}`",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Orphaned = new("lane.orphaned", FaultLevel.Warning)
+    {
+        Meaning = "The lane has a backlog for an endpoint that was removed or renamed.",
+        Cause = "this endpoint is no longer configured[[, but has a backlog of {fragments:fragment}]]",
+        Remedy = "configure the endpoint again, [[{was_broker:if}start the node with its former broker, "
+            + "]][[{was_writers:if}rejoin the cluster if this node has left it, ]][[send the backlog to {endpoint} "
+            + "with `weir lanes move {subject}`, ]][[send the backlog to {endpoints} with `weir lanes move {subject} "
+            + "ENDPOINT`, ]]or delete the backlog with `weir lanes discard {subject}`",
+        Runbook = "WeirLaneOrphaned",
+    };
+
+    public static readonly FaultKind Behind = new("lane.behind", FaultLevel.Warning)
+    {
+        Meaning = "Pushes succeed, but the oldest data has waited for more than five minutes, or the backlog is full.",
+        Cause = "delivery is behind, at {rate:bytes} per second",
+        Remedy = "if the backlog is not shrinking, check for a slow endpoint or network",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind SetAsideFull = new("lane.set_aside_full", FaultLevel.Error)
+    {
+        Meaning = "The lane waits, because there is no room for more entries of its set-aside streams.",
+        Cause = "{answer}",
+        Remedy = "fix these streams at the endpoint, or delete their backlog with `weir lanes discard {subject} "
+            + "--set-aside`",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind NoBackend = new("lane.no_backend", FaultLevel.Error)
+    {
+        Meaning = "A load-balancing exporter has a backlog, but no backend.",
+        Cause = "there is no backend",
+        Remedy = "check the exporter's resolver, and that the backends are running",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind QueueRejects = new("lane.queue_rejects", FaultLevel.Error)
+    {
+        Meaning = "RabbitMQ is reachable, but does not accept the lane's fragments.",
+        Cause = "the queue of shard {shard} rejects messages: it is full, or the broker is failing",
+        Remedy = "check that the broker is healthy, and that a writer is emptying its queues",
+        Runbook = "WeirBrokerTakesNothing",
+    };
+
+    public static readonly FaultKind ParkedFull = new("lane.parked_full", FaultLevel.Warning)
+    {
+        Meaning = "With RabbitMQ, the writers have parked as much of this tenant's data as they may.",
+        Cause = "endpoint {endpoint} is failing, and this tenant's parked queues are full: data stays in the spool",
+        Remedy = "fix that endpoint: `weir lanes` shows its last error",
         Runbook = Late,
     };
 }

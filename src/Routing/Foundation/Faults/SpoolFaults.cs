@@ -1,5 +1,69 @@
 namespace Weir.Routing.Foundation.Faults;
 
+/// <summary>Faults of a node's spool and its disk.</summary>
 internal static class SpoolFaults
 {
+    private const string TakesNothing = "WeirSpoolTakesNothing";
+
+    private const string Reduced = "[[{is_reduced:if}, which is less than --spool.max-bytes because the disk has "
+        + "little free space]]";
+
+    private const string MakeRoom = "fix the stalled endpoints (`weir lanes`), or [[{is_reduced:if}free space on the "
+        + "disk]][[{is_whole:if}raise --spool.max-bytes]]";
+
+    public static readonly FaultKind DiskFailed = new("spool.disk_failed", FaultLevel.Error)
+    {
+        Meaning = "Writes to the spool fail with an I/O error.",
+        Cause = "its disk failed ({error}): sources are blocked while Weir retries",
+        Remedy = "check the disk (kernel log)",
+        Runbook = TakesNothing,
+    };
+
+    public static readonly FaultKind Unreadable = new("spool.unreadable", FaultLevel.Error)
+    {
+        Meaning = "A lane cannot read its backlog from the disk.",
+        Cause = "the spool cannot be read: {error}",
+        Remedy = "check the disk (kernel log)",
+        Runbook = TakesNothing,
+    };
+
+    public static readonly FaultKind DiskFull = new("spool.disk_full", FaultLevel.Error)
+    {
+        Meaning = "The file system of the spool has no free space.",
+        Cause = "its disk is full, {free:bytes} are free: sources are blocked",
+        Remedy = "free space on the disk; delivery continues and also frees space",
+        Runbook = TakesNothing,
+    };
+
+    public static readonly FaultKind Full = new("spool.full", FaultLevel.Error)
+    {
+        Meaning = "The spool has reached its size limit.",
+        Cause = "its budget is used up, {bytes:bytes} of {limit:bytes}" + Reduced + ": sources are blocked",
+        Remedy = MakeRoom,
+        Runbook = TakesNothing,
+    };
+
+    public static readonly FaultKind AtReserve = new("spool.at_reserve", FaultLevel.Error)
+    {
+        Meaning = "The spool is almost full. Sources of stalled lanes are blocked, and the others continue.",
+        Cause = "its budget is used up ({limit:bytes}" + Reduced + "), except for the reserve for healthy lanes",
+        Remedy = MakeRoom,
+        Runbook = TakesNothing,
+    };
+
+    public static readonly FaultKind NearlyFull = new("spool.nearly_full", FaultLevel.Warning)
+    {
+        Meaning = "The spool uses more than 80% of its size limit.",
+        Cause = "{bytes:bytes} of {limit:bytes} used, and a full spool blocks the sources",
+        Remedy = "find the stalled endpoints with `weir lanes`, or raise --spool.max-bytes",
+        Runbook = "WeirSpoolFills",
+    };
+
+    public static readonly FaultKind Stranded = new("spool.stranded_lines", FaultLevel.Error)
+    {
+        Meaning = "Acknowledged lines that `stage.multiline` or `stage.cri` held have no pipeline to continue in.",
+        Cause = "{count:line} of {subject} cannot leave the spool: {held_by}, which held them, is no longer "
+            + "configured, and their source has no pipeline",
+        Remedy = "add {held_by}, or {subject} with a forward_to, to the configuration again, then `weir reload`",
+    };
 }

@@ -1,3 +1,7 @@
+using System.Collections.Concurrent;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Foundation.Metrics;
 
 /// <summary>Sources that wait for a destination to get an endpoint. One that also feeds a destination with an endpoint
@@ -16,8 +20,12 @@ public sealed class HeldSources
     /// changed.</summary>
     internal IReadOnlyDictionary<string, string> Backlogged { get; set; } = new Dictionary<string, string>();
 
-    /// <summary>Why sources are blocked to protect the spool's reserve, with the remedy; null when none is.</summary>
-    internal string? ReserveTrouble { get; set; }
+    /// <summary>Why sources are blocked to protect the spool's reserve; null when none is.</summary>
+    internal Fault? ReserveFault { get; set; }
+
+    /// <summary>Stored lines that have no pipeline to continue in, by source and by the component that held them.
+    /// </summary>
+    internal ConcurrentDictionary<(SourceKey Source, string Holder), Fault> Stranded { get; } = new();
 
     /// <summary>Whether a source feeds a destination that has an endpoint.</summary>
     internal bool HasOtherWay(string source)

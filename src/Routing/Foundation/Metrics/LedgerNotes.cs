@@ -12,6 +12,13 @@ public sealed class LedgerNotes
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<LedgerNote, (long Lines, long Bytes)> _notes = [];
+    private long _droppedLines, _droppedOthers;
+
+    /// <summary>Totals of what rules have dropped: log lines, and samples or OpenTelemetry records.</summary>
+    internal (long Lines, long Others) Drops => (Volatile.Read(ref _droppedLines), Volatile.Read(ref _droppedOthers));
+
+    /// <summary>Makes a loss durable and visible on a node that has nothing else to commit.</summary>
+    internal Action? RequestCommit { get; set; }
 
     /// <summary>Lines of a batch have come to a destination, which is about to take them.</summary>
     /// <remarks>Of a source without positions, their fragment tells.</remarks>
@@ -26,6 +33,7 @@ public sealed class LedgerNotes
     public void Dropped(IBatch batch, string at, string tenant, string reason, long lines, long bytes)
     {
         if (lines == 0) return;
+        Interlocked.Add(ref batch is LogBatch ? ref _droppedLines : ref _droppedOthers, lines);
         var came = new LedgerNote(batch.Source, AddSignal(at, batch), tenant, batch.Arrival, lines, bytes);
         var dropped = came with { Outcome = LedgerOutcome.DroppedPrefix + reason };
         if (batch.Checkpoint is { } checkpoint)
@@ -37,6 +45,7 @@ public sealed class LedgerNotes
 
         Add(came);
         Add(dropped);
+        RequestCommit?.Invoke();
     }
 
     /// <summary>A rule of the destination dropped lines that had come to it.</summary>
@@ -48,13 +57,19 @@ public sealed class LedgerNotes
 
     /// <summary>Lines came to a source and found no place. It cannot read them again.</summary>
     /// <param name="reason">The word of its metrics.</param>
-    public void Missed(string source, string reason, long lines) =>
+    public void Missed(string source, string reason, long lines)
+    {
         Ended(source, LedgerOutcome.MissedPrefix + reason, lines);
+        if (lines != 0) RequestCommit?.Invoke();
+    }
 
     /// <summary>A source's own rules dropped lines, before there was a batch.</summary>
     /// <inheritdoc cref="Missed"/>
-    public void DroppedBySource(string source, string reason, long lines) =>
+    public void DroppedBySource(string source, string reason, long lines)
+    {
+        Interlocked.Add(ref _droppedLines, lines);
         Ended(source, LedgerOutcome.DroppedPrefix + reason, lines);
+    }
 
     /// <summary>Adds what goes with the next commit.</summary>
     public void Add(in LedgerNote note)

@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Sampling;
@@ -12,7 +13,7 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
         metrics.Counter("weir_actor_faults_total", "Actor failures, each followed by a restart.", "actor");
 
     private readonly TaskCompletionSource _firstDelivery = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile string? _spoolTrouble;
+    private volatile Fault? _spoolFault;
 
     public IProcessLog Log { get; } = log;
 
@@ -24,10 +25,12 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 
     /// <summary>Why the spool takes nothing and sources wait, and what to do about it; null while commits
     /// succeed.</summary>
-    public string? SpoolTrouble
+    public string? SpoolTrouble => _spoolFault?.Message;
+
+    internal Fault? SpoolFault
     {
-        get => _spoolTrouble;
-        internal set => _spoolTrouble = value;
+        get => _spoolFault;
+        set => _spoolFault = value;
     }
 
     /// <summary>What becomes of lines before they are stored.</summary>

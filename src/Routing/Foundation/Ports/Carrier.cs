@@ -6,19 +6,12 @@ namespace Weir.Routing.Foundation.Ports;
 /// <remarks>It follows from the lane's name, not from the node's route: a spool outlasts a change of the fleet.
 /// </remarks>
 /// <param name="Refusal">Says that it does not take fragments.</param>
-/// <param name="WhenGone">What fragments wait for when the node has it no more, and what to do.</param>
-/// <param name="NamesRemedy">Its errors are Weir's own words, which say what to do.</param>
 /// <param name="Outcome">What the ledger says of the entries that it has taken.</param>
-internal sealed record Carrier(string Refusal, string WhenGone, bool NamesRemedy, string Outcome)
+internal sealed record Carrier(string Refusal, string Outcome)
 {
-    private static readonly Carrier Broker = new(
-        "the broker is not accepting fragments", "this node's former broker; start the node with that broker",
-        NamesRemedy: false, LedgerOutcome.HandedOver);
+    private static readonly Carrier Broker = new("the broker is not accepting fragments", LedgerOutcome.HandedOver);
 
-    private static readonly Carrier Writers = new(
-        "the writers are not accepting fragments",
-        "an endpoint that the writers no longer have, or a cluster that this node has left; add the endpoint to the "
-        + "writers, rejoin the cluster, or discard the backlog", NamesRemedy: true, LedgerOutcome.Delivered);
+    private static readonly Carrier Writers = new("the writers are not accepting fragments", LedgerOutcome.Delivered);
 
     /// <summary>Names of the lanes whose fragments are for a destination as a whole.</summary>
     public static readonly string[] Placeholders = [LaneKey.Writers, LaneKey.Broker];

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>How a query ended.</summary>
@@ -33,7 +35,11 @@ public readonly record struct LogPageQuery(string Selector, long From, long To, 
 /// <param name="Detail">The text of an answer other than 200, or the failure, cut to
 /// <see cref="PushAnswer.DetailMax"/>; never a secret.</param>
 /// <param name="Body">The JSON of a 200 as it came: nothing is known of it. Else empty.</param>
-public readonly record struct QueryAnswer(QueryOutcome Outcome, int Status, string Detail, ReadOnlyMemory<byte> Body);
+public readonly record struct QueryAnswer(QueryOutcome Outcome, int Status, string Detail, ReadOnlyMemory<byte> Body)
+{
+    /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
+    internal FaultKind? Failure { get; init; }
+}
 
 /// <summary>Asks one Loki endpoint what it has stored (<c>query_range</c>), with credentials, TLS and
 /// headers.</summary>

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>How far a push got.</summary>
@@ -22,6 +24,12 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
 
     /// <summary>Samples that the endpoint says it has stored; null when it does not say.</summary>
     public long? Written { get; init; }
+
+    /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
+    internal FaultKind? Failure { get; init; }
+
+    internal static PushAnswer CreateUnsent(FaultKind failure, string detail) =>
+        new(PushOutcome.NotSent, 0, default, detail) { Failure = failure };
 
     /// <summary>The answer is a web page. No endpoint answers a push with one, whatever the status says.</summary>
     public bool IsWebPage

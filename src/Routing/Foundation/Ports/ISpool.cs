@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Foundation.Ports;
 
@@ -164,13 +165,11 @@ public readonly record struct SpoolUsage(
 /// <param name="LastAt">When the last one was found.</param>
 public readonly record struct SpoolLosses(long Fragments, long Entries, DateTimeOffset LastAt)
 {
-    private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
+    internal static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     /// <summary>For people; null where nothing was lost lately.</summary>
     public string? Describe(DateTimeOffset now) => Fragments > 0 && now - LastAt < ShownFor
-        ? $"its disk has lost {Entries} entries ({Fragments} fragments, the last at {LastAt:u}): check the disk; weir "
-            + "deadletters shows the details"
-        : null;
+        ? LossFaults.Damaged.Create().With("count", Entries).Message : null;
 }
 
 /// <summary>The node's durable queue of fragments and its source positions.</summary>
@@ -220,6 +219,9 @@ public interface ISpool : IAsyncDisposable
     /// <param name="rule">How the lane's endpoint treats the tenant now.</param>
     /// <exception cref="IOException">The disk failed or has no room; nothing changed.</exception>
     internal ValueTask ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => default;
+
+    /// <summary>What this node has lost in the last hour, also before a restart. It does no I/O.</summary>
+    internal IEnumerable<Fault> ListLosses() => [];
 
     /// <summary>Measures the free disk space again, which may change the budget.</summary>
     internal void MeasureBudget()

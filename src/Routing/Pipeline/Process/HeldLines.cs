@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -27,7 +28,6 @@ internal sealed class HeldLines(
     private readonly List<Holder> _holders = [];
     private readonly List<ILogsInlet> _standby = [];
     private readonly List<(HolderKey Holder, byte[] Record)> _unclaimed = [];
-    private readonly HashSet<string> _stranded = []; // components whose lines were reported
     private SourcePosition _position = new(source, 0, "");
     private Checkpoint? _step;
     private bool _isChanged; // this step has changed the held lines, and holds its checkpoint
@@ -182,6 +182,7 @@ internal sealed class HeldLines(
     {
         byte[][] records = [.. _unclaimed.Where(one => one.Holder == key).Select(one => one.Record)];
         _unclaimed.RemoveAll(one => one.Holder == key);
+        if (records.Length > 0) events.HeldSources.Stranded.TryRemove((source, key.Component), out _);
         return records;
     }
 
@@ -223,7 +224,9 @@ internal sealed class HeldLines(
 
     private void ReportStranded(string component)
     {
-        if (!_stranded.Add(component)) return;
+        var fault = SpoolFaults.Stranded.Create(source.Component).With("held_by", component)
+            .With("count", _unclaimed.Count(one => one.Holder.Component == component));
+        if (!events.HeldSources.Stranded.TryAdd((source, component), fault)) return;
         events.Log.Write(LogSeverity.Error, source.Component, "acknowledged lines stay in the spool, because the "
             + "component that held them is no longer configured and their source has no pipeline: add either again",
             new LogField("held_by", component));

@@ -130,6 +130,33 @@ public sealed class PassedValueTests : OtlpTrial
     }
 
     [Fact]
+    [Provokes("destination.too_many_headers")]
+    public async Task An_exporter_at_its_limit_of_values_is_degraded()
+    {
+        await using var delivery = await StartDeliveryAsync();
+        await using var exporter =
+            new OtlpExporterComponent<OtlpHttpOptions>(_exporting, delivery, _ => new OtlpEndpoint(OtlpSignal.Logs));
+        object options = TelemetryText.Load<OtlpHttpOptions>(
+            "client { endpoint = 'http://127.0.0.1:1'; auth = otelcol.auth.headers.a.handler }",
+            $"otelcol.auth.headers {{ {Tenant}; }}");
+        await exporter.ApplyAsync(options, default);
+        using var inlet = exporter.Open();
+        using var stop = new CancellationTokenSource();
+
+        for (var tenant = 0; tenant <= PassedValue.ValuesMax; tenant++)
+        {
+            var batch = TelemetryText.Batch(OtlpSignal.Logs, "{}");
+            batch.Metadata = MetadataOf(("tenant", $"{tenant}"));
+            await inlet.SendAsync(batch, default);
+        }
+
+        var running = exporter.RunAsync(stop.Token);
+        await _exporting.UntilCodesAsync("destination.too_many_headers");
+        await stop.CancelAsync();
+        await Task.WhenAny(running);
+    }
+
+    [Fact]
     public void Headers_with_secrets_are_not_kept()
     {
         var request = new DefaultHttpContext().Request;

@@ -9,6 +9,7 @@ using Weir.Node.Tests.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -91,7 +92,7 @@ public sealed partial class PreparedFaultTests : OperatorTrial
                 break;
             case "dead endpoint":
                 await RefuseAsync(
-                    rig, new PushAnswer(PushOutcome.NotSent, 0, default, "Connection refused (loki:3100)"));
+                    rig, PushAnswer.CreateUnsent(EndpointFaults.ConnectionRefused, "Connection refused (loki:3100)"));
                 break;
             case "full disk":
                 rig.Spool.Committing = _ => throw new SpoolFullException(SpoolLimit.Disk, rig.Spool.Usage, 1 << 20);

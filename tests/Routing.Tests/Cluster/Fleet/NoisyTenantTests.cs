@@ -73,7 +73,7 @@ public sealed class NoisyTenantTests
 
             AssertNamed(writer.Writers.Lanes);
             Assert.Contains(agent.Lanes, lane => lane.Lane.Tenant == Noisy && lane.BacklogFragments > 0
-                && lane.LastError.Contains("endpoint a is failing", StringComparison.Ordinal));
+                && lane.Fault?.Code == "lane.parked_full");
             var dropped = writer.Metrics.Sum("weir_dead_letters_dropped_entries_total");
             Assert.True(dropped > 0, "its dead letters do not fill their queue");
             var letters = fixture.Names.DeadLetters(ShardFixture.Id);

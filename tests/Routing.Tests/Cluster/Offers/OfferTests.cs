@@ -197,7 +197,7 @@ public sealed class OfferTests
 
             var lane = fleet.Hosts[1].LaneOf("bad0");
             Assert.Equal(LaneState.Misconfigured, lane.State);
-            Assert.StartsWith("status 401", lane.LastError);
+            Assert.Equal(("endpoint.unauthorized", "401"), (lane.Fault!.Code, lane.Fault["status"]));
             _answer = _ => ScriptedPushClient.Accepted;
             await fleet.DeliveredAsync();
         });
@@ -274,6 +274,7 @@ public sealed class OfferTests
     }
 
     [Fact]
+    [Provokes("lane.no_destination")]
     public void Lines_from_before_the_first_contact_go_to_each_endpoint_and_one_that_is_down_holds_up_no_other()
     {
         var fleet = Fleet(hosts: 1, writers: 1);
@@ -285,7 +286,7 @@ public sealed class OfferTests
         {
             host.Write(2);
             await fleet.WaitAsync(10);
-            Assert.StartsWith("no writer has endpoints", Assert.Single(host.Delivery.Lanes).LastError);
+            Assert.Equal("lane.no_destination", Assert.Single(host.Delivery.Lanes).Fault?.Code);
             host.Learn(fleet.Directory);
             host.Write(1);
             await fleet.WaitAsync(5);
@@ -342,10 +343,11 @@ public sealed class OfferTests
     }
 
     [Theory]
-    [InlineData("tenant", "for which the host is not enrolled")]
-    [InlineData("revoked", "certificate is revoked")]
-    [InlineData("unknown_endpoint", "give all writers the same endpoints")]
-    public void A_host_that_is_refused_keeps_its_lines_and_both_sides_say_why(string reason, string text)
+    [InlineData("tenant", "lane.tenant_forbidden")]
+    [InlineData("revoked", "link.revoked")]
+    [InlineData("unknown_endpoint", "link.rejected")]
+    [Provokes("lane.tenant_forbidden", "link.revoked", "link.rejected")]
+    public void A_host_that_is_refused_keeps_its_lines_and_both_sides_say_why(string reason, string code)
     {
         var fleet = Fleet(hosts: 2, writers: 1);
         var (refused, writer) = (fleet.Hosts[0], fleet.Writers[0]);
@@ -365,9 +367,31 @@ public sealed class OfferTests
         Assert.Equal(["host1:0"], _stored);
         Assert.Equal(1, refused.Ledger.Waiting.Lines);
         Assert.Equal(LaneState.Misconfigured, refused.LaneOf("acme").State);
-        Assert.Contains(text, refused.LaneOf("acme").LastError);
-        Assert.Single(writer.Log.Lines, line => line.Contains(text) && line.Contains("host=host0"));
+        Assert.Equal(code, refused.LaneOf("acme").Fault?.Code);
+        Assert.Single(writer.Log.Lines, line => line.Contains($"reason={reason}") && line.Contains("host=host0"));
         Assert.True(writer.Count(reason) > 1);
+    }
+
+    [Theory]
+    [InlineData(1, "link.unreachable")]
+    [InlineData(2, "link.no_owner")]
+    [Provokes("link.unreachable", "link.no_owner")]
+    public void A_host_whose_writer_has_died_says_what_it_waits_for(int writers, string code)
+    {
+        var fleet = Fleet(hosts: 1, writers);
+        _pushSeconds = 1;
+
+        fleet.Play(async () =>
+        {
+            fleet.Hosts[0].Write(1);
+            await fleet.UntilAsync(() => _pushes.Count == 1);
+            fleet.Writers.Single(writer => writer.Id == _pushes[0].Writer).Kill();
+            fleet.Network.Reset(_pushes[0].Writer);
+            if (writers > 1) fleet.Agree();
+            await fleet.WaitAsync(10);
+
+            Assert.Equal(code, fleet.Hosts[0].LaneOf("").Fault?.Code);
+        });
     }
 
     private OfferFleet Fleet(int hosts, int writers)

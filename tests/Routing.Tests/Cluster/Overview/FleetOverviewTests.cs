@@ -41,7 +41,7 @@ public sealed class FleetOverviewTests
     }
 
     [Theory]
-    [InlineData("status 404; " + ClusterView.AskAWriter, "`weir reload` (on each writer): ")]
+    [InlineData("status 404; `weir status` on a writer says more", "`weir reload` (on each writer): ")]
     [InlineData("status 404", "`weir reload` (on b): ")]
     public void A_wrong_url_is_corrected_on_the_node_that_pushes(string error, string remedy)
     {

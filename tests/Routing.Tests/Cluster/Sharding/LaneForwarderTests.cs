@@ -60,6 +60,7 @@ public sealed class LaneForwarderTests
     }
 
     [Fact]
+    [Provokes("lane.queue_rejects")]
     public void A_full_queue_fills_the_spool_and_everything_goes_in_order_when_there_is_room()
     {
         Live(async delivery =>
@@ -70,7 +71,7 @@ public sealed class LaneForwarderTests
             Assert.NotEmpty(_spool.Fragments);
             var lane = Assert.Single(delivery.Lanes);
             Assert.Equal(LaneState.Retrying, lane.State);
-            Assert.Contains("full", lane.LastError, StringComparison.Ordinal);
+            Assert.Equal("lane.queue_rejects", lane.Fault?.Code);
             _broker.QueueBytesMax = long.MaxValue;
             await EmptyAsync();
         });
@@ -79,6 +80,7 @@ public sealed class LaneForwarderTests
     }
 
     [Fact]
+    [Provokes("lane.parked_full")]
     public void A_tenant_that_writers_have_no_room_for_waits_here_and_the_others_go_on()
     {
         _heldBack = "bad";
@@ -91,7 +93,7 @@ public sealed class LaneForwarderTests
             var held = delivery.Lanes.Single(lane => lane.Lane.Tenant == "bad");
             Assert.Equal(LaneState.Throttled, held.State);
             Assert.Equal(5, LinesOf(Messages()).Count);
-            Assert.Contains("endpoint slow is failing", held.LastError, StringComparison.Ordinal);
+            Assert.Equal(("lane.parked_full", "slow"), (held.Fault!.Code, held.Fault["endpoint"]));
             _heldBack = "";
             await EmptyAsync();
         });
@@ -108,17 +110,17 @@ public sealed class LaneForwarderTests
         {
             await SendAsync(delivery, 3, "");
             await Task.Delay(TimeSpan.FromSeconds(10), _time);
-            errors.Add(delivery.Lanes[0].LastError);
+            errors.Add(delivery.Lanes[0].Fault!.Code);
             _broker.IsBlocked = true;
             _connection.Mend();
             await Task.Delay(TimeSpan.FromSeconds(10), _time);
-            errors.Add(delivery.Lanes[0].LastError);
+            errors.Add(delivery.Lanes[0].Fault!.Code);
             Assert.Empty(Messages());
             _broker.IsBlocked = false;
             await EmptyAsync();
         });
 
-        Assert.Equal(["no connection to the broker: cut", "the broker blocks publishing: memory"], errors);
+        Assert.Equal(["broker.unreachable", "broker.blocked"], errors);
         Assert.Equal(_sent, LinesOf(Messages()));
     }
 

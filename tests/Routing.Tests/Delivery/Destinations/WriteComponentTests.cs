@@ -3,6 +3,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Destinations;
@@ -182,15 +183,16 @@ public sealed class WriteComponentTests
     }
 
     [Fact]
+    [Provokes("destination.no_endpoint")]
     public void A_destination_without_an_endpoint_says_that_its_sources_wait() => Run(async component =>
     {
         await component.ApplyAsync((object)Options(), default);
 
-        Assert.Contains("it has no endpoint, so its sources are blocked", await HealthAsync(component),
-            StringComparison.Ordinal);
+        Assert.Equal("destination.no_endpoint", (await FindFaultAsync(component))?.Code);
     });
 
     [Fact]
+    [Provokes("destination.lane_failing")]
     public void What_waits_for_an_endpoint_that_is_gone_is_trouble_of_its_destination() => Run(async component =>
     {
         _answers.Enqueue(ScriptedPushClient.Status(401));
@@ -199,8 +201,8 @@ public sealed class WriteComponentTests
         await Task.Delay(TimeSpan.FromMilliseconds(200), _fixture.Time); // refused, and not tried again yet
         await component.ApplyAsync((object)Options(Endpoint("http://two/push") with { TenantId = "other" }), default);
 
-        Assert.Contains("one/push: this endpoint is no longer configured, but has a backlog of 1 ",
-            await HealthAsync(component), StringComparison.Ordinal);
+        var fault = (await FindFaultAsync(component))!;
+        Assert.Equal(("destination.lane_failing", "lane.orphaned"), (fault.Code, fault["code"]));
     });
 
     [Fact]
@@ -211,10 +213,9 @@ public sealed class WriteComponentTests
         await _fixture.SendAsync("one", "two");
         await _fixture.DeliveredAsync();
 
-        Assert.Contains("one/push: entries become dead letters (status 400: partly_stored)",
-            await HealthAsync(component), StringComparison.Ordinal);
+        Assert.Equal("rejected.entries", (await FindFaultAsync(component))?["code"]);
         await Task.Delay(LaneStatus.Lately, _fixture.Time);
-        Assert.Equal("delivering", await HealthAsync(component));
+        Assert.Null(await FindFaultAsync(component));
     });
 
     [Fact]
@@ -226,15 +227,15 @@ public sealed class WriteComponentTests
         await inlet.SendAsync(_fixture.Batch(["line"], new("job", "a"), new("__tenant_id__", "noisy")), default);
         await Task.Delay(TimeSpan.FromMinutes(10), _fixture.Time);
 
-        var said = await HealthAsync(component);
+        var fault = (await FindFaultAsync(component))!;
 
-        Assert.StartsWith(
-            "one/push, tenant noisy: delivery is more than 5 minutes behind", said, StringComparison.Ordinal);
-        Assert.Contains("rate limit of noisy", said, StringComparison.Ordinal);
+        Assert.Equal(("one/push", "noisy", FaultLevel.Warning), (fault.Subject, fault["tenant"], fault.Level));
+        Assert.Contains("rate limit of noisy", fault["cause"], StringComparison.Ordinal);
         _answers.Clear();
     });
 
     [Fact]
+    [Provokes("destination.no_writer")]
     public void A_destination_that_no_writer_of_the_cluster_defines_says_that_its_fragments_wait()
     {
         _isUndefined = true;
@@ -242,8 +243,7 @@ public sealed class WriteComponentTests
         {
             await component.ApplyAsync((object)Options(Endpoint("http://one/push")), default);
 
-            Assert.Contains("no live writer of the cluster has endpoints", await HealthAsync(component),
-                StringComparison.Ordinal);
+            Assert.Equal("destination.no_writer", (await FindFaultAsync(component))?.Code);
         });
     }
 
@@ -288,7 +288,7 @@ public sealed class WriteComponentTests
         isUndefined: _isUndefined ? _ => true : null);
 
     /// <summary>What the component says of its health after some looks.</summary>
-    private async Task<string> HealthAsync(WriteComponent component)
+    private async Task<Fault?> FindFaultAsync(WriteComponent component)
     {
         using var stop = new CancellationTokenSource();
         var run = component.RunAsync(stop.Token);
@@ -296,7 +296,7 @@ public sealed class WriteComponentTests
         stop.Cancel();
         await run.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return _host.LastHealth;
+        return _host.Faults.SingleOrDefault();
     }
 
     /// <summary>Delivers a line whose first push has an unknown outcome.</summary>

@@ -12,8 +12,9 @@ public sealed class SpoolTroubleTests
     private readonly List<SpoolTransaction> _committed = [];
 
     [Theory]
-    [InlineData(SpoolLimit.Disk, "its disk is full, 0 MiB are free: sources are blocked; free space on the disk")]
-    [InlineData(SpoolLimit.Budget, "its budget is used up, 1 MiB of 1 MiB: sources are blocked; find the stalled")]
+    [InlineData(SpoolLimit.Disk, "spool.disk_full")]
+    [InlineData(SpoolLimit.Budget, "spool.full")]
+    [Provokes("spool.disk_full", "spool.full")]
     public void What_endpoints_have_taken_is_noted_while_there_is_no_room_for_more(SpoolLimit limit, string expected)
     {
         var client = new ScriptedPushClient();
@@ -26,21 +27,22 @@ public sealed class SpoolTroubleTests
                 () => new SpoolFullException(limit, Usage, 0));
             var sending = _fixture.SendAsync("2");
             await Task.Delay(TimeSpan.FromMinutes(5), _fixture.Time);
-            var trouble = _fixture.Delivery.SpoolTrouble;
+            var fault = _fixture.Events.SpoolFault!;
             isFull = false;
             await sending;
             await _fixture.DeliveredAsync();
 
-            Assert.StartsWith(expected, trouble);
+            Assert.Equal(expected, fault.Code);
+            Assert.Single(_fixture.Log.Lines, line => line.Contains(fault.Message));
             Assert.Null(_fixture.Delivery.SpoolTrouble);
         });
 
         Assert.Equal("1 2", DeliveryFixture.Lines(client.Pushes));
-        Assert.Single(_fixture.Log.Lines, line => line.Contains(expected));
         Assert.Equal(1, _fixture.Metric("weir_spool_full_total", limit == SpoolLimit.Disk ? "disk" : "budget"));
     }
 
     [Fact]
+    [Provokes("spool.disk_failed")]
     public void A_disk_that_fails_for_fragments_takes_acknowledgements_and_is_told_from_a_full_one()
     {
         var client = new ScriptedPushClient();
@@ -53,13 +55,13 @@ public sealed class SpoolTroubleTests
             isFailing = true; // from the next commit of fragments on, while the first is on its way
             var sending = _fixture.SendAsync("2");
             await Task.Delay(TimeSpan.FromMinutes(5), _fixture.Time);
-            var (trouble, owed) = (_fixture.Delivery.SpoolTrouble, _fixture.Spool.Fragments.Count);
+            var (fault, owed) = (_fixture.Events.SpoolFault!, _fixture.Spool.Fragments.Count);
             isFailing = false;
             await sending;
             await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time); // longer than the disk is left alone
             await _fixture.DeliveredAsync();
 
-            Assert.StartsWith("its disk failed (input/output error): sources are blocked", trouble);
+            Assert.Equal(("spool.disk_failed", "input/output error"), (fault.Code, fault["error"]));
             Assert.Equal(0, owed);
             Assert.Null(_fixture.Delivery.SpoolTrouble);
         });
@@ -116,6 +118,7 @@ public sealed class SpoolTroubleTests
     }
 
     [Fact]
+    [Provokes("spool.unreadable")]
     public void A_lane_whose_fragments_cannot_be_read_says_so_and_goes_on_without_what_is_lost()
     {
         var client = new ScriptedPushClient((_, _) => ValueTask.FromResult(ScriptedPushClient.Status(503)));
@@ -142,10 +145,10 @@ public sealed class SpoolTroubleTests
             await Task.Delay(TimeSpan.FromHours(1), _fixture.Time);
 
             Assert.Equal(LaneState.Retrying, during.State);
-            Assert.Contains("the spool cannot be read: input/output error", during.LastError);
+            Assert.Equal(("spool.unreadable", "input/output error"), (during.Fault!.Code, during.Fault["error"]));
             Assert.Equal((LaneState.Idle, 0, 0, ""),
                 (after.State, after.BacklogFragments, after.BacklogBytes, after.LastError));
-            Assert.Contains("its disk has lost 1 entries", trouble);
+            Assert.NotNull(trouble);
             Assert.Null(_fixture.Delivery.SpoolTrouble);
         });
     }

@@ -236,29 +236,6 @@ public sealed class LaneWriterTests
         Assert.Equal(90, said.Sum(int.Parse));
     }
 
-    [Theory]
-    [InlineData(401, "Unauthorized\n", "status 401: Unauthorized; check its credentials")]
-    [InlineData(200, "<!DOCTYPE html><p>hi", "status 200: <!DOCTYPE html><p>hi; check its url")]
-    [InlineData(404, "", "status 404; check its url")]
-    [InlineData(407, "no", "status 407: no; check its url and credentials")]
-    public void A_lane_says_what_to_check_when_its_endpoint_refuses_the_node(int status, string said, string expected)
-    {
-        var refuses = true;
-        var client = new ScriptedPushClient((_, _) => ValueTask.FromResult(refuses
-            ? ScriptedPushClient.Status(status, said) : ScriptedPushClient.Accepted));
-        var error = "";
-        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(client)), async () =>
-        {
-            await _fixture.SendAsync("one");
-            await Task.Delay(TimeSpan.FromSeconds(5), _fixture.Time);
-            error = Assert.Single(_fixture.Delivery.Lanes).LastError;
-            refuses = false;
-            await _fixture.DeliveredAsync();
-        });
-
-        Assert.Equal(expected, error);
-    }
-
     [Fact]
     public void A_400_that_names_stream_and_limit_needs_no_search()
     {

@@ -120,6 +120,7 @@ public sealed class SetAsideTests
     }
 
     [Fact]
+    [Provokes("endpoint.stream_set_aside", "lane.set_aside_full")]
     public void At_64_MiB_the_lane_waits()
     {
         var rig = new SetAsideRig("Loki without queries") { IsFailing = stream => stream == "b" };
@@ -134,6 +135,8 @@ public sealed class SetAsideTests
             var aside = Assert.Single(rig.Delivery.Lanes, lane => lane.Lane.IsSetAside);
             Assert.InRange(aside.BacklogBytes, SetAsideLimits.BytesMax - (2 << 20), SetAsideLimits.BytesMax);
             Assert.All(rig.Delivery.Lanes, lane => Assert.Equal(LaneState.Retrying, lane.State));
+            Assert.Equal("endpoint.stream_set_aside", aside.Fault?.Code);
+            Assert.Contains(rig.Delivery.Lanes, lane => lane.Fault?.Code == "lane.set_aside_full");
             Assert.Equal(18, rig.GetStored("a").Length);
             rig.IsFailing = _ => false;
             await rig.DeliveredAsync();

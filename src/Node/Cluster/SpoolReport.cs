@@ -1,0 +1,18 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Cluster;
+
+/// <summary>Adds the faults and the recent losses of a node's spool to its state.</summary>
+internal static class SpoolReport
+{
+    public static void AddTo(SpoolState state, ISpool spool, NodeEvents events)
+    {
+        var stranded = events.HeldSources.Stranded.Values.OrderBy(fault => fault.Subject, StringComparer.Ordinal);
+        foreach (var fault in Fault.Merge(stranded).Prepend(events.SpoolFault ?? events.HeldSources.ReserveFault))
+            if (fault is not null) state.Faults.Add(FaultMessages.Write(fault));
+        state.Losses.Add(spool.ListLosses().Select(loss => FaultMessages.Write(loss)));
+    }
+}

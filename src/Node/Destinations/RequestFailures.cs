@@ -1,0 +1,30 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Destinations;
+
+/// <summary>Classifies a request to an endpoint that got no response.</summary>
+internal static class RequestFailures
+{
+    public static FaultKind Classify(Exception? failure) => failure switch
+    {
+        null => EndpointFaults.Failed,
+        CredentialException => EndpointFaults.NoCredentials,
+        HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } => EndpointFaults.Unresolved,
+        HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+            or AuthenticationException => EndpointFaults.Tls,
+        SocketException socket => socket.SocketErrorCode switch
+        {
+            SocketError.ConnectionRefused => EndpointFaults.ConnectionRefused,
+            SocketError.HostUnreachable or SocketError.NetworkUnreachable => EndpointFaults.NoRoute,
+            SocketError.TimedOut => EndpointFaults.Timeout,
+            _ => EndpointFaults.Failed,
+        },
+        // With TLS 1.3, a server rejects a client certificate after the handshake, and OpenSSL reports the alert.
+        CryptographicException => EndpointFaults.Tls,
+        _ => Classify(failure.InnerException),
+    };
+}

@@ -1,0 +1,80 @@
+using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Spool;
+
+/// <summary>Records when data was lost, in the transaction that loses it. The ledger cannot tell, because it counts a
+/// line in the hour in which it was read.</summary>
+/// <remarks>The table is created at the first loss and is not part of the layout, so older releases can still open the
+/// spool. Only <see cref="List"/> is thread-safe.</remarks>
+internal sealed class LossTable
+{
+    /// <summary>Pairs of component and reason. The most recent ones are kept.</summary>
+    public const int RowsMax = 32;
+
+    private static readonly long ShownForMs = (long)SpoolLosses.ShownFor.TotalMilliseconds;
+
+    private readonly SqliteDatabase _database;
+    private readonly Dictionary<(string Component, string Reason), long> _added = [];
+    private volatile List<Row> _rows = [];
+    private List<Row>? _written;
+
+    public LossTable(SqliteDatabase database)
+    {
+        _database = database;
+        if (database.Number("SELECT count(*) FROM sqlite_master WHERE name = 'losses'") == 0) return;
+        using var rows = database.Query("SELECT component, reason, count, first_ms, last_ms FROM losses");
+        while (rows.Step()) _rows.Add(new Row(rows.Text(0), rows.Text(1), rows.Long(2), rows.Long(3), rows.Long(4)));
+    }
+
+    public IEnumerable<Fault> List(DateTimeOffset now) => ListRecent(now.ToUnixTimeMilliseconds()).Select(row =>
+        Losses.CreateFault(row.Component, row.Reason, row.Count).With("until_ms", row.LastMs + ShownForMs) with
+        {
+            Since = FaultMessages.ReadTime(row.FirstMs),
+        });
+
+    /// <param name="component">"" for the spool itself.</param>
+    public void Add(string component, string reason, long count)
+    {
+        if (count > 0) _added[(component, reason)] = _added.GetValueOrDefault((component, reason)) + count;
+    }
+
+    /// <summary>Call it in the transaction. Losses that are less than an hour apart add up.</summary>
+    public void Write(DateTimeOffset now)
+    {
+        if (_added.Count == 0) return;
+        var at = now.ToUnixTimeMilliseconds();
+        var rows = ListRecent(at).ToDictionary(row => (row.Component, row.Reason));
+        foreach (var (key, count) in _added)
+        {
+            rows[key] = rows.TryGetValue(key, out var row)
+                ? row with { Count = row.Count + count, LastMs = at } : new(key.Component, key.Reason, count, at, at);
+        }
+
+        _written = [.. rows.Values.OrderByDescending(row => row.LastMs).Take(RowsMax)];
+        _database.Execute(
+            """
+            CREATE TABLE IF NOT EXISTS losses (
+                component TEXT NOT NULL, reason TEXT NOT NULL, count INTEGER NOT NULL, first_ms INTEGER NOT NULL,
+                last_ms INTEGER NOT NULL, PRIMARY KEY (component, reason)) WITHOUT ROWID;
+            DELETE FROM losses
+            """);
+        using var insert = _database.Query("INSERT INTO losses VALUES (?1, ?2, ?3, ?4, ?5)");
+        foreach (var (component, reason, count, first, last) in _written)
+            insert.Bind(1, component).Bind(2, reason).Bind(3, count).Bind(4, first).Bind(5, last).Run();
+    }
+
+    public void EndTransaction(bool isCommitted)
+    {
+        if (isCommitted && _written is not null) _rows = _written;
+        _written = null;
+        _added.Clear();
+    }
+
+    /// <summary>A clock that was set back by days must not keep a loss for days.</summary>
+    private IEnumerable<Row> ListRecent(long nowMs) =>
+        _rows.Where(row => row.LastMs > nowMs - ShownForMs && row.LastMs < nowMs + ShownForMs);
+
+    private sealed record Row(string Component, string Reason, long Count, long FirstMs, long LastMs);
+}

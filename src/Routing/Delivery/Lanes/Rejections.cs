@@ -1,0 +1,42 @@
+using System.Text.RegularExpressions;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Delivery.Lanes;
+
+/// <summary>Classifies the responses with which endpoints reject entries.</summary>
+internal static partial class Rejections
+{
+    // The words of Loki and Mimir.
+    private static readonly (string Words, FaultKind Kind)[] Responses =
+    [
+        ("active stream limit", RejectionFaults.StreamLimit),
+        ("stream limit exceeded", RejectionFaults.StreamLimit),
+        ("series limit", RejectionFaults.SeriesLimit),
+        ("timestamp too new", RejectionFaults.TooNew),
+        ("too far behind", RejectionFaults.TooFarBehind),
+        ("timestamp too old", RejectionFaults.TooOld),
+    ];
+
+    /// <param name="reason">A <see cref="DropReason"/>.</param>
+    public static FaultKind Classify(string tenant, string reason, string response) => reason switch
+    {
+        DropReason.TenantRefused when tenant == TenantChoice.Overflow => RejectionFaults.TooManyTenants,
+        DropReason.TenantRefused or DropReason.TenantTooLong => RejectionFaults.InvalidTenant,
+        DropReason.IngestionBlocked => RejectionFaults.Blocked,
+        DropReason.StreamLimitReached => RejectionFaults.StreamLimit,
+        _ => Classify(response),
+    };
+
+    /// <summary>Ignores the label values that the response quotes, because they can contain any words.</summary>
+    public static FaultKind Classify(string response)
+    {
+        var text = LabelValue().Replace(response, "");
+        return Array.Find(Responses, one => text.Contains(one.Words, StringComparison.OrdinalIgnoreCase)).Kind
+            ?? RejectionFaults.Other;
+    }
+
+    [GeneratedRegex("""
+        ="(?:[^"\\]|\\.)*"
+        """)]
+    private static partial Regex LabelValue();
+}

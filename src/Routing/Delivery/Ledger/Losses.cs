@@ -1,0 +1,54 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Delivery.Ledger;
+
+/// <summary>Tells losses from data that a rule drops on purpose, and gives each reason its fault.</summary>
+internal static class Losses
+{
+    /// <summary>Counts files, because the number of their unread lines is unknown.</summary>
+    public const string FileRemoved = "file_removed";
+
+    // Losses of the spool itself, which are not outcomes in the ledger.
+    public const string FragmentsDamaged = "fragments_damaged";
+    public const string HeldDamaged = "held_damaged";
+    public const string IndexDamaged = "index_damaged";
+    public const string LettersEvicted = "letters_evicted";
+
+    /// <param name="reason">Why a destination dropped data.</param>
+    public static bool IsLoss(string reason) => reason is DropReason.BacklogFull or DropReason.QueueIsFull
+        or DropReason.TooOld or DropReason.StreamLimited or DropReason.NoLabels or DropReason.NoEndpoint;
+
+    /// <returns>Null if this outcome of the ledger is not a loss.</returns>
+    public static string? FindReason(string component, string outcome)
+    {
+        if (outcome.StartsWith(LedgerOutcome.MissedPrefix, StringComparison.Ordinal))
+            return outcome[LedgerOutcome.MissedPrefix.Length..];
+        // Users choose the reasons of stages, and can choose any of a destination's.
+        return outcome.StartsWith(LedgerOutcome.DroppedPrefix, StringComparison.Ordinal)
+            && !component.Contains("loki.process.", StringComparison.Ordinal)
+            && outcome[LedgerOutcome.DroppedPrefix.Length..] is var reason && IsLoss(reason) ? reason : null;
+    }
+
+    public static Fault CreateFault(string component, string reason, long count)
+    {
+        var kind = reason switch
+        {
+            "malformed" => LossFaults.Malformed,
+            "incomplete" => LossFaults.Incomplete,
+            "journal_removed" => LossFaults.JournalRemoved,
+            "udp_queue_full" or "udp_socket_full" => LossFaults.UdpOverflow,
+            FileRemoved => LossFaults.FileRemoved,
+            FragmentsDamaged => LossFaults.Damaged,
+            HeldDamaged => LossFaults.HeldDamaged,
+            IndexDamaged => LossFaults.IndexDamaged,
+            LettersEvicted => LossFaults.DeadLettersEvicted,
+            DropReason.BacklogFull => LossFaults.BacklogDropped,
+            _ => IsLoss(reason) ? LossFaults.Dropped : LossFaults.NotCollected,
+        };
+        return kind.Create(component).With("count", count).With("reason", reason)
+            .With(reason, kind == LossFaults.Dropped)
+            .With("is_syslog", component.Contains("loki.source.syslog.", StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,155 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Failed pushes, which are retried. The fact <c>answer</c> is the response or the network error.
+/// </summary>
+internal static class EndpointFaults
+{
+    private const string Late = "WeirDeliveryLate";
+    private const string RefusesNode = "WeirEndpointRefusesNode";
+    private const string Returns = "the endpoint returns {answer}";
+
+    public static readonly FaultKind Unresolved = new("endpoint.unresolved", FaultLevel.Error)
+    {
+        Meaning = "The endpoint's host name cannot be resolved. Like other outages, it is a warning during the first "
+            + "minute.",
+        Cause = "{answer}",
+        Remedy = "check the host name in the endpoint's url, and this node's DNS servers",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind ConnectionRefused = new("endpoint.connection_refused", FaultLevel.Error)
+    {
+        Meaning = "Nothing listens at the endpoint's address.",
+        Cause = "{answer}",
+        Remedy = "check that the server is running and listening at this address; Weir sends the backlog when it is "
+            + "reachable",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind NoRoute = new("endpoint.no_route", FaultLevel.Error)
+    {
+        Meaning = "The network has no route to the endpoint.",
+        Cause = "{answer}",
+        Remedy = "check the firewall and the network routes",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Timeout = new("endpoint.timeout", FaultLevel.Error)
+    {
+        Meaning = "The endpoint did not respond in time.",
+        Cause = "{answer}",
+        Remedy = "check whether the server is overloaded or a firewall is dropping the traffic",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Tls = new("endpoint.tls", FaultLevel.Error)
+    {
+        Meaning = "The TLS handshake with the endpoint failed.",
+        Cause = "{answer}",
+        Remedy = "check ca_file and server_name in the endpoint's tls_config, and that the server uses TLS on this "
+            + "port",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind NoCredentials = new("endpoint.no_credentials", FaultLevel.Error)
+    {
+        Meaning = "Weir cannot read the endpoint's credentials from a file, or get them from an identity provider.",
+        Cause = "{answer}",
+        Remedy = "for a file, check that it exists and that Weir's user can read it, otherwise check the endpoint's "
+            + "authentication block; Weir then retries automatically",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Failed = new("endpoint.failed", FaultLevel.Error)
+    {
+        Meaning = "A push failed for another reason, such as a connection reset.",
+        Cause = "{answer}",
+        Remedy = "check that the server is healthy; Weir retries automatically",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind ServerError = new("endpoint.server_error", FaultLevel.Error)
+    {
+        Meaning = "The endpoint, or a proxy in front of it, responds with a 5xx status.",
+        Cause = "{answer}",
+        Remedy = "check the server's log; Weir sends the backlog when the server recovers",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind StreamSetAside = new("endpoint.stream_set_aside", FaultLevel.Error)
+    {
+        Meaning = "One stream or series keeps getting a 500, while the endpoint accepts the others.",
+        Cause = "{answer}",
+        Remedy = "check the server's log for this stream, which Weir retries every minute without delaying the "
+            + "others; to delete its backlog, run `weir lanes discard {subject} --set-aside`",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind RateLimited = new("endpoint.rate_limited", FaultLevel.Warning)
+    {
+        Meaning = "A rate limit of the endpoint, or `tenant_limits`, has delayed the lane by more than a minute.",
+        Cause = "rate limited: {answer}",
+        Remedy = "raise this tenant's rate limit, or send less (stage.drop, stage.sampling)",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind Unauthorized = new("endpoint.unauthorized", FaultLevel.Error)
+    {
+        Meaning = "The endpoint responds with 401 or 403.",
+        Cause = Returns,
+        Remedy = "check user, password or token of the endpoint[[{has_tenant:if} or its tenant entry (`weir tenants` "
+            + "shows which), and whether they may write for this tenant]], then `weir reload`, or restart Weir if "
+            + "they come from the environment",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind WrongUrl = new("endpoint.wrong_url", FaultLevel.Error)
+    {
+        Meaning = "The endpoint's url leads to a missing path, a redirect or a web page.",
+        Cause = Returns,
+        Remedy = "check the endpoint's url, then `weir reload`[[{is_loki:if}: Loki accepts pushes at "
+            + "/loki/api/v1/push]]",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind StoreDisabled = new("endpoint.store_disabled", FaultLevel.Error)
+    {
+        Meaning = "The endpoint is a Weir node that runs without its store.",
+        Cause = Returns,
+        Remedy = "start the node at this address with --store.enabled, or give the endpoint the url of a Loki",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind InvalidTenant = new("endpoint.invalid_tenant", FaultLevel.Error)
+    {
+        Meaning = "The tenant id in the endpoint's configuration is invalid.",
+        Cause = "{answer}",
+        Remedy = "correct the endpoint's tenant id, then `weir reload`",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind UnexpectedStatus = new("endpoint.unexpected_status", FaultLevel.Error)
+    {
+        Meaning = "The endpoint or a proxy responds with another 4xx status that is not about the data.",
+        Cause = Returns,
+        Remedy = "check the endpoint's url, [[{is_format:if}protobuf_message, ]]user and password, then `weir reload`",
+        Runbook = RefusesNode,
+    };
+
+    public static readonly FaultKind LookupFailed = new("endpoint.lookup_failed", FaultLevel.Error)
+    {
+        Meaning = "The outcome of a push is unknown, and the query that checks it failed.",
+        Cause = "{answer}",
+        Remedy = "Weir will soon resend the push without checking for duplicates; the reconcile block of loki.write "
+            + "configures that check",
+        Runbook = Late,
+    };
+
+    public static readonly FaultKind QueriesRejected = new("endpoint.queries_rejected", FaultLevel.Warning)
+    {
+        Meaning = "The endpoint's credentials can push, but cannot query.",
+        Cause = "the endpoint rejects queries, so pushes with an unknown outcome are resent and may be duplicated",
+        Remedy = "add credentials with read access to the reconcile block",
+        Runbook = "An endpoint has lines twice",
+    };
+}

@@ -1,0 +1,128 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Data that is lost. A loss is a problem for an hour after it last happened, also across restarts. Its
+/// subject is the source or destination, or empty for the spool.</summary>
+internal static class LossFaults
+{
+    private const string Section = "WeirEntriesLost";
+    private const string Missed = "{count:line} could not be collected: {reason}";
+    private const string MissedSummary = "{count:line} could not be collected, and cannot be read again";
+
+    public static readonly FaultKind Malformed = new("loss.malformed", FaultLevel.Warning)
+    {
+        Meaning = "A source could not parse messages. Like every loss, it is shown for an hour.",
+        Cause = Missed,
+        Remedy = "fix the sender: its messages are not in the format that this source expects",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Incomplete = new("loss.incomplete", FaultLevel.Warning)
+    {
+        Meaning = "Some chunks of a chunked message never arrived.",
+        Cause = Missed,
+        Remedy = "send shorter messages: parts of long ones are lost in transit",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind FileRemoved = new("loss.file_removed", FaultLevel.Warning)
+    {
+        Meaning = "A file disappeared before Weir had read all of it. The number of lost lines is unknown.",
+        Cause = "{count:file} could not be read to the end after a rotation or removal",
+        Remedy = "the node's log names the paths; keep more rotated files, readable and in the log's own folder, "
+            + "plain or gzipped (logrotate: rotate, noolddir; kubelet: containerLogMaxFiles)",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind JournalRemoved = new("loss.journal_removed", FaultLevel.Warning)
+    {
+        Meaning = "journald deleted entries before Weir had read them.",
+        Cause = Missed,
+        Remedy = "raise journald's disk limit (SystemMaxUse=)",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind UdpOverflow = new("loss.udp_overflow", FaultLevel.Warning)
+    {
+        Meaning = "Datagrams arrived faster than Weir could store them.",
+        Cause = Missed,
+        Remedy = "[[{is_syslog:if}send syslog over TCP, or ]]reduce the senders' bursts: UDP has no backpressure",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind NotCollected = new("loss.not_collected", FaultLevel.Warning)
+    {
+        Meaning = "A source gave up data that it cannot read again.",
+        Cause = Missed,
+        Remedy = "check the node's log for a failure downstream of the source",
+        Summary = MissedSummary,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind BacklogDropped = new("loss.backlog_dropped", FaultLevel.Warning)
+    {
+        Meaning = "A backlog was full, and its `when_full` is `\"drop_oldest\"`.",
+        Cause = "drop_oldest deleted {count:entry|entries} from a full backlog",
+        Remedy = "to keep more during an outage, raise max_bytes in the endpoint's backlog block or "
+            + "--spool.max-bytes, or set when_full = \"block\"",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Dropped = new("loss.dropped", FaultLevel.Warning)
+    {
+        Meaning = "A destination dropped data at one of its limits, or because it could not be sent.",
+        Cause = "{count:entry was|entries were} dropped before delivery: {reason}",
+        Remedy = "[[{queue_is_full:if}set block_on_overflow = true; ]][[{too_old:if}raise sample_age_limit; "
+            + "]][[{stream_limited:if}raise max_streams; ]][[{no_labels:if}give every stream a label; "
+            + "]][[{no_endpoint:if}give the destination an endpoint; ]]`weir ledger` shows the sources",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind DeadLettersEvicted = new("loss.dead_letters_evicted", FaultLevel.Warning)
+    {
+        Meaning = "The oldest dead letters were deleted to make room for new ones.",
+        Cause = "{count:rejected entry was|rejected entries were} deleted, because dead letters reached their size "
+            + "limit",
+        Remedy = "fix the rejections that `weir deadletters` lists, then resend or discard the remaining ones",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Damaged = new("loss.spool_damaged", FaultLevel.Error)
+    {
+        Meaning = "Fragments in the spool are missing, unreadable, or fail their checksum.",
+        Cause = "its disk has lost {count:entry|entries}",
+        Remedy = "check the disk; `weir deadletters` shows the details",
+        Summary = "the disk of a spool has lost {count:entry|entries}",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind HeldDamaged = new("loss.held_lines_damaged", FaultLevel.Error)
+    {
+        Meaning = "The stored lines of `stage.multiline` or `stage.cri` were damaged when Weir started.",
+        Cause = "the disk has lost {count:entry|entries} that a stage held",
+        Remedy = "check the disk (kernel log)",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind IndexDamaged = new("loss.index_damaged", FaultLevel.Error)
+    {
+        Meaning = "The spool's index was damaged or missing, and Weir has rebuilt it from the backlog.",
+        Cause = "the spool's index was rebuilt: source positions, dead letters and held lines are lost, and lines may "
+            + "be sent twice",
+        Remedy = "check the disk (kernel log); `weir audit` compares what was sent with what the endpoint has",
+        Summary = "the index of a spool was lost and rebuilt",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Unaccounted = new("loss.unaccounted", FaultLevel.Error)
+    {
+        Meaning = "The ledger does not balance.",
+        Cause = "[[{lost} were read but are unaccounted for]][[{doubled} more were delivered than read]]",
+        Remedy = "[[{has_broker:if}this is expected if a writer was removed with its ledger; otherwise it is ]]a bug "
+            + "in Weir: please report it with a `weir support` bundle",
+        Runbook = "WeirLedgerDiffers",
+    };
+}

@@ -1,0 +1,93 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Entries that were permanently rejected, and are kept as dead letters.</summary>
+internal static class RejectionFaults
+{
+    private const string Section = "WeirEntriesRefused";
+    private const string Resend = "then `weir deadletters resend --all`";
+
+    private const string Rejected = "[[{rejected:if}the endpoint rejected ]][[{rejected:if}{is_partial:if}some of "
+        + "]][[{rejected:entry|entries} in the last 5 minutes: ]]{answer}";
+
+    public static readonly FaultKind Other = new("rejected.entries", FaultLevel.Error)
+    {
+        Meaning = "Entries were rejected for a reason that has no code of its own.",
+        Cause = Rejected,
+        Remedy = "`weir deadletters` shows each response; fix the cause, " + Resend,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind TooManyTenants = new("rejected.too_many_tenants", FaultLevel.Error)
+    {
+        Meaning = "The data has more active tenants than `max_tenants` allows.",
+        Cause = Rejected,
+        Remedy = "check stage.tenant and tenant_label, or raise max_tenants; `weir deadletters` shows the entries",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind InvalidTenant = new("rejected.invalid_tenant", FaultLevel.Error)
+    {
+        Meaning = "The pipeline sets a tenant id that cannot be sent, or that the endpoint rejects.",
+        Cause = Rejected,
+        Remedy = "change the tenant id where it is set, such as in stage.tenant: use ASCII letters, digits, - and _",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind SeriesLimit = new("rejected.series_limit", FaultLevel.Error)
+    {
+        Meaning = "The tenant has reached the endpoint's limit of active series.",
+        Cause = Rejected,
+        Remedy = "raise the tenant's series limit at the endpoint, or drop series with write_relabel_config",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind StreamLimit = new("rejected.stream_limit", FaultLevel.Error)
+    {
+        Meaning = "The tenant has reached Loki's limit of active streams.",
+        Cause = Rejected,
+        Remedy = "labels create too many streams: move those with many values to structured metadata "
+            + "(cardinality_guard { action = \"demote\" } in loki.write)[[{rejected:if}; " + Resend + "]]",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Blocked = new("rejected.ingestion_blocked", FaultLevel.Error)
+    {
+        Meaning = "Loki responds with status 260: its operator has blocked ingestion.",
+        Cause = Rejected,
+        Remedy = "ingestion is blocked for this tenant: contact the endpoint's operator; " + Resend,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind TooNew = new("rejected.too_new", FaultLevel.Error)
+    {
+        Meaning = "The timestamps are too far in the future.",
+        Cause = Rejected,
+        Remedy = "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`)",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind TooFarBehind = new("rejected.too_far_behind", FaultLevel.Error)
+    {
+        Meaning = "The entries are much older than the newest entry of their stream.",
+        Cause = Rejected,
+        Remedy = "the stream has much newer lines: check stage.timestamp, or raise Loki's max_chunk_age",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind TooOld = new("rejected.too_old", FaultLevel.Error)
+    {
+        Meaning = "The timestamps are older than the endpoint accepts.",
+        Cause = Rejected,
+        Remedy = "check whether the host's clock is behind, or raise Loki's reject_old_samples_max_age",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind DeadLetters = new("rejected.dead_letters", FaultLevel.Warning)
+    {
+        Meaning = "Entries that were rejected more than five minutes ago are still kept.",
+        Cause = "{count:dead letter} with entries that endpoints permanently rejected",
+        Remedy = "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
+            + "`weir deadletters discard --all` deletes them",
+        Runbook = Section,
+    };
+}

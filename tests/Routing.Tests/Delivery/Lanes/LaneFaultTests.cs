@@ -1,0 +1,93 @@
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.OlderNodes;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Tests.Delivery.Lanes;
+
+/// <summary>Each response gives its lane one code, from this release and from the text of an older one.</summary>
+public sealed class LaneFaultTests
+{
+    private readonly DeliveryFixture _fixture = new();
+
+    [Theory]
+    [InlineData(401, "no", "endpoint.unauthorized")]
+    [InlineData(404, "", "endpoint.wrong_url")]
+    [InlineData(200, "<!DOCTYPE html><p>hi", "endpoint.wrong_url")]
+    [InlineData(404, "this Weir node runs without --store.enabled", "endpoint.store_disabled")]
+    [InlineData(400, "tenant ID is too long", "endpoint.invalid_tenant")]
+    [InlineData(407, "status 401", "endpoint.unexpected_status")]
+    [InlineData(429, "slow down", "endpoint.rate_limited")]
+    [InlineData(503, "upstream: Connection refused, bad certificate", "endpoint.server_error")]
+    [Provokes("endpoint.unauthorized", "endpoint.wrong_url", "endpoint.store_disabled")]
+    [Provokes("endpoint.invalid_tenant", "endpoint.unexpected_status", "endpoint.rate_limited")]
+    [Provokes("endpoint.server_error")]
+    public void A_failed_push_is_classified_by_its_status(int status, string text, string code) =>
+        AssertCode(code, Push(status, text));
+
+    [Theory]
+    [InlineData(260, "blocked", "rejected.ingestion_blocked")]
+    [InlineData(400, "entry at 12:00:00.260 has 2600 bytes, status 260", "rejected.entries")]
+    [InlineData(400, "bad stream {msg=\"timestamp too old\"}", "rejected.entries")]
+    [InlineData(400, "has timestamp too new: 2027-01-01T00:00:00.260Z", "rejected.too_new")]
+    [InlineData(400, "has timestamp too old", "rejected.too_old")]
+    [InlineData(400, "entry too far behind", "rejected.too_far_behind")]
+    [InlineData(400, "per-user series limit of 2600 exceeded", "rejected.series_limit")]
+    [InlineData(429, "Maximum active stream limit exceeded", "rejected.stream_limit")]
+    [InlineData(400, "tenant ID is too long", "rejected.invalid_tenant")]
+    [Provokes("rejected.ingestion_blocked", "rejected.entries", "rejected.too_new")]
+    [Provokes("rejected.too_old", "rejected.too_far_behind", "rejected.series_limit")]
+    [Provokes("rejected.stream_limit", "rejected.invalid_tenant")]
+    public void A_rejection_is_not_classified_by_numbers_or_labels_in_its_text(int status, string text, string code) =>
+        AssertCode(code, Push(status, text, tenant: "acme"));
+
+    [Theory]
+    [InlineData(502, "<html>\r\n<head><title>Bad Gateway</title></head><hr>nginx", "a web page titled \"Bad Gateway\"")]
+    [InlineData(403, "\uFEFF<!-- proxy --><HTML><body><h1 id=a> Denied </h1>", "a web page titled \"Denied\"")]
+    [InlineData(400, "<!DOCTYPE html><script>", "a web page)")]
+    [InlineData(503, "<nil> is not a store\n", "<nil> is not a store")]
+    [InlineData(400, "bad line <html>", "bad line <html>)")]
+    public void Only_the_title_of_a_web_page_is_shown(int status, string text, string expected) =>
+        Assert.EndsWith($"status {status}: {expected}", Push(status, text).LastError);
+
+    [Fact]
+    public void A_code_of_a_later_release_keeps_the_last_error_as_its_cause()
+    {
+        var fault = LaneErrors.Read(new FaultState { Code = "endpoint.new", Level = 2 }, "status 599");
+
+        Assert.Equal(("endpoint.new", "status 599"), (fault.Code, fault.Cause));
+    }
+
+    [Theory]
+    [InlineData("the writer has no entry for this tenant at the endpoint; `weir status` on a writer says more",
+        "lane.tenant_held")]
+    [InlineData("no tenant entry for \"a\"; add it to the endpoint", "lane.tenant_held")]
+    [InlineData("every endpoint skips this tenant; add a tenant entry for it to an endpoint", "lane.unrouted")]
+    [InlineData("the writer rejected the tenant \"a\", for which the host is not enrolled", "lane.tenant_forbidden")]
+    [InlineData("no writer has endpoints for this destination; add it", "lane.no_destination")]
+    [InlineData("the writer cannot push to the endpoint; `weir status` on a writer says more", "endpoint.failed")]
+    [InlineData("no writer is reachable: a:1: Connection refused; check that", "component.unclassified")]
+    public void A_held_lane_of_an_older_node_is_told_from_an_outage(string text, string code) =>
+        Assert.Equal(code, OlderLanes.ReadError(new LaneKey(DeliveryFixture.Id, "@a", "a", 0), "retrying", text).Code);
+
+    private static void AssertCode(string code, LaneStatus lane)
+    {
+        Assert.Equal(code, lane.Fault?.Code);
+        Assert.Equal(lane.Fault!.Message, LaneErrors.Read(LaneErrors.Write(lane.Fault), lane.LastError).Message);
+        Assert.Equal(code, OlderLanes.ReadError(lane.Lane, $"{lane.State}".ToLowerInvariant(), lane.LastError).Code);
+    }
+
+    private LaneStatus Push(int status, string text, string tenant = "")
+    {
+        LaneStatus? lane = null;
+        var client = new ScriptedPushClient((_, _) => new(ScriptedPushClient.Status(status, text)));
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(client)), async () =>
+        {
+            using var inlet = _fixture.Delivery.ReceiverOf(DeliveryFixture.Id).Open();
+            await inlet.SendAsync(_fixture.Batch(["line"], new("job", "a"), new("__tenant_id__", tenant)), default);
+            await Task.Delay(TimeSpan.FromMinutes(2), _fixture.Time);
+            lane = Assert.Single(_fixture.Delivery.Lanes);
+        });
+        return lane!;
+    }
+}
