@@ -18,6 +18,9 @@ internal ref struct FieldScanner(ReadOnlySpan<byte> line, bool isJson)
 
     public int End { get; private set; }
 
+    /// <summary>After the value and its closing quote.</summary>
+    public readonly int Position => _at;
+
     /// <summary>0 for a top-level field.</summary>
     public int Depth { get; private set; } = isJson ? -1 : 0;
 

@@ -3,7 +3,8 @@ using System.Buffers;
 namespace Weir.Routing.Expressions.Grouping;
 
 /// <summary>Makes the template of one line: text, JSON or logfmt. Allocates nothing; not thread-safe.</summary>
-/// <remarks>A structured line is identified by its level and message, or by all fields if it has no message.</remarks>
+/// <remarks>A structured line is identified by its level, its message and its HTTP request, or by all fields if it
+/// has neither a message nor a request with a status.</remarks>
 internal sealed class LineMasker
 {
     private const int NoMessage = int.MaxValue;
@@ -55,19 +56,22 @@ internal sealed class LineMasker
 
     private void AddFields(ReadOnlySpan<byte> line, bool isJson)
     {
-        var best = NoMessage;
-        for (var fields = new FieldScanner(line, isJson); best > 0 && fields.Read();)
-            if (fields.End > fields.Start) best = Math.Min(best, Rank(Vocabulary.Find(fields.Name), fields.Depth));
-        var (hasMessage, done) = (best != NoMessage || _text.Words > 1, 0);
-        for (var fields = new FieldScanner(line, isJson); !_template.IsClosed && fields.Read(); done = fields.End)
+        var (best, isRequest, hasStatus) = Survey(line, isJson);
+        var hasMessage = best != NoMessage || _text.Words > 1 || (isRequest && hasStatus);
+        var (done, isSkipping) = (0, false);
+        for (var fields = new FieldScanner(line, isJson); !_template.IsClosed && fields.Read();)
         {
-            var kind = Vocabulary.Find(fields.Name);
             var value = line[fields.Start..fields.End];
+            var kind = Classify(fields.Name, value);
             var isKey = !hasMessage || kind == WordKind.LevelField
+                || (isRequest && kind is WordKind.HttpMethod or WordKind.PathField or WordKind.StatusField)
                 || (best != NoMessage && Rank(kind, fields.Depth) == best);
             if (!isKey && _template.Length > FieldBytesMax)
             {
+                // The delimiter of the previous value stays, so that the wildcard cannot extend that value.
+                if (!isSkipping && done > 0) _template.AddLiteral(line[done]);
                 _template.AddWildcard(Template.AnyText);
+                (done, isSkipping) = (fields.Position, true);
                 continue;
             }
 
@@ -79,18 +83,68 @@ internal sealed class LineMasker
             else _text.Add(before[prose..], hasMessage ? Keywords.None : Keywords.Identifiers);
             if (isKey) AddKeyValue(kind, value);
             else _text.AddValue(value);
+            (done, isSkipping) = (fields.End, false);
+            // A path at the end of the line has no delimiter, so an empty keyword takes its place.
+            if (isKey && kind == WordKind.PathField && done == line.Length) _template.AddKeyword([]);
         }
 
         _text.Add(line[done..], Keywords.Prose);
     }
 
+    /// <summary>Finds the rank of the message, and whether the line describes an HTTP request.</summary>
+    private static (int Rank, bool IsRequest, bool HasStatus) Survey(ReadOnlySpan<byte> line, bool isJson)
+    {
+        var (best, hasPath, hasStatus, isHttp) = (NoMessage, false, false, false);
+        var mayHavePath = line.Contains((byte)'/');
+        for (var fields = new FieldScanner(line, isJson); (best > 0 || mayHavePath) && fields.Read();)
+        {
+            var value = line[fields.Start..fields.End];
+            var kind = Classify(fields.Name, value);
+            if (!value.IsEmpty) best = Math.Min(best, Rank(kind, fields.Depth));
+            hasPath |= kind == WordKind.PathField;
+            hasStatus |= kind == WordKind.StatusField;
+            // A field that is named "path" can also hold a file name, so it needs a second sign of HTTP.
+            isHttp |= kind is WordKind.HttpMethod or WordKind.StatusField
+                || (kind == WordKind.PathField && !fields.Name.EndsWith("ath"u8));
+        }
+
+        return (best, hasPath && (isHttp || line.IndexOf("equest"u8) >= 0 || line.IndexOf("http"u8) >= 0), hasStatus);
+    }
+
+    /// <summary>The name identifies a message or level. Parts of a request also need a fitting value.</summary>
+    private static WordKind Classify(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        var kind = Vocabulary.Find(name);
+        if (kind is WordKind.MessageField or WordKind.FallbackMessageField or WordKind.LevelField) return kind;
+        if (Vocabulary.IsMethod(value)) return WordKind.HttpMethod;
+        kind = TextMasker.IsCode(value) ? WordKind.StatusField
+            : FindPath(value) >= 0 ? WordKind.PathField : WordKind.Other;
+        return kind != WordKind.Other && Vocabulary.EndsWith(name, kind) ? kind : WordKind.Other;
+    }
+
+    /// <returns>Where the path begins in <c>/a</c>, <c>GET /a</c> or <c>http://host/a</c>; otherwise -1.</returns>
+    private static int FindPath(ReadOnlySpan<byte> value)
+    {
+        var slash = value.IndexOf((byte)'/');
+        if (slash <= 0 || value[..slash] is [(byte)'\\'] || Vocabulary.IsMethod(value[..(slash - 1)])) return slash;
+        return value.StartsWith("http"u8) && value[slash..] is [_, (byte)'/', .. var rest]
+            && rest.IndexOf((byte)'/') is >= 0 and var host ? slash + 2 + host : -1;
+    }
+
     private void AddKeyValue(WordKind field, ReadOnlySpan<byte> value)
     {
+        var isProse = value.Contains((byte)' ');
         if (field is WordKind.LevelField or WordKind.StatusField && TextMasker.IsCode(value))
             _template.AddKeyword(value);
-        else if (field == WordKind.PathField) _text.AddPath(value);
-        else _text.Add(value, Rank(field, 0) == NoMessage || value.Contains((byte)' ')
-            ? Keywords.Prose : Keywords.Identifiers);
+        else if (field == WordKind.PathField && !isProse)
+        {
+            var path = FindPath(value);
+            var host = value[..path].LastIndexOf((byte)'/');
+            _text.Add(value[..(host < 0 ? path : host)], Keywords.None);
+            if (host >= 0) _template.AddKeyword(Template.AnySegment);
+            _text.AddPath(value[path..]);
+        }
+        else _text.Add(value, isProse || Rank(field, 0) == NoMessage ? Keywords.Prose : Keywords.Identifiers);
     }
 
     /// <summary>The fields with the lowest rank hold the message.</summary>

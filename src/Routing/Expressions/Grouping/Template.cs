@@ -6,7 +6,8 @@ namespace Weir.Routing.Expressions.Grouping;
 /// <summary>The encoding of a template: UTF-8 text with wildcards, in which each keyword is between two
 /// <see cref="Mark"/> bytes.</summary>
 /// <remarks>The keywords identify a pattern. The gaps between them hold the text that all its lines share. Read as a
-/// glob, a template matches every line that it was made from.</remarks>
+/// glob, a template matches every line that it was made from. Two wildcards in a row stand for text that some
+/// of these lines lack.</remarks>
 internal static class Template
 {
     /// <summary>Wildcard for text without white space.</summary>
@@ -19,6 +20,9 @@ internal static class Template
 
     /// <summary>A set of keyword positions fits into 64 bits.</summary>
     public const int KeywordsMax = 64;
+
+    /// <summary>The keyword for an id in a URL path. Its wildcard does not match a slash.</summary>
+    public static ReadOnlySpan<byte> AnySegment => [(byte)'/', AnyWord];
 
     /// <param name="hashes">Has room for <see cref="KeywordsMax"/>.</param>
     /// <returns>The part of <paramref name="hashes"/> that was filled.</returns>

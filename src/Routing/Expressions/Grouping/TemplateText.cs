@@ -12,25 +12,47 @@ internal static class TemplateText
     /// <summary>The longest escape, and the final anchor.</summary>
     private const int EscapeLengthMax = 11;
 
+    /// <summary>Is free once the marks are removed.</summary>
+    private const char SegmentWildcard = (char)Template.Mark;
+
     /// <summary>With <c>&lt;*&gt;</c> for each run of wildcards.</summary>
     public static string ToDisplay(byte[] template) => string.Join("<*>", SplitLiterals(Decode(template)));
 
     /// <summary>In the syntax of LogQL's pattern filter, which cannot escape <c>&lt;</c>.</summary>
-    public static string ToLokiPattern(byte[] template) =>
-        string.Join("<_>", SplitLiterals(Decode(template).Replace('<', (char)Template.AnyWord)));
+    /// <remarks>Its placeholder cannot be empty, so an optional wildcard also covers a character next to it. It ends
+    /// at the first occurrence of the next literal, so the last one also covers the closing punctuation.</remarks>
+    public static string ToLokiPattern(byte[] template)
+    {
+        var any = new Rune(Template.AnyWord);
+        Rune[] runes = [.. Decode(template).Replace((char)Template.AnyText, (char)Template.AnyWord).EnumerateRunes()];
+        var last = Array.LastIndexOf(runes, any);
+        if (last >= 0 && !runes[last..].Any(Rune.IsLetter)) runes = runes[..(last + 1)];
+        var covered = runes.Select((rune, i) => rune.Value == '<' || IsOptional(i + 1) || (i == 2 && IsOptional(0))
+            ? any : rune);
+        return string.Join("<_>", SplitLiterals(string.Concat(covered)));
+
+        bool IsOptional(int at) => at + 1 < runes.Length && runes[at] == any && runes[at + 1] == any;
+    }
 
     /// <summary>An RE2 expression that matches every line of the pattern. It contains no backtick or control
     /// character, so it is safe in a raw string and on a terminal.</summary>
     public static string ToExpression(byte[] template)
     {
         var expression = new StringBuilder("(?s)^");
-        foreach (var rune in Decode(template).EnumerateRunes())
+        var previous = default(Rune);
+        var segment = Encoding.UTF8.GetString(Template.AnySegment);
+        var parts = Encoding.UTF8.GetString(template).Split((char)Template.Mark)
+            .Select((part, i) => i % 2 == 1 && part == segment ? $"/{SegmentWildcard}" : part);
+        foreach (var rune in string.Concat(parts).EnumerateRunes())
         {
+            if (rune == previous && rune.Value is Template.AnyWord or Template.AnyText) continue;
+            previous = rune;
             if (expression.Length > ExpressionLengthMax - EscapeLengthMax) return expression.ToString();
             expression.Append(rune.Value switch
             {
                 Template.AnyWord => @"\S*",
                 Template.AnyText => ".*",
+                SegmentWildcard => "[^/ ]*",
                 < 0x80 when @"\.+*?()|[]{}^$".Contains((char)rune.Value, StringComparison.Ordinal) => $"\\{rune}",
                 >= ' ' and <= '~' and not '`' => rune.ToString(),
                 _ when Rune.IsLetter(rune) => rune.ToString(),

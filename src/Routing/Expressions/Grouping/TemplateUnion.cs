@@ -5,7 +5,7 @@ namespace Weir.Routing.Expressions.Grouping;
 /// <summary>Widens a template so that it also covers another one with the same keywords. Not thread-safe.</summary>
 internal sealed class TemplateUnion
 {
-    private static readonly SearchValues<byte> Separators = SearchValues.Create(" \t,;:=\"'()[]{}|"u8);
+    private static readonly SearchValues<byte> Separators = SearchValues.Create(" \t,;:=\"'()[]{}|\\"u8);
 
     private byte[] _bytes = [];
     private int _length;
@@ -14,7 +14,8 @@ internal sealed class TemplateUnion
     public byte[] Widen(byte[] template, ReadOnlySpan<byte> other)
     {
         if (other.SequenceEqual(template)) return template;
-        if (_bytes.Length <= template.Length + other.Length) _bytes = new byte[2 * (template.Length + other.Length)];
+        var bytesMax = 2 * (template.Length + other.Length + 1);
+        if (_bytes.Length < bytesMax) _bytes = new byte[2 * bytesMax];
         _length = 0;
         ReadOnlySpan<byte> own = template;
         while (true)
@@ -28,7 +29,7 @@ internal sealed class TemplateUnion
             var isLast = !own.Contains(Template.Mark);
             var ownGap = Template.TakePart(ref own);
             var otherGap = Template.TakePart(ref other);
-            if (!TryAddAligned(ownGap, otherGap)) AddCommonEnds(ownGap, otherGap);
+            if (!TryAddAligned(ownGap, otherGap)) AddCommonFields(ownGap, otherGap);
             if (isLast) return _bytes.AsSpan(0, _length).SequenceEqual(template) ? template : _bytes[.._length];
             _bytes[_length++] = Template.Mark;
         }
@@ -61,12 +62,63 @@ internal sealed class TemplateUnion
         return true;
     }
 
-    private void AddCommonEnds(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
+    /// <summary>Keeps the names that both gaps have, <c>"name":</c> or <c>name=</c>, and widens the rest.</summary>
+    private void AddCommonFields(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
+        var done = 0;
+        for (var sign = 0; sign < one.Length; sign++)
+        {
+            var start = one[..(sign + 1)] switch
+            {
+                [.. var before, (byte)'"', (byte)':'] => before.LastIndexOf((byte)'"'),
+                [.. var before, (byte)'='] => before.LastIndexOf((byte)' '),
+                _ => -1,
+            };
+            if (start < done) continue;
+            var name = one[start..(sign + 1)];
+            var found = other.IndexOf(name);
+            if (found < 0) continue;
+            // The space before a name also ends the previous value, which the wildcard must not extend.
+            var space = name[0] == ' ' ? 1 : 0;
+            AddValues(one[done..(start + space)], other[..(found + space)]);
+            Add(name[space..]);
+            other = other[(found + name.Length)..];
+            done = sign + 1;
+        }
+
+        AddValues(one[done..], other);
+    }
+
+    /// <summary>Unless the texts align, one wildcard replaces all but their common ends.</summary>
+    private void AddValues(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
+    {
+        const byte quote = (byte)'"';
+        if (TryAddAligned(one, other)) return;
+        if (_length > 0 && _bytes[_length - 1] == Template.Mark
+            && one.IndexOf(quote) is >= 0 and var end && other.IndexOf(quote) is >= 0 and var otherEnd)
+        {
+            // The string that holds the previous keyword keeps its closing quote.
+            AddValues(one[..end], other[..otherEnd]);
+            Add([quote]);
+            AddValues(one[(end + 1)..], other[(otherEnd + 1)..]);
+            return;
+        }
+
         var head = one[..one.CommonPrefixLength(other)].LastIndexOfAny(Separators) + 1;
-        var tail = 0;
+        var (tail, hasFields) = (0, one.IndexOf("\":"u8) >= 0);
         for (var i = 1; i <= Math.Min(one.Length, other.Length) - head && one[^i] == other[^i]; i++)
+        {
             if (Separators.Contains(one[^i])) tail = i;
+            else if (hasFields) break; // equal values of different fields
+        }
+
+        // The wildcard covers both quotes of a string, or neither.
+        if (one[head..^tail].Count(quote) % 2 == 1)
+        {
+            if (one[..head].LastIndexOf(quote) is >= 0 and var opening) head = opening;
+            else tail -= one[^tail..].IndexOf(quote) + 1;
+        }
+
         Add(one[..head]);
         AddEither(one[head..^tail], other[head..^tail]);
         Add(one[^tail..]);
@@ -74,9 +126,14 @@ internal sealed class TemplateUnion
 
     private void AddEither(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
     {
+        var wildcard = HasSpace(one) || HasSpace(other) ? Template.AnyText : Template.AnyWord;
         if (one.SequenceEqual(other)) Add(one);
-        else _bytes[_length++] = HasSpace(one) || HasSpace(other) ? Template.AnyText : Template.AnyWord;
+        else if (MayBeEmpty(one) || MayBeEmpty(other)) Add([wildcard, wildcard]);
+        else _bytes[_length++] = wildcard;
     }
+
+    private static bool MayBeEmpty(ReadOnlySpan<byte> text) =>
+        text is [] or [Template.AnyWord or Template.AnyText, Template.AnyWord or Template.AnyText];
 
     private static bool HasSpace(ReadOnlySpan<byte> text) => text.ContainsAny((byte)' ', (byte)'\t', Template.AnyText);
 

@@ -29,6 +29,7 @@ internal sealed class TextMasker(TemplateWriter template)
     private static readonly SearchValues<byte> Digits = SearchValues.Create("0123456789"u8);
 
     private WordKind _previous;
+    private Range _previousWord;
     private int _variableEnd;
     private int _contextEnd;
     private bool _hasMethod;
@@ -45,26 +46,26 @@ internal sealed class TextMasker(TemplateWriter template)
         for (var at = 0; at < text.Length && !template.IsClosed;)
         {
             if (TraitsOf[text[at]] is Traits.None or Traits.Dot or Traits.Joiner) at = AddSeparator(text, at, keywords);
-            else if (text[at] == '/' && _hasMethod && _previous is WordKind.HttpMethod or WordKind.PathField)
+            else if (text[at] == '/' && _hasMethod
+                && (_previous == WordKind.HttpMethod || Vocabulary.EndsWith(text[_previousWord], WordKind.PathField)))
                 at = AddRequest(text, at);
             else at = AddWord(text, at, keywords);
         }
     }
 
-    /// <summary>Adds a URL path. Its segments are keywords, except for ids; the query string is a wildcard.</summary>
+    /// <summary>Adds a URL path. Each segment is a keyword, and all ids are the same one.</summary>
+    /// <remarks>An id or a query string makes a different pattern. Otherwise <c>/health</c> would end in a wildcard,
+    /// and its stage would also drop <c>/healthcare</c>.</remarks>
     public void AddPath(ReadOnlySpan<byte> path)
     {
-        while (path is [(byte)'/', ..])
+        while (path is [(byte)'/', ..] or [(byte)'\\', (byte)'/', ..])
         {
             var end = 1;
             while (end < path.Length && path[end] is not (byte)'/' and < 0x80 && TraitsOf[path[end]] != 0) end++;
-            if (!path[..end].ContainsAny(Digits) || path[..end] is [_, (byte)'v', _]) AddKeyword(path[..end]);
-            else
-            {
-                template.AddLiteral((byte)'/');
-                template.AddWildcard(Template.AnyWord);
-            }
-
+            var isId = path[..end].ContainsAny(Digits) && path[..end] is not [_, (byte)'v', _];
+            if (path[end..] is [(byte)'?', ..]) end++;
+            if (path[0] == '\\') template.AddLiteral(path[0]);
+            else AddKeyword(isId ? Template.AnySegment : path[..end]);
             path = path[end..];
         }
 
@@ -124,7 +125,7 @@ internal sealed class TextMasker(TemplateWriter template)
     /// <summary>The path after an HTTP method. In an access log, the status is the last keyword.</summary>
     private int AddRequest(ReadOnlySpan<byte> text, int at)
     {
-        _previous = WordKind.Other;
+        (_previous, _previousWord) = (WordKind.Other, default);
         var end = text[at..].IndexOfAny((byte)' ', (byte)'"') is >= 0 and var length ? at + length : text.Length;
         AddPath(text[at..end]);
         var rest = text[end..];
@@ -145,10 +146,13 @@ internal sealed class TextMasker(TemplateWriter template)
         var end = FindEnd(text, start, out var traits);
         var word = text[start..end];
         var kind = traits <= (Traits.Hex | Traits.Letter) ? Vocabulary.Find(word) : WordKind.Other;
-        var field = start > 0 && text[start - 1] == '=' ? _previous : WordKind.Other;
-        _previous = kind;
+        var isAssigned = start > 0 && text[start - 1] == '=';
+        var field = isAssigned ? _previous : WordKind.Other;
+        var isStatus = isAssigned && _hasMethod && IsCode(word)
+            && Vocabulary.EndsWith(text[_previousWord], WordKind.StatusField);
+        (_previous, _previousWord) = (kind, start..end);
         _hasMethod |= kind == WordKind.HttpMethod && word[1] < 'a' && keywords != Keywords.None;
-        if (field == WordKind.StatusField && _hasMethod && IsCode(word)) template.AddKeyword(word);
+        if (isStatus) template.AddKeyword(word);
         else if (((traits & Traits.Digit) != 0 && !(keywords == Keywords.Identifiers && IsIdentifier(word)))
             || word.Length > WordBytesMax || (traits == Traits.Hex && IsHexNumber(text, start, end))
             || (kind == WordKind.Calendar && word[0] < 'a') || (kind == WordKind.Unit && start == _variableEnd + 1)
@@ -204,7 +208,7 @@ internal sealed class TextMasker(TemplateWriter template)
         [.., (byte)'m'] => text[..start].LastIndexOf((byte)0x1B) is > 0 and var colour && text[colour - 1] == '=',
         [.., (byte)' ', (byte)'-', (byte)' '] => text[end..] is [(byte)' ', (byte)'[', _, _, (byte)'/', ..],
         [.., ((byte)'"' or (byte)'\'') and var quote] =>
-            end < text.Length && text[end] == quote && text[end..] is not [_, (byte)':', ..],
+            text[end..].TrimStart((byte)'\\') is [var closing, ..] and not [_, (byte)':', ..] && closing == quote,
         [.., (byte)' '] => start == SyslogHostOffset && text[3] == ' ' && text[9] == ':' && text[12] == ':',
         _ => false,
     };

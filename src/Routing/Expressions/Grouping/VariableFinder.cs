@@ -55,7 +55,7 @@ internal sealed class VariableFinder
         }
     }
 
-    /// <summary>Levels and status codes never become variables, so errors keep their own patterns.</summary>
+    /// <summary>Levels, HTTP methods and status codes never become variables, so errors stay apart.</summary>
     /// <returns>Their positions, and those of URL path segments.</returns>
     public static (ulong Fixed, ulong Paths) ClassifyKeywords(ReadOnlySpan<byte> template)
     {
@@ -64,7 +64,8 @@ internal sealed class VariableFinder
         {
             var word = Template.TakePart(ref template);
             if (word is [(byte)'/', ..]) paths |= bit;
-            else if (Vocabulary.Find(word) == WordKind.Level || TextMasker.IsCode(word)) kept |= bit;
+            else if (word.IsEmpty || Vocabulary.Find(word) == WordKind.Level || TextMasker.IsCode(word)
+                || Vocabulary.IsMethod(word)) kept |= bit;
         }
 
         return (kept, paths);
@@ -111,15 +112,16 @@ internal sealed class VariableFinder
         {
             for (var i = 0; i < Words.Length; i++)
                 if ((Fixed >> i & 1) == 0) yield return new(Template.GetKey(Words, 1UL << i), 1UL << i);
-            if (BitOperations.PopCount(Rare) is > 1 and var rare && rare <= CountRemaining(Rare))
+            if (BitOperations.PopCount(Rare) > 1 && BitOperations.PopCount(Rare & ~Paths) <= CountRemaining(Rare))
                 yield return new(Template.GetKey(Words, Rare), Rare);
         }
 
         /// <summary>The fewer words remain, the likelier it is that the variants are different messages.</summary>
         public int GetVariantsMin(ulong positions) => CountRemaining(positions) switch
         {
+            _ when (positions & ~Paths) == 0 => ManyVariants,
             0 => 500,
-            _ when (positions & Paths) != 0 || !BitOperations.IsPow2(positions) => ManyVariants,
+            _ when !BitOperations.IsPow2(positions) => ManyVariants,
             1 => ManyVariants,
             2 => 8,
             _ => 4,
@@ -144,6 +146,6 @@ internal sealed class VariableFinder
             return Template.TakePart(ref other).SequenceEqual(masked);
         }
 
-        private int CountRemaining(ulong positions) => Words.Length - BitOperations.PopCount(positions | Fixed);
+        private int CountRemaining(ulong positions) => Words.Length - BitOperations.PopCount(positions | Fixed | Paths);
     }
 }

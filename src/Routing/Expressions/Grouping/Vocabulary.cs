@@ -21,11 +21,24 @@ internal static class Vocabulary
         (WordKind.MessageField, "msg message event short_message @m @mt @message"),
         (WordKind.FallbackMessageField, "log body text"),
         (WordKind.LevelField, "level lvl severity severity_text levelname loglevel log.level @l @level"),
-        (WordKind.PathField, "path uri route request_uri requestpath"),
-        (WordKind.StatusField, "status status_code statuscode"));
+        (WordKind.PathField, "path uri url route endpoint target request"),
+        (WordKind.StatusField, "status code"));
 
     public static WordKind Find(ReadOnlySpan<byte> word) =>
         word.Length <= WordBytesMax && Kinds.TryGetValue(Hash(word), out var kind) ? kind : WordKind.Other;
+
+    /// <summary>Only in upper case, because "get" and "delete" are also ordinary words.</summary>
+    public static bool IsMethod(ReadOnlySpan<byte> word) =>
+        word is [_, >= (byte)'A' and <= (byte)'Z', ..] && Find(word) == WordKind.HttpMethod;
+
+    /// <summary>Recognises a path or status field by the end of its name, as in <c>http.url</c>, <c>RequestPath</c>
+    /// and <c>status_code</c>.</summary>
+    public static bool EndsWith(ReadOnlySpan<byte> name, WordKind kind)
+    {
+        for (var length = "url".Length; length <= Math.Min(name.Length, "endpoint".Length); length++)
+            if (Find(name[^length..]) == kind) return true;
+        return false;
+    }
 
     private static ulong Hash(ReadOnlySpan<byte> word)
     {

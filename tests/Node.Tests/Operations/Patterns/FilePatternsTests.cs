@@ -69,25 +69,33 @@ public sealed class FilePatternsTests : CommandTrial
         const string line = "say `\" } stage.drop { |.* \\ ${HOME} {{ .Value }} \u202E 数据 /* (";
         var path = Write("app.log", line);
         var stage = await RunAsync(0, ["--file", path, .. options, await ReadFirstIdAsync(path)]);
-        Write("config.alloy", $$"""
-            loki.process "app" {
-              forward_to = [loki.echo.seen.receiver]
-            {{stage}}
-            }
 
-            loki.echo "seen" { }
-            """);
-        var tests = Write("config.test.yaml", $$"""
-            component: loki.process.app
-            labels: {app: shop}
-            tests:
-              - name: only the pattern is dropped
-                lines: [{{JsonSerializer.Serialize(line)}}, say more]
-                expect:
-                  - line: say more
-            """);
+        await AssertKeepsAsync(stage, [line, "say more"], ["say more"]);
+    }
 
-        Assert.True(await InvokeAsync([TestCommand.Create()], "test", tests) == 0, $"{Output}{Errors}");
+    [Theory]
+    [InlineData("""{"method": "GET", "path": "PATH", "status": CODE, "event": "http.request"MORE}""", ", \"by\": 7")]
+    [InlineData("""{"req":{"url":"PATH"MORE},"res":{"statusCode":CODE},"msg":"done"}""", ",\"from\":\"/health\"")]
+    [InlineData("""{"request":"GET PATH HTTP/1.1","status":"CODE","agent":"MORE"}""", "kube probe")]
+    [InlineData("""{"requestUrl":"https://shop.example:8443PATH"MORE,"DownstreamStatus":CODE}""", ",\"a\":1")]
+    [InlineData("""{"msg":"done",LONG"uri":"PATH","a":"b"MORE,"status":CODE}""", ",\"c\":1")]
+    [InlineData("level=info msg=done http.path=PATHMORE status_code=CODE", " user=ann")]
+    [InlineData("10.0.0.1 \"GET PATH HTTP/1.1\" CODE 5MORE", " curl")]
+    public async Task The_stage_for_a_health_check_drops_those_lines_and_no_others(string format, string optional)
+    {
+        string Format(string path, string status, int number) => new StringBuilder(format).Replace("PATH", path)
+            .Replace("CODE", status).Replace("MORE", number % 3 == 0 ? optional : "")
+            .Replace("LONG", string.Concat(Enumerable.Repeat("\"header\":\"value\",", 40))).ToString();
+        var paths = "/ /healthz /health/7 /health/db /api/health /cart?next=/health".Split(' ')
+            .Concat(Enumerable.Range('a', 26).Select(letter => $"/x{(char)letter}"));
+        string[] kept = [Format("/health", "503", 0), .. paths.Select((path, i) => Format(path, "200", i))];
+        string[] lines = [.. Enumerable.Range(0, 20).Select(i => Format("/health", "200", i)), .. kept];
+        var log = Write("access.log", string.Join('\n', lines));
+
+        var stage = await RunAsync(0, "--file", log, "--drop", await ReadFirstIdAsync(log));
+
+        Assert.DoesNotContain("WARNING", stage, StringComparison.Ordinal);
+        await AssertKeepsAsync(stage, lines, kept);
     }
 
     [Theory]
@@ -142,6 +150,28 @@ public sealed class FilePatternsTests : CommandTrial
         var output = await RunAsync(exitCode, "--file", path);
 
         Assert.Contains(text, exitCode == 0 ? output : Errors.ToString(), StringComparison.Ordinal);
+    }
+
+    private async Task AssertKeepsAsync(string stage, string[] lines, string[] kept)
+    {
+        Write("config.alloy", $$"""
+            loki.process "app" {
+              forward_to = [loki.echo.seen.receiver]
+            {{stage}}
+            }
+
+            loki.echo "seen" { }
+            """);
+        var tests = Write("config.test.yaml", $$"""
+            component: loki.process.app
+            labels: {app: shop}
+            tests:
+              - name: only the pattern is dropped
+                lines: {{JsonSerializer.Serialize(lines)}}
+                expect: {{JsonSerializer.Serialize(kept.Select(line => new { line }))}}
+            """);
+
+        Assert.True(await InvokeAsync([TestCommand.Create()], "test", tests) == 0, $"{Output}{Errors}");
     }
 
     private async Task<string> ReadFirstIdAsync(string path) =>

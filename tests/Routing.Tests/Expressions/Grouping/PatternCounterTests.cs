@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Grouping;
+using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Support;
 
@@ -29,8 +30,22 @@ public sealed class PatternCounterTests
     [InlineData("用户<*>登录失败", "用户12登录失败", "用户345登录失败")]
     [InlineData("<*>ERROR<*> disk full", "\e[31mERROR\e[0m disk full", "ERROR disk full")]
     [InlineData("request failed<*>", "request failed\n  at one", "request failed\n  at two\n  at three")]
-    public void Lines_that_differ_in_values_share_a_template(string template, string one, string other) =>
+    [InlineData("""{"msg": "paid", "by": "<*>", "at": "<*>"}""",
+        """{"msg": "paid", "by": "ann", "at": "1"}""", """{"msg": "paid", "by": "bo", "for": "x", "at": "2"}""")]
+    [InlineData("""{"msg":"paid","by":<*>,"app":"shop"}""",
+        """{"msg":"paid","by":"ann","app":"shop"}""", """{"msg":"paid","by":"bo","n":1,"app":"shop"}""")]
+    [InlineData("""{"msg":"read <*>",<*>"ok":true}""",
+        """{"msg":"read /a","ok":true}""", """{"msg":"read /b","n":1,"ok":true}""")]
+    [InlineData("msg=paid by=<*> app=shop", "msg=paid by= app=shop", "msg=paid by=ann app=shop")]
+    [InlineData("msg=opened path=<*>", "msg=opened path=/var/log/syslog", "msg=opened path=/etc/hosts")]
+    public void Lines_that_differ_in_values_share_a_template(string template, string one, string other)
+    {
         Assert.Equal([template], Group([one, other]));
+
+        var forLoki = TemplateText.ToLokiPattern(_counter.Table.Complete()[0].Template);
+        Assert.All(new[] { one, other }, line =>
+            Assert.True(new PatternFilter(forLoki).IsMatch(Encoding.UTF8.GetBytes(line)), forLoki));
+    }
 
     [Theory]
     [InlineData("the server has #", "started", "stopped", "crashed")]
@@ -43,6 +58,7 @@ public sealed class PatternCounterTests
     [InlineData("""{"event": "#"}""", @"\u767b\u5f55", @"\u9000\u51fa")]
     [InlineData("level=info event=# user=ann", "login", "logout", "paid", "left", "came")]
     [InlineData("\"GET /api/shop/health HTTP/1.1\" # 2", "200", "204", "404", "500", "503")]
+    [InlineData("event=# method=GET path=/api/shop/cart", "login", "logout", "paid", "left", "came")]
     public void Different_messages_levels_and_statuses_stay_apart(string line, params string[] words) => Assert.Equal(
         words.Length, Group(words.Select(word => line.Replace("#", word, StringComparison.Ordinal))).Count);
 
@@ -64,6 +80,20 @@ public sealed class PatternCounterTests
     public void A_busy_path_keeps_its_pattern_among_many_others() => Assert.Equal(
         ["GET /health 200", "GET <*> 200"],
         Group(Enumerable.Range(0, 100).SelectMany(i => new[] { "GET /health 200", $"GET /{Name(i)} 200" })));
+
+    [Theory]
+    [InlineData("GET /users/7 200", "GET /users/8 200", "GET /users/7/orders 200")]
+    [InlineData("GET /health 200", "GET /health?full=1 200", "GET /healthcare 200")]
+    [InlineData("msg=request path=/health", "msg=request path=/health by=ann", "msg=request path=/healthcare")]
+    [InlineData("""{"msg":"a","url":"\/v1\/up"}""", """{"msg":"a","url":"\/v1\/up","n":1}""",
+        """{"msg":"a","url":"\/v1\/upload"}""")]
+    public void The_expression_for_a_path_does_not_match_a_longer_path(string one, string other, string longer)
+    {
+        Group([one, other]);
+
+        Assert.All(_counter.Table.Complete(), pattern =>
+            Assert.False(GoRegex.Compile(TemplateText.ToExpression(pattern.Template)).IsMatch(longer)));
+    }
 
     [Fact]
     public void Overflow_is_counted_as_other_and_a_late_noisy_pattern_still_comes_first()
@@ -94,6 +124,7 @@ public sealed class PatternCounterTests
         [
             [0xFF], [0xE6], [.. Enumerable.Repeat((byte)'=', 600)],
             .. "\"\\`{}[]()=:,.-/*$ \t\r\n\u0001\u0003é数 ".Select(one => Encoding.UTF8.GetBytes($"{one}")),
+            .. "/a?|url=|url=http://".Split('|').Select(Encoding.UTF8.GetBytes),
             .. "{\"|\"msg\":|msg=|path=|\"level\":|a b |to|7|200|GET /| HTTP/1\" |\e[1m|\\u00e9|error"
                 .Split('|').Select(Encoding.UTF8.GetBytes),
         ];
