@@ -1,8 +1,11 @@
 using System.Net.Sockets;
+using Weir.Node.Docker;
 using Weir.Node.Metrics.Exporters.Unix;
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Files.Globbing;
 using Weir.Node.Sources.Journal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Configuration;
@@ -10,31 +13,43 @@ namespace Weir.Node.Configuration;
 /// <summary>Looks at this host for the config doctor.</summary>
 internal sealed class HostInspection : IHostInspection
 {
-    public string? SocketProblem(string path)
+    public string? SocketProblem(string path) => FindSocketFault(path)?.Cause;
+
+    public string? JournalProblem(string folder) => FindJournalFault(folder)?.Cause;
+
+    public Fault? FindSocketFault(string path)
     {
-        if (!Path.Exists(path)) return $"{path} does not exist";
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             socket.Connect(new UnixDomainSocketEndPoint(path));
             return null;
         }
-        catch (SocketException refused) when (refused.SocketErrorCode == SocketError.AccessDenied)
+        catch (Exception failed) when (failed is SocketException or ArgumentException)
         {
-            return $"user {Environment.UserName} has no permission to open {path}";
-        }
-        catch (SocketException refused)
-        {
-            return $"{path}: {refused.Message}";
-        }
-        catch (ArgumentException tooLong)
-        {
-            return $"{path}: {tooLong.Message}";
+            return failed is SocketException refused && DockerHost.Classify(refused) is { } kind
+                ? kind.Create(path) : DockerFaults.Unreachable.Create(path).With("error", failed.Message);
         }
     }
 
-    public string? JournalProblem(string folder) =>
-        JournalAccess.Of(folder).Fault?.Cause;
+    public Fault? FindJournalFault(string folder) => JournalAccess.Of(folder).Fault;
+
+    public Fault? FindPathFault(IReadOnlyDictionary<string, string> target)
+    {
+        var matches = FileMatcher.Match([target], youngerThan: 0);
+        if (matches.Globs is not [var (glob, _)]) return null;
+        var faults = GlobHealth.FindFaults(matches, [target], PrivateTmp.OfProcess, expectsFiles: false);
+        if (faults.Find(fault => fault.Level == FaultLevel.Error) is { } error) return error;
+        var paths = matches.Targets.ConvertAll(file => file[FileMatcher.PathLabel]);
+        var denied = paths.TrueForAll(IsDenied) ? paths : paths.Where(glob.Names).Where(IsDenied);
+        return denied.Select(FileFaults.Denied.Create).FirstOrDefault();
+
+        static bool IsDenied(string path)
+        {
+            using var handle = NativeFile.TryOpen(path, out var number);
+            return number == LibC.ErrorAccess;
+        }
+    }
 
     public bool HasVariable(string name) => Environment.GetEnvironmentVariable(name) is not null;
 

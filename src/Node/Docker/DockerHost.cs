@@ -51,7 +51,7 @@ public sealed record DockerHost(Uri Address, string? SocketPath)
         }
     }
 
-    private static FaultKind? Classify(SocketException fault) => fault.SocketErrorCode switch
+    internal static FaultKind? Classify(SocketException fault) => fault.SocketErrorCode switch
     {
         // What the framework makes of a path that is not there.
         SocketError.AddressNotAvailable => DockerFaults.SocketMissing,

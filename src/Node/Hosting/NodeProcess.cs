@@ -138,7 +138,7 @@ internal sealed class NodeProcess(
                 ? new CopySettings(age, () => new DriveInfo(settings.StoragePath).AvailableFreeSpace) : null,
             Access = access,
             ExpectsPeers = settings.ExpectsPeers,
-            Ties = new NodeTies { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new() },
+            Ties = new() { Alloy = before.Alloy, Stop = stop.Stop, Cluster = block ?? new(), IsBuiltIn = IsBuiltIn },
             OpenFleet = (identity, spool) => Fleets.Open(
                 member, settings.Fleet, broker is null ? null : () => OpenBroker(broker, identity, spool, events),
                 identity, spool, actors.System, events, _time),
@@ -225,6 +225,8 @@ internal sealed class NodeProcess(
         .. node.Cluster.Routes,
         store is null || !settings.ServesStore ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),
     ];
+
+    private bool IsBuiltIn() => managed is null && settings.Configuration is null;
 
     private ReadConfiguration Read(AdminServer server, AdminAccess access) => managed is not null ? managed.Read()
         : settings.Configuration is { } path ? reader.ReadPath(path)

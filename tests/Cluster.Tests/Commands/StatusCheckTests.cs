@@ -11,10 +11,10 @@ public sealed class StatusCheckTests : SinkTrial
     {
         await using var weir = Start(ConfigureFiles("", Sink));
 
-        await UntilAsync(weir, $"{Folder}/*.log matches no file\n  → check the spelling");
+        await UntilAsync(weir, "[file.no_match]");
         Configure("a line\n", "app.log");
 
-        await UntilAsync(weir, "1 component is degraded", isThere: false);
+        await UntilAsync(weir, "[file.no_match]", isThere: false);
     }
 
     [Fact]

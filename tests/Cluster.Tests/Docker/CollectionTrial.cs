@@ -8,18 +8,19 @@ namespace Weir.Cluster.Tests.Docker;
 internal sealed class CollectionTrial : IAsyncDisposable
 {
     private readonly EngineFixture _engine;
+    private readonly bool _events;
     private readonly MemoryPositions _positions = new();
     private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private DockerSource? _source;
 
-    private CollectionTrial(EngineFixture engine) => _engine = engine;
+    private CollectionTrial(EngineFixture engine, bool events) => (_engine, _events) = (engine, events);
 
     public CollectingReceiver Receiver { get; } = new();
 
-    public static async Task<CollectionTrial> StartAsync(EngineFixture engine)
+    public static async Task<CollectionTrial> StartAsync(EngineFixture engine, bool events = false)
     {
-        var trial = new CollectionTrial(engine);
+        var trial = new CollectionTrial(engine, events);
         await trial.StartAsync();
         return trial;
     }
@@ -58,7 +59,8 @@ internal sealed class CollectionTrial : IAsyncDisposable
             sourceHost, _positions,
             options => DockerEngine.Connect(options.Host, options.Http, TimeProvider.System), ownId: "");
         await discovery.ApplyAsync((object)new DockerDiscoveryOptions { Host = _engine.Host }, default);
-        await source.ApplyAsync((object)new DockerSourceOptions { Host = _engine.Host }, default);
+        await source.ApplyAsync(
+            (object)new DockerSourceOptions { Host = _engine.Host, Events = _events, ForwardTo = [Receiver] }, default);
         _source = source;
         _running = Task.WhenAll(
             discovery.RunAsync(_stop.Token), source.RunAsync(_stop.Token),
@@ -93,6 +95,7 @@ internal sealed class CollectionTrial : IAsyncDisposable
                 Host = _engine.Host,
                 Targets = [.. seen.Targets.Select(Identified)],
                 ForwardTo = [Receiver],
+                Events = _events,
             }, cancel);
         }
     }

@@ -81,6 +81,22 @@ public sealed class EngineFixture : IAsyncLifetime, IDisposable
             name, script, new JsonObject { ["com.docker.compose.service"] = name }, tty, autoRemove);
     }
 
+    /// <summary>Starts a container with a health check that fails, and one restart after a failure.</summary>
+    public async Task<string> StartFailingAsync(string name, string script)
+    {
+        var id = await CreateAsync(name, new JsonObject
+        {
+            ["Image"] = Image,
+            ["Cmd"] = new JsonArray("sh", "-c", script),
+            ["Healthcheck"] = JsonNode.Parse(
+                """{"Test":["CMD","sh","-c","exit 1"],"Interval":500000000,"Retries":1}"""),
+            ["HostConfig"] = JsonNode.Parse(
+                """{"NetworkMode":"none","RestartPolicy":{"Name":"on-failure","MaximumRetryCount":1}}"""),
+        });
+        await StartAgainAsync(id);
+        return id;
+    }
+
     public Task StartAgainAsync(string id) => PostAsync($"containers/{id}/start");
 
     /// <summary>Ends the container; what it wrote is stored then.</summary>

@@ -1,3 +1,5 @@
+using Weir.Node.Docker;
+using Weir.Routing.Configuration.Http;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Docker;
@@ -161,4 +163,38 @@ public sealed class RealEngineTests(EngineFixture engine)
     }
 
     private static IEnumerable<string> Numbered(int count) => Enumerable.Range(1, count).Select(i => $"line {i}");
+
+    [Fact]
+    public async Task Events_of_a_restart_policy_and_of_a_downtime_come_once()
+    {
+        const string Unhealthy = "event=health_status container=crash health=unhealthy";
+        await using var trial = await CollectionTrial.StartAsync(engine, events: true);
+        var id = await engine.StartFailingAsync("crash", "[ -e /ran ] && exec sleep 100; : > /ran; exit 3");
+        await trial.UntilAsync(id, "event=restart container=crash");
+        await trial.UntilAsync(id, Unhealthy);
+
+        await trial.StopAsync();
+        await engine.RemoveAsync(id);
+        await trial.StartAsync();
+
+        string[] expected =
+        [
+            "event=die container=crash exit_code=3", "event=restart container=crash",
+            "event=die container=crash exit_code=137",
+        ];
+        Assert.Equal(expected, (await trial.UntilAsync(id, expected[^1])).Where(line => line != Unhealthy));
+    }
+
+    [Fact]
+    public async Task The_end_of_a_log_is_found_without_reading_the_rest()
+    {
+        var id = await engine.StartAsync("echo first; echo last", tty: true);
+        await engine.WaitAsync(id);
+        using var client = DockerEngine.Connect(engine.Host, new HttpClientOptions(), TimeProvider.System);
+
+        using var log = await client.OpenLogAsync(id, LogContext.LastLine, follow: false, default);
+
+        Assert.Matches(@"^\S+ last\s+$", await log!.Content.ReadAsStringAsync());
+        await engine.RemoveAsync(id);
+    }
 }

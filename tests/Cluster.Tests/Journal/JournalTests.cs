@@ -199,7 +199,7 @@ public sealed class JournalTests(JournaldFixture journald, ITestOutputHelper out
     {
         var elsewhere = Path.Combine(Folder, "journal");
         await using var weir = Start(WriteConfiguration(elsewhere, "TEST=later"));
-        await weir.SaidAsync($"directory {elsewhere} does not exist");
+        await weir.SaidAsync("journal.missing");
 
         Directory.CreateSymbolicLink(elsewhere, journald.Folder);
         await WriteAsync("later", 2);

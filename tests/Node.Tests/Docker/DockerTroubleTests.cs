@@ -58,6 +58,24 @@ public sealed class DockerTroubleTests
     }
 
     [Fact]
+    public async Task An_event_stream_that_keeps_ending_at_once_stops_counting_as_a_success()
+    {
+        using var stop = new CancellationTokenSource();
+        List<bool> successes = [];
+        var feed = new EngineEventFeed(OpenAndEndAsync, error => successes.Add(error is null), new FastTime());
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => feed.RunAsync(stop.Token));
+
+        Assert.Equal([true, false, true, false, false, false], successes);
+
+        Task OpenAndEndAsync(Action opened, CancellationToken cancel)
+        {
+            opened();
+            return successes.Count < 6 ? Task.CompletedTask : stop.CancelAsync();
+        }
+    }
+
+    [Fact]
     public void Other_failures_are_a_problem_only_when_they_last()
     {
         var (time, changes) = (new ManualTime(), 0);

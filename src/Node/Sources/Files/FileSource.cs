@@ -84,7 +84,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var readAt = tails.Count == 0 ? 0 : tails.Max(tail => tail.ReadAt);
         return new SourceProgress(
             [.. tails.Select(tail => tail.Unread).OfType<UnreadData>()],
-            readAt == 0 ? null : UnixNanoseconds.ToTime(readAt));
+            readAt == 0 ? null : UnixNanoseconds.ToTime(readAt))
+        {
+            Faults = [.. tails.Where(tail => tail.IsHanging).Select(tail => FileFaults.Unresponsive.Create(tail.Path))],
+        };
     }
 
     public override async Task RunAsync(CancellationToken cancel)

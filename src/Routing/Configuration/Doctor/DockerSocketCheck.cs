@@ -17,10 +17,8 @@ internal sealed class DockerSocketCheck(IHostInspection host) : IConfigurationCh
             var engine = component.Body.Text("host");
             if (!engine.StartsWith(UnixScheme, StringComparison.Ordinal) || !told.Add(engine)) continue;
             var path = engine[UnixScheme.Length..];
-            if (host.SocketProblem(path) is not { } problem) continue;
-            findings.Add("docker-socket", component.Body.PlaceOf("host"),
-                $"the Docker engine cannot be reached on this host: {problem}",
-                $"mount {path} into Weir's container, or add Weir's user to the group that owns it (docker)");
+            if (host.FindSocketFault(path) is { } fault)
+                findings.Add("docker-socket", component.Body.PlaceOf("host"), fault.Cause, fault.Remedy);
         }
     }
 }

@@ -9,11 +9,9 @@ internal sealed class JournalAccessCheck(IHostInspection host) : IConfigurationC
     {
         foreach (var source in configuration.Named("loki.source.journal"))
         {
-            if (host.JournalProblem(source.Body.Text("path")) is not { } problem) continue;
+            if (host.FindJournalFault(source.Body.Text("path")) is not { } fault) continue;
             findings.Add("journal-access", source.Body.PlaceOf("path"),
-                $"the journal cannot be read on this host: {problem}",
-                "add Weir's user to the group systemd-journal; in a container, mount /var/log/journal and "
-                + "/etc/machine-id");
+                $"the journal cannot be read on this host: {fault.Cause}", fault.Remedy);
         }
     }
 }

@@ -2,11 +2,12 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Configuration.Doctor;
 
-/// <summary>Targets whose <c>__path__</c> matches no file on this host.</summary>
+/// <summary>Targets whose <c>__path__</c> matches no readable file on this host.</summary>
 internal sealed class PathMatchCheck(IHostInspection host) : IConfigurationCheck
 {
     private const string PathLabel = "__path__";
@@ -23,23 +24,28 @@ internal sealed class PathMatchCheck(IHostInspection host) : IConfigurationCheck
                 if (component.Body.Value(argument) is not IEnumerable<IReadOnlyDictionary<string, string>?> targets)
                     continue;
                 var index = 0;
-                foreach (var target in targets)
-                    Examine(component.Body, argument, index++, target?.GetValueOrDefault(PathLabel), findings);
+                foreach (var target in targets) Examine(PlaceOf(component.Body, argument, index++), target, findings);
             }
         }
     }
 
-    private void Examine(BodyView body, string argument, int index, string? path, Findings findings)
+    private void Examine(SourcePlace place, IReadOnlyDictionary<string, string>? target, Findings findings)
     {
-        if (string.IsNullOrEmpty(path)) return;
+        if (target?.GetValueOrDefault(PathLabel) is not { Length: > 0 } path) return;
+        if (host.FindPathFault(target) is { } fault)
+        {
+            findings.Add("path-unreadable", place, fault.Cause, fault.Remedy);
+            return;
+        }
+
         var count = host.CountFiles(path);
         if (count > 0) return;
-        findings.Add("path-matches-nothing", PlaceOf(body, argument, index),
+        findings.Add("path-matches-nothing", place,
             count is null ? $"{path} is not a valid glob" : $"{path} matches no file on this host",
             count is null ? "fix the glob; \\ escapes the next character"
             : path.Split('/') is ["", "tmp", ..] or ["", "var", "tmp", ..]
                 ? "check the spelling; the systemd service and containers have their own /tmp and /var/tmp"
-            : path.StartsWith('/') ? "check the spelling; in a container, the folder has to be mounted into it"
+            : path.StartsWith('/') ? FileFaults.NoMatch.Create(path).Remedy
             : "a relative path depends on Weir's working directory; use an absolute path");
     }
 

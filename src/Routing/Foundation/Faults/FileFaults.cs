@@ -108,6 +108,15 @@ internal static class FileFaults
         Summary = Unread,
     };
 
+    public static readonly FaultKind Unresponsive = new("file.unresponsive", FaultLevel.Error)
+    {
+        Meaning = "A system call for a tailed file has not returned for a minute.",
+        Cause = "{subject}: the file system does not respond",
+        Remedy = "check its disk, or the server of its network mount",
+        Summary = Unread,
+        Effect = HealthEffect.None,
+    };
+
     public static readonly FaultKind ArchiveTruncated = new("file.archive_truncated", FaultLevel.Error)
     {
         Meaning = "A compressed file ends early. The lines before that point were read.",

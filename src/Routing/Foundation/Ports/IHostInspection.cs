@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Faults;
+
 namespace Weir.Routing.Foundation.Ports;
 
 /// <summary>What the config doctor asks of the host that a configuration is checked on. Answers change nothing on
@@ -24,4 +26,13 @@ public interface IHostInspection
 
     /// <returns>How many files the glob matches now; null when it is malformed.</returns>
     int? CountFiles(string glob);
+
+    internal Fault? FindSocketFault(string path) =>
+        SocketProblem(path) is { } error ? DockerFaults.Unreachable.Create(path).With("error", error) : null;
+
+    internal Fault? FindJournalFault(string folder) =>
+        JournalProblem(folder) is { } error ? JournalFaults.Unreadable.Create(folder).With("error", error) : null;
+
+    /// <returns>Why the files of a target cannot be read; null if that is not known, or only a note.</returns>
+    internal Fault? FindPathFault(IReadOnlyDictionary<string, string> target) => null;
 }

@@ -125,6 +125,8 @@ public sealed class FileSourceFixture : IAsyncDisposable
         return found!;
     }
 
+    internal SourceProgress ReadProgress() => ((IProgressSource)_source!).ReadProgress();
+
     public double CountLost() => Counter("weir_source_file_files_lost_total", "a.log");
 
     public string Read(string name) => File.ReadAllText(PathOf(name));

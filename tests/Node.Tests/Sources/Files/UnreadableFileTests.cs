@@ -162,4 +162,33 @@ public sealed class UnreadableFileTests
 
         await files.Host.UntilCodesAsync(code);
     }
+
+    [Fact]
+    [Provokes("file.unresponsive")]
+    public async Task A_read_that_hangs_is_reported_until_it_returns()
+    {
+        var time = new SkippingTime();
+        using var hanging = new SemaphoreSlim(0);
+        using var resumed = new ManualResetEventSlim();
+        await using var files = new FileSourceFixture(time: time);
+        files.Write("a.log", "1\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 2);
+        await files.UntilHealthAsync(HealthState.Healthy);
+        files.FileSystem.Delay = () =>
+        {
+            hanging.Release();
+            resumed.Wait(Signals.Patience);
+        };
+
+        files.Write("a.log", "2\n");
+        Assert.True(await hanging.WaitAsync(Signals.Patience));
+        time.Skip(TimeSpan.FromMinutes(1));
+        var faults = files.ReadProgress().Faults;
+        resumed.Set();
+        await files.Receiver.UntilLineAsync("2");
+
+        Assert.Equal("file.unresponsive", Assert.Single(faults).Code);
+        Assert.Empty(files.ReadProgress().Faults);
+    }
 }

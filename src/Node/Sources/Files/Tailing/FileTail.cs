@@ -56,6 +56,8 @@ internal sealed class FileTail : IAsyncDisposable
     /// <inheritdoc cref="TailedPath.ReadAt"/>
     public long ReadAt => _path.ReadAt;
 
+    public bool IsHanging => _path.IsHanging;
+
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;
 
@@ -133,6 +135,10 @@ internal sealed class FileTail : IAsyncDisposable
             _path.ReportReadError(failed is IOException error ? FileErrors.ToFault(error) : FileFaults.Denied.Create());
             throw;
         }
+        finally
+        {
+            _path.SetAccessing(false);
+        }
     }
 
     private async Task FollowAsync(CancellationToken cancel)
@@ -147,7 +153,9 @@ internal sealed class FileTail : IAsyncDisposable
         for (;;)
         {
             cancel.ThrowIfCancellationRequested();
+            _path.SetAccessing(true);
             _follower.FollowIfDue();
+            _path.SetAccessing(false);
             _follower.RestartIfAsked();
             var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();

@@ -99,11 +99,14 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         for (var atEnd = PassOutcome.CaughtUp; !file.IsGone;)
         {
+            path.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
             file.Refresh(_setting.Time.GetTimestamp());
             var (content, from, count) = (file.File.Content, file.Cursor.Offset, files.Count);
             if (content.IsResting) return atEnd;
             var flush = IsLastLineDue(file);
-            switch (_lines.Read(file.Cursor, path.Labels, flush, out var batch))
+            var read = _lines.Read(file.Cursor, path.Labels, flush, out var batch);
+            path.SetAccessing(false);
+            switch (read)
             {
                 case ReadOutcome.NeedsMemory:
                     await follower.FollowUntilAsync(_lines.ReserveAsync(cancel));

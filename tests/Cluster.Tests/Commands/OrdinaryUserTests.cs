@@ -1,0 +1,107 @@
+using System.Net.Sockets;
+using Weir.Cluster.Tests.Journal;
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+
+namespace Weir.Cluster.Tests.Commands;
+
+/// <summary>The rows of the fault matrix that need real permissions. The node runs as another user, and sees the test's
+/// folders as /var/log and /var/run.</summary>
+[Needs(Need.Root, Need.Namespaces)]
+public sealed class OrdinaryUserTests : SinkTrial
+{
+    private const UnixFileMode Open = (UnixFileMode)0b111_101_101, Private = (UnixFileMode)0b111_000_000;
+
+    [Theory]
+    [InlineData("open.log secret.log", "file.skipped")]
+    [InlineData("secret.log", "file.skipped")]
+    [InlineData("secret.txt", "file.no_match")]
+    [Provokes("docker.socket_denied")]
+    public async Task The_built_in_configuration_has_only_notes(string files, string note)
+    {
+        using var docker = Prepare(files.Split(' '));
+
+        await using var weir = StartAsUser();
+
+        if (note == "file.skipped") await weir.SaidAsync("/var/log/secret.log");
+        await UntilAsync(weir, "status", 0, note, "docker.socket_denied");
+        await UntilAsync(weir, "status --check", 0);
+        Assert.DoesNotContain("msg=unhealthy", weir.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Needs(Need.JournalRemote)]
+    [Provokes("journal.denied")]
+    public async Task What_the_configuration_names_is_a_problem_until_it_is_readable()
+    {
+        using var docker = Prepare("open.log", "secret.log", "secret.txt", "private/a.log");
+        await JournalExport.StoreAsync(
+            Configure(JournalExport.Entry(1, TimeSpan.Zero, "MESSAGE=a"), "export"), $"{Folder}/log/private/a.journal");
+        const string Sources = """
+            local.file_match "m" {
+              path_targets = [{__path__ = "/var/log/**/*.log"}, {__path__ = "/var/log/private/*.log"}]
+              sync_period  = "1s"
+            }
+            loki.source.file "found" {
+              targets    = local.file_match.m.targets
+              forward_to = []
+            }
+            loki.source.file "named" {
+              targets    = [{__path__ = "/var/log/secret.txt"}]
+              forward_to = []
+            }
+            loki.source.journal "j" {
+              path       = "/var/log/private"
+              forward_to = []
+            }
+
+            """;
+        await using var weir = StartAsUser(
+            Configure(Sources + """discovery.docker "d" { host = "unix:///var/run/docker.sock" }"""));
+        await UntilAsync(weir, "status --check", 1,
+            "file.denied", "file.folder_unreadable", "journal.denied", "docker.socket_denied");
+        var findings = await UntilAsync(weir, "doctor", 1, "path-unreadable", "journal-access", "docker-socket");
+        Assert.DoesNotContain("path-matches-nothing", findings, StringComparison.Ordinal);
+
+        string[] denied = ["secret.txt", "private", "private/a.journal"];
+        foreach (var name in denied) File.SetUnixFileMode($"{Folder}/log/{name}", Open);
+        Configure(Sources);
+        await UntilAsync(weir, "reload", 0);
+
+        await UntilAsync(weir, "status", 0, "file.skipped");
+        await UntilAsync(weir, "status --check", 0);
+    }
+
+    private static async Task<string> UntilAsync(WeirProcess weir, string command, int exit, params string[] codes)
+    {
+        string[] arguments = [.. command.Split(' '), "--addr", (await weir.AddressAsync()).Authority];
+        var (_, output, _) = await Eventually.SeeAsync(
+            $"exit code {exit} with {string.Join(", ", codes)}", () => WeirCommand.RunAsync(arguments),
+            result => result is var (status, text, _) && status == exit
+                && codes.All(code => text.Contains($"[{code}]", StringComparison.Ordinal)));
+        return output;
+    }
+
+    /// <returns>A socket that only root may open.</returns>
+    private Socket Prepare(params string[] logs)
+    {
+        File.SetUnixFileMode(Folder, Open);
+        Directory.CreateDirectory($"{Folder}/log").CreateSubdirectory("private").UnixFileMode = Private;
+        foreach (var name in logs)
+            File.SetUnixFileMode(Configure("a line\n", $"log/{name}"), name[0] == 's' ? Private : Open);
+        var path = $"{Directory.CreateDirectory($"{Folder}/run")}/docker.sock";
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        File.SetUnixFileMode(path, Private);
+        return socket;
+    }
+
+    private WeirProcess StartAsUser(params string[] configuration) => WeirProcess.RunAs("unshare", Folder,
+    [
+        "--mount", "sh", "-ec",
+        "mount --bind log /var/log; mount --bind run /var/run; install -d -o 12345 \"$0\"; "
+        + "unset DOCKER_HOST WEIR_LOKI_URL; exec setpriv --reuid=12345 --regid=12345 --clear-groups \"$@\"",
+        Data, WeirProcess.Binary, "run", .. configuration, $"--storage.path={Data}",
+        "--server.http.listen-addr=127.0.0.1:0",
+    ]);
+}
