@@ -38,21 +38,22 @@ public sealed class OrdinaryUserTests : SinkTrial
         await JournalExport.StoreAsync(
             Configure(JournalExport.Entry(1, TimeSpan.Zero, "MESSAGE=a"), "export"), $"{Folder}/log/private/a.journal");
         const string Sources = """
+            loki.echo "e" { }
             local.file_match "m" {
               path_targets = [{__path__ = "/var/log/**/*.log"}, {__path__ = "/var/log/private/*.log"}]
               sync_period  = "1s"
             }
             loki.source.file "found" {
               targets    = local.file_match.m.targets
-              forward_to = []
+              forward_to = [loki.echo.e.receiver]
             }
             loki.source.file "named" {
               targets    = [{__path__ = "/var/log/secret.txt"}]
-              forward_to = []
+              forward_to = [loki.echo.e.receiver]
             }
             loki.source.journal "j" {
               path       = "/var/log/private"
-              forward_to = []
+              forward_to = [loki.echo.e.receiver]
             }
 
             """;

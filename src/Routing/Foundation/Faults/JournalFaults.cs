@@ -31,7 +31,8 @@ internal static class JournalFaults
     public static readonly FaultKind Denied = new("journal.denied", FaultLevel.Error)
     {
         Meaning = "Weir's user cannot read some or all of the journal files.",
-        Cause = "{subject}: [[{denied} of {files} files are skipped, because ]]user {user} lacks read permission",
+        Cause = "{subject}: [[{denied} of {files} files are skipped, because ]]"
+            + "Weir's user [[{user} ]]lacks read permission",
         Remedy = "add the user to the systemd-journal group (usermod -aG systemd-journal USER; in a container, use "
             + "--group-add with the group's ID) and restart weir",
     };
