@@ -42,6 +42,7 @@ using Weir.Node.Sources.Syslog;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
@@ -79,6 +80,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(IReadOnlyList<ShardView>))]
 [JsonSerializable(typeof(IReadOnlyList<TenantView>))]
 [JsonSerializable(typeof(LaneDiscarded))]
+[JsonSerializable(typeof(TenantMoved))]
+[JsonSerializable(typeof(TenantMoveResult))]
 [JsonSerializable(typeof(LaneMoved))]
 [JsonSerializable(typeof(LanePaused))]
 [JsonSerializable(typeof(LaneRetried))]

@@ -53,6 +53,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     public ClusterLinks Attach(NodeDelivery delivery)
     {
         _delivery = delivery;
+        delivery.ReadAllowedTenants = () => _member.ReadGrant() is { } grant ? [.. grant.Tenants] : [];
         _side.Route.Declared += () => _link.Greet(this);
         var linked = _events.Metrics.Gauge("weir_fleet_linked", "1 while this host has a link to a writer.").With();
         _events.Metrics.OnCollect(() => linked.Set(_link.Trouble is null ? 1 : 0));

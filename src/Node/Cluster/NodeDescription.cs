@@ -37,6 +37,7 @@ internal sealed class NodeDescription(
             ShardCount = shardCount,
             Traffic = traffic.Read(),
             AppliesPolicies = true,
+            MovesTenants = true,
             Spool = new SpoolState
             {
                 Bytes = spool.Bytes,

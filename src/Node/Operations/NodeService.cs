@@ -13,6 +13,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
@@ -64,6 +65,7 @@ internal sealed class NodeService(
                     JsonText.Read<IReadOnlyList<HandoverKey>>(request.FindHandovers.Keys.Span)) ?? []),
                 Request.WhatOneofCase.DiscardLane => Answer(await DiscardAsync(request.DiscardLane, cancel)),
                 Request.WhatOneofCase.MoveLane => await MoveAsync(request.MoveLane),
+                Request.WhatOneofCase.MoveTenant => Answer(await MoveAsync(request.MoveTenant)),
                 Request.WhatOneofCase.RetryLane => Answer(
                     new LaneRetryAnswer(delivery.Pauses.Retry(request.RetryLane.Lane))),
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
@@ -150,6 +152,14 @@ internal sealed class NodeService(
         await delivery.MoveAsync(move.Destination, move.From, move.HasTenant ? move.Tenant : null, move.To) is { } count
             ? Answer(new LaneMoveAnswer(count))
             : new NodeAnswer($"node {self.Name} does not send {move.Destination} to that endpoint", default);
+
+    private async ValueTask<TenantMoveResult> MoveAsync(MoveTenant move)
+    {
+        var lane = new LaneKey(move.Destination, move.Endpoint, move.From, 0);
+        var result = await delivery.MoveTenantAsync(
+            new TenantMove(lane, move.To, TimeSpan.FromMilliseconds(move.MinAgeMs)), MembershipLimits.AnswerWithin / 2);
+        return result.Error is null ? result : result with { Error = $"node {self.Name}: {result.Error}" };
+    }
 
     private NodeAnswer Restart(RestartFile wanted)
     {

@@ -38,6 +38,10 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
         var row = new FragmentRow { Id = fragment.Id, Route = route, Length = length };
         foreach (var endpoint in fragment.Endpoints) _ = TryOwe(row, endpoint, change);
         foreach (var endpoint in fragment.UnlistedAt) _copies.Set(fragment.Id, route, endpoint, CopyState.Unlisted);
+        if (fragment.ReplacedId == 0 || !TryFind(fragment.ReplacedId, out var replaced)) return;
+        foreach (var endpoint in replaced.Route.Lanes.Keys) _ = TryRelease(replaced, endpoint, change);
+        SetOwed(replaced, 0, change);
+        ledger.Transfer(replaced, fragment);
     }
 
     public void Acknowledge(Acknowledgement done, SpoolChange change)

@@ -11,7 +11,7 @@ internal sealed class LedgerReader(string path) : IDisposable
     private const string Rows =
         $"""
         SELECT hour, source, destination, tenant, outcome, lines, bytes
-        FROM ledger JOIN accounts ON id = account WHERE hour >= ?1
+        FROM ledger JOIN accounts ON id = account WHERE hour >= ?1 AND lines <> 0
         UNION ALL
         SELECT hour, source, destination, tenant, '{LedgerOutcome.Waiting}', sum(entries), sum(line_bytes)
         FROM owed JOIN fragments ON fragments.id = fragment JOIN routes ON routes.id = route
@@ -98,7 +98,8 @@ internal sealed class LedgerReader(string path) : IDisposable
                 counts[at] = (entries + count.Entries, StreamCount.Add(hash, count.Hash));
             }
 
-            var hours = counts.Where(count => count.Key.Hour >= since).ToLookup(count => count.Key.Stream);
+            var hours = counts.Where(count => count.Key.Hour >= since && count.Value.Entries > 0)
+                .ToLookup(count => count.Key.Stream);
             var streams = new List<CountedStream>();
             using var name = database.Query("SELECT id, destination, tenant, labels FROM streams ORDER BY id");
             while (name.Step())

@@ -105,6 +105,31 @@ internal sealed class LedgerTable
             further * fragment.Facts.Entries, further * fragment.Facts.LineBytes);
     }
 
+    /// <summary>Moves the counts of a deleted fragment to the tenant of its replacement.</summary>
+    public void Transfer(in FragmentRow replaced, Fragment replacement)
+    {
+        var (account, lines, bytes) = (replaced.Account, replaced.Entries, replaced.LineBytes);
+        var (destination, from, _) = replaced.Route.Key;
+        _streams.Subtract(replaced.Route.Key, replacement.Streams);
+
+        // The lines are counted as "again" instead of "read" if they reached another destination first.
+        using var stored = _database
+            .Query("SELECT lines FROM ledger WHERE account = ?1 AND destination = ?2 AND tenant = ?3 AND outcome = ?4")
+            .Bind(1, account).Bind(2, destination).Bind(3, from).Bind(4, LedgerOutcome.Read);
+        var pending = _changes.GetValueOrDefault((account, destination, from, LedgerOutcome.Read)).Lines;
+        var read = Math.Clamp((stored.Step() ? stored.Long(0) : 0) + pending, 0, lines);
+        var readBytes = read == 0 ? 0 : bytes * read / lines;
+        Count(from, -1, replaced.Owed - 1);
+        Count(replacement.Key.Tenant, 1, replacement.Endpoints.Count - 1);
+
+        void Count(string tenant, int sign, long copies)
+        {
+            Add(account, destination, tenant, LedgerOutcome.Read, sign * read, sign * readBytes);
+            Add(account, destination, tenant, LedgerOutcome.Again, sign * (lines - read), sign * (bytes - readBytes));
+            Add(account, destination, tenant, LedgerOutcome.Copied, sign * copies * lines, sign * copies * bytes);
+        }
+    }
+
     /// <summary>Counts what became of a fragment that a lane does not need any more.</summary>
     public void Settle(long account, in LaneKey lane, in Acknowledgement done, long entries, long lineBytes)
     {

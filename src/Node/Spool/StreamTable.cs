@@ -67,6 +67,13 @@ internal sealed class StreamTable
         }
     }
 
+    /// <summary>Removes the counts of entries that have moved to another tenant.</summary>
+    public void Subtract(FragmentKey key, IReadOnlyList<StreamCount> counts)
+    {
+        foreach (var count in counts)
+            Sum(_current, new StreamHour(StreamOf(key, count.Labels), count.Hour), (-count.Entries, -count.Hash));
+    }
+
     /// <summary>Writes what was counted, before the transaction is committed.</summary>
     /// <param name="now">The hour of the transaction.</param>
     public void Write(long now)

@@ -89,6 +89,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Compressed bytes that stay in the spool; known once this is disposed.</summary>
     internal long BytesLeft { get; private set; }
 
+    /// <summary>Reads the tenants that the host's token allows; empty for all.</summary>
+    internal Func<IReadOnlyCollection<string>> ReadAllowedTenants { get; set; } = () => [];
+
     internal bool UsesBroker => _context.Cluster?.Placeholder == LaneKey.Broker;
 
     public BacklogReader Backlogs => new(_spool);
@@ -209,6 +212,14 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <inheritdoc cref="BacklogController.MoveAsync"/>
     internal ValueTask<long?> MoveAsync(string destination, string from, string? tenant, string to) =>
         _backlogs.MoveAsync(destination, from, tenant, to, _stop.Token);
+
+    /// <inheritdoc cref="BacklogController.MoveTenantAsync"/>
+    internal ValueTask<TenantMoveResult> MoveTenantAsync(TenantMove move, TimeSpan timeMax) =>
+        _backlogs.MoveTenantAsync(move with
+        {
+            Allowed = ReadAllowedTenants(),
+            KeepsEndpoints = Find(move.Lane.Destination) is { Views.Count: > 1 } or { Settings.Router: not null },
+        }, timeMax, _stop.Token);
 
     /// <summary>Discards what waits for an endpoint that is not configured. When it is
     /// cancelled, the rest stays.</summary>

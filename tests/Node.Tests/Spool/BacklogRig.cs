@@ -18,7 +18,7 @@ public abstract class BacklogRig : IAsyncLifetime
     protected const string Id = "loki.write.x";
 
     private readonly ConcurrentDictionary<string, EndpointSettings> _endpoints = new();
-    private readonly ConcurrentQueue<(string Endpoint, string Line)> _received = new();
+    private readonly ConcurrentQueue<(string Endpoint, string Tenant, string Line)> _received = new();
     private readonly LabelSets _labels = new();
     private long _sent;
 
@@ -68,13 +68,16 @@ public abstract class BacklogRig : IAsyncLifetime
         {
             if (Down.Contains(name) || Down.Contains($"{name}/{push.Tenant}"))
                 return new(new PushAnswer(PushOutcome.NotSent, 0, default, "Connection refused"));
-            foreach (var entry in push.Entries) _received.Enqueue((name, entry.Line.Split(' ')[0]));
+            foreach (var entry in push.Entries) _received.Enqueue((name, push.Tenant, entry.Line.Split(' ')[0]));
             return new(ScriptedPushClient.Accepted);
         }),
     });
 
-    protected string[] Received(string endpoint) =>
-        [.. _received.Where(one => one.Endpoint == endpoint).Select(one => one.Line)];
+    protected string[] Received(string endpoint, string? tenant = null) =>
+    [
+        .. _received.Where(one => one.Endpoint == endpoint && one.Tenant == (tenant ?? one.Tenant))
+            .Select(one => one.Line),
+    ];
 
     protected LaneStatus? Lane(string endpoint, string tenant = "t") =>
         Delivery.Lanes.FirstOrDefault(lane => lane.Lane.Endpoint == endpoint && lane.Lane.Tenant == tenant);

@@ -1,9 +1,12 @@
+using System.Globalization;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -20,6 +23,12 @@ internal sealed record LaneDiscarded(
 /// <param name="Errors">Of nodes that did not do it.</param>
 internal sealed record LaneMoved(string Lane, string Endpoint, long Fragments, IReadOnlyList<string> Errors);
 
+/// <param name="Entries">The entries that were moved, on all nodes together.</param>
+/// <param name="HasMore">The move takes longer than one request may. Repeat the request for the rest.</param>
+/// <param name="Errors">One for each node that keeps its backlog.</param>
+internal sealed record TenantMoved(
+    string Lane, string Tenant, long Entries, bool HasMore, IReadOnlyList<string> Errors);
+
 /// <summary>Moves or discards the backlog of a lane, on all nodes.</summary>
 /// <param name="directories">Null unless this node is a writer of a fleet.</param>
 internal sealed class BacklogRoutes(Participation cluster, Directories? directories) : IAdminRoutes
@@ -30,6 +39,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     {
         routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync));
         routes.MapPost("/api/v1/lanes/{id}/move", context => HandleAsync(context, MoveAsync));
+        // Not a parameter of /move: release 0.3.0 would ignore it, and move the backlog to another endpoint.
+        routes.MapPost("/api/v1/lanes/{id}/tenant", context => HandleAsync(context, MoveTenantAsync));
     }
 
     private static Task RejectAsync(HttpContext context, string text) =>
@@ -59,7 +70,8 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             return;
         }
 
-        var (done, errors) = await AskAsync<LaneDiscardAnswer>(parts, isNew: used is not null, key => new Request
+        bool IsSupported(NodeState node) => used is null || node.AppliesPolicies;
+        var (done, errors) = await AskAsync<LaneDiscardAnswer>(parts, IsSupported, key => new Request
         {
             DiscardLane = new DiscardLane
             {
@@ -88,7 +100,7 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         var isAll = context.Request.Query["all_tenants"] == "true";
         var sources = parts.Select(part => (part.Destination, part.Endpoint)).ToHashSet();
         if (isAll) parts = [.. view.Lanes.Where(one => sources.Contains((one.Destination, one.Endpoint)))];
-        var (done, errors) = await AskAsync<LaneMoveAnswer>(parts, isNew: true, key =>
+        var (done, errors) = await AskAsync<LaneMoveAnswer>(parts, node => node.AppliesPolicies, key =>
         {
             var move = new MoveLane { Destination = key.Destination, From = key.Endpoint, To = target.Hidden };
             if (!isAll) move.Tenant = key.Tenant;
@@ -106,11 +118,41 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
             context, new LaneMoved(lane.Id, target.Name, done.Sum(one => one.Fragments), errors));
     }
 
-    /// <param name="isNew">Nodes of release 0.2 cannot do it.</param>
-    private async Task<(List<T> Done, List<string> Errors)> AskAsync<T>(
-        List<LaneView> parts, bool isNew, Func<LaneKey, Request> create, CancellationToken cancel)
+    private async Task MoveTenantAsync(HttpContext context, ClusterView view, List<LaneView> parts)
     {
-        var older = cluster.Members.All.Where(member => isNew && !member.State.AppliesPolicies)
+        var (id, to) = (parts[0].Id, context.Request.Query["to"].ToString());
+        var age = context.Request.Query["min_age_ms"].FirstOrDefault() ?? "0";
+        parts = parts.FindAll(part => part.BacklogFragments > 0);
+        var error = !uint.TryParse(age, CultureInfo.InvariantCulture, out var minAgeMs)
+                ? "min_age_ms must be a number of milliseconds"
+            : to.Length is 0 or > OfferLimits.NameLengthMax || !TenantChoice.IsSendable(to)
+                ? $"the tenant must have 1 to {OfferLimits.NameLengthMax} printable ASCII characters"
+            : view.Broker is not null ? "lanes cannot be moved in a fleet with RabbitMQ"
+            : parts.Count == 0 ? $"lane {id} has no backlog on a running node: see `weir lanes`" : null;
+        if (error is not null)
+        {
+            await RejectAsync(context, error);
+            return;
+        }
+
+        var (done, errors) = await AskAsync<TenantMoveResult>(parts, node => node.MovesTenants, key => new Request
+        {
+            MoveTenant = new MoveTenant
+            {
+                Destination = key.Destination, Endpoint = key.Endpoint, From = key.Tenant, To = to, MinAgeMs = minAgeMs,
+            },
+        }, context.RequestAborted);
+        errors.AddRange(done.Select(one => one.Error).OfType<string>());
+        await AdminServer.JsonAsync(
+            context, new TenantMoved(id, to, done.Sum(one => one.Entries), done.Exists(one => one.HasMore), errors));
+    }
+
+    /// <param name="isSupported">Whether a node's release supports the request.</param>
+    private async Task<(List<T> Done, List<string> Errors)> AskAsync<T>(
+        List<LaneView> parts, Func<NodeState, bool> isSupported, Func<LaneKey, Request> create,
+        CancellationToken cancel)
+    {
+        var older = cluster.Members.All.Where(member => !isSupported(member.State))
             .ToDictionary(member => member.Id, member => member.State.Name);
         var answers = await Task.WhenAll(parts.Select(part => (part.Node, Request: create(part.Key))).Distinct()
             .Select(async one => older.TryGetValue(one.Node, out var name)

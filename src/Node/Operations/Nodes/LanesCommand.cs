@@ -37,7 +37,7 @@ internal static class LanesCommand
         command.Add(Steering("pause", "Pause a lane's delivery on all nodes.", options));
         command.Add(Steering("resume", "Resume a paused lane.", options));
         command.Add(Retrying(options));
-        command.Add(CreateMove(options));
+        command.Add(CreateMove(options, terminal));
         command.Add(Discarding(options, terminal));
         return command;
     }
@@ -158,7 +158,7 @@ internal static class LanesCommand
             terminal, client, cancel);
     }
 
-    private static Command CreateMove(AdminClient.Options options)
+    private static Command CreateMove(AdminClient.Options options, TextReader? terminal)
     {
         var id = new Argument<string>("LANE") { Description = "A lane id from `weir lanes`." };
         var to = new Argument<string?>("ENDPOINT")
@@ -167,12 +167,31 @@ internal static class LanesCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var all = new Option<bool>("--all-tenants") { Description = "Move all lanes of the same endpoint." };
-        var command = new Command("move", "Send the backlog of a lane to another endpoint of its destination.")
+        var tenant = new Option<string?>("--tenant")
         {
-            id, to, all,
+            Description = "Deliver the backlog of a held lane as this tenant, to correct a mistyped one.",
+            HelpName = "ID",
         };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation." };
+        var command = new Command("move", "Send the backlog of a lane to another endpoint or tenant.")
+        {
+            id, to, all, tenant, yes,
+        };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(tenant) is not null
+                && (result.GetResult(to) is { Tokens.Count: > 0 } || result.GetResult(all) is { Implicit: false }))
+                result.AddError("--tenant cannot be combined with ENDPOINT or --all-tenants");
+        });
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
+            if (parsed.GetValue(tenant) is { } target)
+            {
+                var lane = parsed.GetValue(id)!;
+                if (!parsed.GetValue(yes)) await ConfirmTenantAsync(lane, target, terminal, client, token);
+                return await MoveTenantAsync(lane, target, client, token);
+            }
+
             var done = await client.PostAsync<LaneMoved>(
                 $"/api/v1/lanes/{Uri.EscapeDataString(parsed.GetValue(id)!)}/move"
                 + $"?to={Uri.EscapeDataString(parsed.GetValue(to) ?? "")}"
@@ -184,6 +203,45 @@ internal static class LanesCommand
             return ExitCodes.Done;
         }, cancel));
         return command;
+    }
+
+    private static async Task ConfirmTenantAsync(
+        string lane, string tenant, TextReader? terminal, AdminClient client, CancellationToken cancel)
+    {
+        var cluster = await client.GetAsync<ClusterAnswer>("/api/v1/cluster", cancel);
+        var held = cluster.Lanes.Where(one => one.Id == lane).ToList();
+        if (held.Count == 0) throw new AdminRefusalException($"lane {lane} not found: see `weir lanes`");
+        var effect = Readable.Line($"{Readable.Bytes(held.Sum(one => one.BacklogBytes))} of tenant "
+            + $"\"{held[0].Tenant}\" to tenant \"{tenant}\", at every endpoint that accepts it");
+        if (terminal is null) throw new AdminRefusalException($"this delivers {effect}: add --yes to confirm");
+        if (!await Confirmation.AskAsync($"Deliver {effect}? This cannot be undone.", terminal, client, cancel))
+            throw new AdminRefusalException("nothing was moved");
+    }
+
+    /// <summary>A large backlog takes several requests. Later ones exclude the data stored since the first.</summary>
+    private static async Task<int> MoveTenantAsync(
+        string lane, string tenant, AdminClient client, CancellationToken cancel)
+    {
+        var path = $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/tenant?to={Uri.EscapeDataString(tenant)}";
+        var startedAt = TimeProvider.System.GetTimestamp();
+        var done = await client.PostAsync<TenantMoved>(path, null, cancel);
+        var entries = done.Entries;
+        while (done.HasMore)
+        {
+            var age = (long)TimeProvider.System.GetElapsedTime(startedAt).TotalMilliseconds;
+            done = await client.PostAsync<TenantMoved>($"{path}&min_age_ms={age}", null, cancel);
+            entries += done.Entries;
+        }
+
+        var result = $"moved {Amount.Of(entries, "entry", "entries")} to tenant {tenant}";
+        if (done.Errors.Count > 0)
+        {
+            throw new AdminRefusalException(
+                (entries > 0 ? $"{result}, but " : "") + string.Join("; ", done.Errors));
+        }
+
+        client.Output.WriteLine(result);
+        return ExitCodes.Done;
     }
 
     private static Command Retrying(AdminClient.Options options)

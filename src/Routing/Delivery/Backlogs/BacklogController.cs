@@ -18,6 +18,10 @@ internal sealed class BacklogController(
     // The most that one drop reads from the spool.
     private const long DropBytesMax = 2L << 20;
 
+    // One transaction of a tenant move. It has to fit in the reserve of the smallest spool.
+    private const long ReplaceBytesMax = 512 * 1024;
+    private const int ReplaceFragmentsMax = 256;
+
     private static readonly TimeSpan ReviewEvery = TimeSpan.FromSeconds(1);
 
     private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // an asynchronous mutex
@@ -85,6 +89,64 @@ internal sealed class BacklogController(
         return fragments;
     }
 
+    /// <summary>Gives the backlog of a held lane to another tenant, oldest fragments first.</summary>
+    /// <param name="timeMax">After this time, no further transaction starts.</param>
+    public async ValueTask<TenantMoveResult> MoveTenantAsync(
+        TenantMove move, TimeSpan timeMax, CancellationToken cancel)
+    {
+        var startedAt = time.GetTimestamp();
+        var storedBy = move.MinAge > TimeSpan.Zero ? time.GetUtcNow() - move.MinAge : DateTimeOffset.MaxValue;
+        var (entries, hasMore, error) = (0L, false, (string?)null);
+        try
+        {
+            await RerouteAsync(async () =>
+            {
+                error = move.FindObstacle(lanes.GetRoutes(move.Lane.Destination), lanes.ListBacklogged());
+                if (error is not null) return;
+                await lanes.StopAsync(move.Affects);
+                try
+                {
+                    await committer.RunBetweenCommitsAsync(() => default, cancel, afterAcknowledgements: true);
+                    // Set-aside lanes have negative partitions and the oldest entries of their streams.
+                    foreach (var one in (await spool.ListBacklogsAsync(cancel)).OrderBy(one => one.Lane.Partition))
+                        if (move.Affects(one.Lane) && one.Lane.Endpoint == move.Lane.Endpoint) await ReplaceAsync(one);
+                }
+                finally
+                {
+                    await committer.RunBetweenCommitsAsync(
+                        () => lanes.LoadAsync([.. lanes.ListAll().Where(move.Affects)], cancel), cancel);
+                }
+            }, cancel);
+        }
+        catch (IOException failure)
+        {
+            error = $"{failure.Message}: check the spool in `weir status`, and repeat the command";
+        }
+
+        if (entries > 0)
+        {
+            events.Log.Write(LogSeverity.Info, move.Lane.Destination, "moved a backlog to another tenant",
+                new("from", move.Lane.Tenant), new("to", move.Tenant), new("entries", entries));
+        }
+
+        return new TenantMoveResult(entries, hasMore, error);
+
+        async ValueTask ReplaceAsync(LaneBacklog backlog)
+        {
+            for (var after = 0L; !hasMore;)
+            {
+                var read = await spool.ReadAsync(backlog.Lane, after, ReplaceFragmentsMax, ReplaceBytesMax, cancel);
+                var copies = read.TakeWhile(one => one.Id <= backlog.LastId && one.StoredAt <= storedBy)
+                    .Select(one => move.CreateReplacement(one, backlog.Lane)).ToList();
+                foreach (var fragment in read) fragment.Release();
+                hasMore = copies.Count > 0 && entries > 0 && time.GetElapsedTime(startedAt) >= timeMax;
+                if (copies.Count == 0 || hasMore) return;
+                await StoreAsync(copies, cancel);
+                (after, entries) = (copies[^1].ReplacedId, entries + copies.Sum(one => one.Facts.Entries));
+            }
+        }
+    }
+
     /// <summary>Drops fragments and releases blocked sources until it is cancelled. Sleeps while no limit is
     /// near.</summary>
     public async Task EnforceLimitsAsync(CancellationToken cancel)
@@ -103,6 +165,14 @@ internal sealed class BacklogController(
             await gate.Changed.WaitAsync(gate.IsNearLimit ? ReviewEvery : Timeout.InfiniteTimeSpan, time, cancel);
         }
     }
+
+    private ValueTask StoreAsync(List<Fragment> fragments, CancellationToken cancel) =>
+        committer.RunBetweenCommitsAsync(async () =>
+        {
+            fragments.ForEach(lanes.Assign);
+            await spool.CommitAsync(new SpoolTransaction { Fragments = fragments }, CancellationToken.None);
+            foreach (var fragment in fragments) lanes.Add(fragment, isInDoubt: false);
+        }, cancel);
 
     private async ValueTask<List<BacklogAction>> PlanAsync(CancellationToken cancel)
     {

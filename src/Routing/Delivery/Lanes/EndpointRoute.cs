@@ -14,6 +14,9 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
     /// <summary>Whether an operator has moved the backlog of an endpoint and tenant here.</summary>
     public Func<string, string, bool>? IsMovedHere { get; init; }
 
+    /// <summary>Whether the endpoint has an entry for a tenant.</summary>
+    public Func<string, bool> HasEntry { get; init; } = _ => false;
+
     /// <summary>Set for the endpoints of writers only.</summary>
     public bool HasTenantEntries { get; init; }
 
@@ -36,6 +39,7 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
         .. settings.Endpoints.Select(one =>
             new EndpointRoute(one.Name, settings.GetTenants(one.Name).GetRule, one.Backlog)
             {
+                HasEntry = settings.GetTenants(one.Name).Listed.Contains,
                 Predecessors = [.. settings.Successors.Where(old => old.Value == one.Name).Select(old => old.Key)],
             }),
     ];

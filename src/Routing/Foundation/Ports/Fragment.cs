@@ -48,6 +48,10 @@ public class Fragment(
     /// change of <c>other_tenants</c> or of the entries.</summary>
     internal IReadOnlyList<string> UnlistedAt { get; set; } = [];
 
+    /// <summary>A fragment with the same entries under another tenant, or 0. The commit deletes it for all its
+    /// endpoints, and moves its counts to this fragment's tenant.</summary>
+    internal long ReplacedId { get; init; }
+
     public FragmentFacts Facts => facts;
 
     /// <summary>The request before it was compressed, in memory of the shared pool; empty when it is not at

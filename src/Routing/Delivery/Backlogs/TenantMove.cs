@@ -1,0 +1,92 @@
+using System.Runtime.InteropServices;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Snappy;
+using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Backlogs;
+
+/// <param name="HasMore">The time ran out before all fragments were moved.</param>
+/// <param name="Error">Why the move was rejected or failed, with the remedy; null if it was not.</param>
+internal sealed record TenantMoveResult(long Entries, bool HasMore, string? Error);
+
+/// <summary>An operator's request to give the backlog of a held lane to another tenant.</summary>
+/// <param name="Lane">Stands for all partitions of its endpoint and tenant.</param>
+/// <param name="MinAge">Fragments that were stored more recently stay in the lane.</param>
+/// <seealso href="docs/decisions/0077-tenant-moves.md"/>
+internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge = default)
+{
+    /// <summary>The tenants that the host's token allows; empty for all.</summary>
+    public IReadOnlyCollection<string> Allowed { get; init; } = [];
+
+    /// <summary>The endpoints of the destination receive different data, so a fragment keeps its endpoints.</summary>
+    public bool KeepsEndpoints { get; init; }
+
+    /// <summary>Whether a lane may share fragments with <see cref="Lane"/>.</summary>
+    public bool Affects(LaneKey lane) => lane.Destination == Lane.Destination && lane.Tenant == Lane.Tenant;
+
+    /// <returns>Null if the move is allowed.</returns>
+    public string? FindObstacle(IReadOnlyList<EndpointRoute> routes, IEnumerable<LaneKey> backlogged)
+    {
+        var own = routes.FirstOrDefault(route => route.Name == Lane.Endpoint);
+        var isForbidden = Lane.Tenant.Length > 0 && !IsAllowed(Lane.Tenant);
+        if (backlogged.Where(Affects).Any(lane =>
+            lane.Endpoint != LaneKey.Unrouted && routes.All(route => route.Name != lane.Endpoint)))
+        {
+            return "the tenant has a backlog for an endpoint that is not configured: first move it to another "
+                + "endpoint or discard it (see `weir lanes`)";
+        }
+
+        if (!isForbidden && own?.GetRule(Lane.Tenant) == TenantRule.Send)
+            return "the lane is not held: only data that its endpoint has no tenant entry for can change its tenant";
+        if (!isForbidden && routes.Any(route => route.HasEntry(Lane.Tenant)))
+        {
+            return "another endpoint has an entry for the lane's tenant, so the tenant is not mistyped: add an entry "
+                + "to this endpoint too, or set other_tenants = \"skip\"";
+        }
+
+        if (!IsAllowed(Tenant))
+        {
+            return $"its join token does not allow the tenant \"{Tenant}\": choose {string.Join(" or ", Allowed)}, or "
+                + "join it again with a token from `weir cluster token --tenant`";
+        }
+
+        return own?.GetRule(Tenant) == TenantRule.Hold || routes.All(route => route.GetRule(Tenant) != TenantRule.Send)
+            ? $"the tenant \"{Tenant}\" would be held too: check its spelling, or add a tenant entry for it" : null;
+    }
+
+    /// <summary>Copies a fragment for the new tenant. Storing the copy deletes the original.</summary>
+    public Fragment CreateReplacement(Fragment original, LaneKey lane) => new(
+        new FragmentKey(lane.Destination, Tenant, lane.Origin.Partition),
+        KeepsEndpoints ? original.Endpoints : [LaneKey.Unrouted], original.Facts, original.Body.ToArray())
+    {
+        ReplacedId = original.Id, Account = original.Account, Streams = CountStreams(original),
+    };
+
+    private bool IsAllowed(string tenant) => Allowed.Count == 0 || Allowed.Contains(tenant);
+
+    /// <summary>Recomputes the counts for audits, which the spool does not keep per fragment.</summary>
+    private static StreamCount[] CountStreams(Fragment fragment)
+    {
+        if (FragmentKinds.Of(fragment.Key.Destination) != FragmentKind.LokiPush) return [];
+        var request = new byte[fragment.Facts.UncompressedLength];
+        if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out _)) return [];
+        var (tally, labels, sets) = (new StreamTally(), new List<Label>(), new LabelSets());
+        var reader = new PushRequestReader(request);
+        var isValid = false;
+        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+        {
+            if (token == PushToken.Stream)
+            {
+                isValid = LabelText.TryParse(reader.Labels, labels, out _);
+                if (isValid) tally.Begin(sets.Of(CollectionsMarshal.AsSpan(labels)));
+            }
+            else if (isValid) tally.Add(reader.Timestamp);
+        }
+
+        return tally.Take();
+    }
+}

@@ -1,0 +1,95 @@
+using System.Text.RegularExpressions;
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+using Xunit.Abstractions;
+
+namespace Weir.Cluster.Tests.Writers;
+
+/// <summary>The remedy that <c>weir status</c> prints delivers the lines of a mistyped tenant to the right one,
+/// once.</summary>
+[Needs(Need.Namespaces, Need.FormerRelease)]
+[Trait("Kind", "Wording")]
+public sealed class MistypedTenantTests(ITestOutputHelper output)
+{
+    [Fact]
+    public Task A_standalone_node_delivers_once_although_it_is_killed() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        var node = await fleet.AddWriterAsync();
+        node.Program = WeirProcess.Binary;
+        node.Configuration = Mistype(fleet.DescribeFiles(node.Name)) + ListTenants(node.Configuration);
+        fleet.Lines.Write(node.Name, 0);
+        fleet.Lines.Write(node.Name, 10, "t0");
+        foreach (var sink in fleet.Sinks) await sink.LeaveAsync();
+        await node.StartAsync();
+        var remedy = await ReadRemedyAsync(node);
+
+        (await node.AskAsync([.. remedy, "t0"])).Expect(1, "add --yes");
+        (await node.AskAsync([.. remedy, "t9", "--yes"])).Expect(1, "would be held too");
+        (await node.AskAsync([.. remedy, "", "--yes"])).Expect(1, "printable ASCII");
+        (await node.AskAsync([.. remedy, "t0", "--all-tenants"])).Expect(2, "cannot be combined");
+        (await node.AskAsync([.. remedy, "t0", "--yes"])).Expect(0, "moved 10 entries");
+        await node.Process.KillAsync();
+        foreach (var sink in fleet.Sinks) await sink.ReturnAsync();
+        await node.StartAsync();
+
+        await fleet.Lines.ArrivedOnceAsync();
+        await node.Process.BalanceAsync();
+        Assert.All(fleet.Sinks, sink => Assert.Equal(10, sink.Count));
+        Assert.DoesNotContain("typo", (await node.AskAsync("ledger", "--by", "tenant")).Expect(0, "t0"));
+    });
+
+    [Fact]
+    public Task A_fleet_names_the_hosts_that_keep_holding() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        var writer = await fleet.AddWriterAsync();
+        writer.Configuration = ListTenants(writer.Configuration);
+        await fleet.StartAsync(writers: 1, hosts: 0);
+        await fleet.GrowAsync(writers: 1, hosts: 3);
+        var (current, old, limited) = (fleet.Hosts[0], fleet.Hosts[1], fleet.Hosts[2]);
+        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        var onlyT1 = (await writer.ClusterAsync("token", "--tenant", "t1")).Expect(0);
+        await Task.WhenAll(fleet.Hosts.Select(async host =>
+        {
+            host.Configuration = Mistype(host.Configuration);
+            fleet.Lines.Write(host.Name, 10, "t0");
+            await host.JoinAsync(host == limited ? onlyT1 : fleet.HostToken);
+            var id = $"{(await writer.ShowsAsync("members", "name", host.Name))["id"]}";
+            await writer.ShowsAsync("lanes", "node", id, "endpoint", "e0", "state", "misconfigured");
+        }));
+        var remedy = await ReadRemedyAsync(writer);
+
+        (await writer.AskAsync([.. remedy, "t0", "--yes"])).Expect(
+            1, "moved 10 entries", "node h1 runs an older release", "node h2: its join token does not allow");
+        await fleet.Lines.ArrivedAsync(current.Name);
+        Assert.All(fleet.Sinks, sink => Assert.Equal(10, sink.Count));
+
+        await old.StopAsync();
+        old.Program = WeirProcess.Binary;
+        await old.StartAsync();
+        await Eventually.SeeAsync("the upgraded host's lines", () => writer.AskAsync([.. remedy, "t0", "--yes"]),
+            _ => fleet.Sinks[0].Count > 10);
+        (await writer.AskAsync([.. remedy, "t1", "--yes"])).Expect(0, "moved 10 entries");
+
+        fleet.Lines.Expect(limited.Name, "t0", 0);
+        fleet.Lines.Expect(limited.Name, "t1", 10);
+        await fleet.Lines.ArrivedOnceAsync();
+        await writer.HealthyAsync();
+        await writer.Process.BalanceAsync();
+        Assert.All(fleet.Sinks, sink => Assert.Equal(30, sink.Count));
+    });
+
+    private static string Mistype(string sources) => sources.Replace("tenant = \"t0\"", "tenant = \"typo\"");
+
+    private static string ListTenants(string endpoints) =>
+        endpoints.Replace("endpoint {", "endpoint {\n  tenant { id = \"t0\" }\n  tenant { id = \"t1\" }");
+
+    /// <returns>The arguments of the printed command, without the placeholder for the tenant.</returns>
+    private static async Task<string[]> ReadRemedyAsync(FleetNode node)
+    {
+        await DeadEndpointTests.SaysAsync(node, "--tenant ID");
+        var status = (await node.AskAsync("status")).Expect(0);
+        var command = Regex.Match(Regex.Replace(status, @"\s+", " "), "weir (lanes move [0-9a-f]+ --tenant) ID");
+        Assert.True(command.Success, status);
+        return command.Groups[1].Value.Split(' ');
+    }
+}
