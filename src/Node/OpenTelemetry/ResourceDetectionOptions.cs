@@ -165,6 +165,7 @@ public sealed record DetectedAttributeOptions
 /// <summary>Whether the attribute is added.</summary>
 public sealed record DetectedAttributeSwitch
 {
+    /// <summary>Whether to add the attribute to the resource.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 }

@@ -121,9 +121,14 @@ internal sealed class ComponentPages
         }
     }
 
+    /// <summary>The arguments of a block that has no effect need no comment of their own.</summary>
+    private string MeaningOf(OptionSlot slot) => CommentOf(slot) is [_, ..] comment ? comment
+        : KnownArgument.NoEffect().IsMatch(_comments.Of(slot.Property.DeclaringType!))
+            ? "Has no effect, like its block." : "";
+
     private string ArgumentRow(string prefix, OptionSlot slot, object defaults) =>
         $"| `{prefix}{slot.Name}` | {TypeOf(slot)} | "
-        + $"{(slot.Required ? "required" : Code(DefaultOf(slot, defaults)))} | {CommentOf(slot)} |\n";
+        + $"{(slot.Required ? "required" : Code(DefaultOf(slot, defaults)))} | {MeaningOf(slot)} |\n";
 
     private void DescribeBlock(StringBuilder text, string page, string prefix, OptionSlot slot, object defaults)
     {

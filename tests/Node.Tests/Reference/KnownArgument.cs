@@ -43,5 +43,5 @@ internal sealed partial record KnownArgument(string Page, IReadOnlyList<string> 
     }
 
     [GeneratedRegex(@"^((`[^`]+` h|The block h|H)as no effect|Accepted for compatibility)")]
-    private static partial Regex NoEffect();
+    public static partial Regex NoEffect();
 }

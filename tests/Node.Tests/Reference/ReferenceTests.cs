@@ -97,6 +97,14 @@ public sealed partial class ReferenceTests
     public void Blocks_of_several_components_stand_on_one_page() =>
         AssertWritten($"components/{Sections.SharedPage}.md", Pages.DescribeShared());
 
+    [Theory]
+    [InlineData("| `key` | string | required |  |")]
+    [InlineData("| [`tls`](#tls) | block |  |  |")]
+    [InlineData("- `--flag`: ")]
+    public void A_row_without_a_description_stops_the_generator(string row) => Assert.Contains(
+        "no description", Record.Exception(() => AssertWritten("none/page.md", $"# Page\n\n{row}\n")).Message,
+        StringComparison.Ordinal);
+
     [Fact]
     public void Every_block_links_to_one_heading()
     {
@@ -164,11 +172,16 @@ public sealed partial class ReferenceTests
 
     private static void AssertWritten(string page, string expected)
     {
+        if (EmptyRow().Match(expected.Split(Mark)[^1]) is { Success: true } empty)
+            Assert.Fail($"{page}: this row has no description, so add one in the source: {empty.Value}");
         var file = Path.Combine(Folder, page);
         if (IsWriting) File.WriteAllText(file, expected);
         Assert.True(File.Exists(file) && File.ReadAllText(file) == expected,
             $"docs/reference/{page} is out of date: run docs/reference/generate.sh");
     }
+
+    [GeneratedRegex(@"^(\| \[?`.*\| +\||- `.*`: ?)$", RegexOptions.Multiline)]
+    private static partial Regex EmptyRow();
 
     [GeneratedRegex(@"```alloy\n(?<code>.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example();

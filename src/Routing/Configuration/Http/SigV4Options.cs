@@ -7,9 +7,11 @@ namespace Weir.Routing.Configuration.Http;
 /// AWS SDKs: the environment, a profile or the instance role.</summary>
 public sealed record SigV4Options : IValidated
 {
+    /// <summary>The AWS access key ID.</summary>
     [Argument("access_key")]
     public string AccessKey { get; init; } = "";
 
+    /// <summary>The AWS secret access key.</summary>
     [Argument("secret_key")]
     public Secret SecretKey { get; init; } = new("");
 

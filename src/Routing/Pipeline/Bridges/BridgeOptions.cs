@@ -8,6 +8,7 @@ namespace Weir.Routing.Pipeline.Bridges;
 [Component("otelcol.exporter.loki", Exports = typeof(TelemetryExports))]
 public sealed record LokiExporterOptions
 {
+    /// <summary>Receivers of the converted lines.</summary>
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ILogsReceiver> ForwardTo { get; init; } = [];
 }
@@ -16,6 +17,7 @@ public sealed record LokiExporterOptions
 [Component("otelcol.exporter.prometheus", Exports = typeof(TelemetryExports))]
 public sealed record PrometheusExporterOptions
 {
+    /// <summary>Receivers of the converted samples.</summary>
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 

@@ -144,6 +144,7 @@ public enum SpanDurationUnit
 /// <summary><c>dimension</c> selects a span attribute, falling back to the resource attribute of that name.</summary>
 public sealed record SpanDimensionOptions
 {
+    /// <summary>Name of the attribute.</summary>
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 
@@ -190,6 +191,7 @@ public sealed record ExplicitBucketsOptions
             .Select(milliseconds => TimeSpan.FromMilliseconds(milliseconds)),
     ];
 
+    /// <summary>Upper bounds of the buckets.</summary>
     [Argument("buckets")]
     public IReadOnlyList<TimeSpan> Buckets { get; init; } = Defaults;
 }
@@ -206,6 +208,7 @@ public sealed record ExponentialBucketsOptions
 /// <summary><c>exemplars</c> attaches example spans to data points.</summary>
 public sealed record SpanExemplarsOptions
 {
+    /// <summary>Whether to attach exemplars.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 
@@ -218,6 +221,7 @@ public sealed record SpanExemplarsOptions
 /// <summary><c>events</c> counts the events of spans, too.</summary>
 public sealed record SpanEventsOptions : IValidated
 {
+    /// <summary>Whether to count span events.</summary>
     [Argument("enabled")]
     public bool IsEnabled { get; init; }
 

@@ -45,6 +45,7 @@ public enum AttributeAction
 /// <summary>Block <c>action</c>.</summary>
 public sealed record AttributeActionOptions : IValidated
 {
+    /// <summary>The attribute that the action applies to.</summary>
     [Argument("key")]
     public string Key { get; init; } = "";
 
@@ -56,6 +57,7 @@ public sealed record AttributeActionOptions : IValidated
     [Argument("value")]
     public Value? Value { get; init; }
 
+    /// <summary>Another attribute of the record to copy the value from.</summary>
     [Argument("from_attribute")]
     public string FromAttribute { get; init; } = "";
 
@@ -102,24 +104,31 @@ public enum RecordMatchType
 /// </summary>
 public sealed record RecordMatchOptions : IValidated
 {
+    /// <summary>Whether values are compared exactly or as regular expressions.</summary>
     [Argument("match_type", Required = true)]
     public RecordMatchType Type { get; init; }
 
+    /// <summary>Values of the resource attribute <c>service.name</c> to match.</summary>
     [Argument("services")]
     public IReadOnlyList<string> Services { get; init; } = [];
 
+    /// <summary>Span names to match.</summary>
     [Argument("span_names")]
     public IReadOnlyList<string> SpanNames { get; init; } = [];
 
+    /// <summary>Span kinds to match, such as <c>SPAN_KIND_SERVER</c>.</summary>
     [Argument("span_kinds")]
     public IReadOnlyList<string> SpanKinds { get; init; } = [];
 
+    /// <summary>Log record bodies to match.</summary>
     [Argument("log_bodies")]
     public IReadOnlyList<string> LogBodies { get; init; } = [];
 
+    /// <summary>Severity texts of log records to match.</summary>
     [Argument("log_severity_texts")]
     public IReadOnlyList<string> LogSeverityTexts { get; init; } = [];
 
+    /// <summary>Metric names to match.</summary>
     [Argument("metric_names")]
     public IReadOnlyList<string> MetricNames { get; init; } = [];
 
@@ -158,9 +167,11 @@ public sealed record RecordMatchOptions : IValidated
 /// <summary>An attribute that a record or its resource must have. If no value is set, any value matches.</summary>
 public sealed record MatchedAttributeOptions
 {
+    /// <summary>Name of the attribute.</summary>
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
+    /// <summary>The value to match.</summary>
     [Argument("value")]
     public Value? Value { get; init; }
 }
@@ -168,6 +179,7 @@ public sealed record MatchedAttributeOptions
 /// <summary><c>library</c> matches the instrumentation scope of a record.</summary>
 public sealed record MatchedLibraryOptions
 {
+    /// <summary>Name of the instrumentation scope.</summary>
     [Argument("name", Required = true)]
     public string Name { get; init; } = "";
 

@@ -10,6 +10,7 @@ namespace Weir.Routing.Pipeline.Processors;
 [Component("otelcol.processor.discovery", Exports = typeof(TelemetryExports))]
 public sealed record DiscoveryProcessorOptions : IProcessorOptions, IValidated
 {
+    /// <summary>Targets whose labels are added. They are matched by the host in <c>__address__</c>.</summary>
     [Argument("targets", Required = true)]
     public IReadOnlyList<IReadOnlyDictionary<string, string>> Targets { get; init; } = [];
 

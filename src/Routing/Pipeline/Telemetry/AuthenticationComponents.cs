@@ -31,6 +31,7 @@ public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
     [Argument("username")]
     public string Username { get; init; } = "";
 
+    /// <summary>The password for <c>username</c>.</summary>
     [Argument("password")]
     public Secret Password { get; init; } = new("");
 
@@ -74,9 +75,11 @@ public sealed record BasicHandlerOptions : IAuthenticationOptions, IValidated
 /// <summary>Block <c>client_auth</c> of <c>otelcol.auth.basic</c>.</summary>
 public sealed record BasicClientOptions
 {
+    /// <summary>The user name that exporters send.</summary>
     [Argument("username")]
     public string Username { get; init; } = "";
 
+    /// <summary>The password that exporters send.</summary>
     [Argument("password")]
     public Secret Password { get; init; } = new("");
 
@@ -183,9 +186,11 @@ public sealed record HeaderHandlerOptions : IValidated
 {
     private const string UsernameAttribute = "username";
 
+    /// <summary>Name of the header.</summary>
     [Argument("key", Required = true)]
     public string Key { get; init; } = "";
 
+    /// <summary>A fixed value for the header.</summary>
     [Argument("value")]
     public Secret? Value { get; init; }
 
@@ -240,6 +245,7 @@ public sealed record HeaderHandlerOptions : IValidated
 [Component("otelcol.auth.oauth2", Exports = typeof(AuthenticationExports))]
 public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
 {
+    /// <summary>The OAuth 2.0 client ID.</summary>
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
 
@@ -247,6 +253,7 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     [Argument("client_id_file")]
     public string ClientIdFile { get; init; } = "";
 
+    /// <summary>The OAuth 2.0 client secret.</summary>
     [Argument("client_secret")]
     public Secret ClientSecret { get; init; } = new("");
 
@@ -254,12 +261,15 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     [Argument("client_secret_file")]
     public string ClientSecretFile { get; init; } = "";
 
+    /// <summary>URL of the token endpoint.</summary>
     [Argument("token_url", Required = true)]
     public string TokenUrl { get; init; } = "";
 
+    /// <summary>Scopes to request.</summary>
     [Argument("scopes")]
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
+    /// <summary>Additional parameters for token requests.</summary>
     [Argument("endpoint_params")]
     public IReadOnlyDictionary<string, IReadOnlyList<string>> EndpointParameters { get; init; } =
         new Dictionary<string, IReadOnlyList<string>>();

@@ -9,12 +9,15 @@ namespace Weir.Routing.Pipeline.Telemetry;
 /// </summary>
 public sealed record TelemetryOutputOptions
 {
+    /// <summary>Receivers of log records.</summary>
     [Argument("logs")]
     public IReadOnlyList<ITelemetryReceiver> Logs { get; init; } = [];
 
+    /// <summary>Receivers of metrics.</summary>
     [Argument("metrics")]
     public IReadOnlyList<ITelemetryReceiver> Metrics { get; init; } = [];
 
+    /// <summary>Receivers of spans.</summary>
     [Argument("traces")]
     public IReadOnlyList<ITelemetryReceiver> Traces { get; init; } = [];
 

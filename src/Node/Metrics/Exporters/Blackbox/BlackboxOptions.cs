@@ -63,6 +63,7 @@ public sealed record ProbeTarget
     [Argument("module")]
     public string Module { get; init; } = "";
 
+    /// <summary>Labels to add to the target.</summary>
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
