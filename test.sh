@@ -7,6 +7,7 @@
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
 #   WEIR_LANES=1            runs the tests with real servers one at a time, not in two lanes
+#   WEIR_HANG_SECONDS=N     fails the running tests when none has started or ended for N seconds (600; 7200 in a long run)
 #   WEIR_SKIPS_EXPECTED=RE  a skip whose reason does not match RE counts as a failure
 set -uo pipefail
 cd "$(dirname "$0")" || exit
@@ -24,6 +25,7 @@ case $which in
   *) name=$which ;;
 esac
 
+hang=${WEIR_HANG_SECONDS:-$((${WEIR_LONG:-0} == 1 ? 7200 : 600))}
 results=$PWD/TestResults
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/weir
 program=$(mktemp -d)
@@ -55,12 +57,17 @@ finish() {
 
 # run NAME PROJECT [FILTER] [CONFIGURATION] [-- RUN_SETTING…]
 run() {
-  local status assembly=tests/$2.Tests/bin/${4:-Release}/net10.0/Weir.$2.Tests.dll
+  local status unfinished assembly=tests/$2.Tests/bin/${4:-Release}/net10.0/Weir.$2.Tests.dll
   say "test $1"
-  dotnet test "$assembly" --nologo ${3:+--filter "$3"} --results-directory "$results" --logger "trx;LogFileName=$1.trx" \
-    "${@:5}" 2>&1
+  dotnet test "$assembly" --nologo ${3:+--filter "$3"} --results-directory "$results/$1.run" --logger "trx;LogFileName=$results/$1.trx" \
+    --blame-hang-timeout "${hang}s" --blame-hang-dump-type none "${@:5}" 2>&1
   status=$?
   awk -f tests/outcomes.awk "$results/$1.trx" > "$results/$1.outcomes"
+  # After a hang or a crash, the sequence file lists the tests that were running.
+  while read -r unfinished; do
+    note failed "$unfinished" "did not finish: it hung for $hang s, or the test host crashed"
+  done < <(find "$results/$1.run" -name 'Sequence*.xml' -exec sed -n 's/.*<Test Name="\([^"]*\)".*Completed="False".*/\1/p' {} + 2> /dev/null | sort -u)
+  rm -rf "$results/$1.run"
   # A test host that died counts, whatever it has written. So does a filter that finds nothing, unless it is the user's.
   if [ ! -s "$results/$1.outcomes" ] && [ -z "$name" ]; then note failed "$1" "no test ran"
   elif [ "$status" -ne 0 ] && ! grep -q ^failed "$results/$1.outcomes"; then note failed "$1" "the run ended with $status"
@@ -118,6 +125,7 @@ use_native() {
 lint_and_simulate() {
   renice -n 19 -p "$BASHPID" > /dev/null
   tests/lint/run.sh >> "$results/outcomes"
+  hang=$((2 * hang)) # they run at the lowest priority
   run simulations Routing 'Kind=Simulation' Debug
 }
 

@@ -8,6 +8,18 @@ public sealed class Signals
 
     private TaskCompletionSource _changed = New();
 
+    /// <summary>Polls a condition that nothing signals.</summary>
+    /// <exception cref="TimeoutException">It is still false after <see cref="Patience"/>.</exception>
+    public static async Task PollAsync(string what, Func<bool> holds)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        for (; !holds(); await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System))
+        {
+            if (patience.IsCancellationRequested)
+                throw new TimeoutException($"not seen within {Patience.TotalSeconds} s: {what}");
+        }
+    }
+
     /// <summary>Something changed: those who wait look again.</summary>
     public void Raise() => Interlocked.Exchange(ref _changed, New()).TrySetResult();
 

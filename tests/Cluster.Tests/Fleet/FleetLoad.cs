@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Weir.Cluster.Tests.Fleet;
 
 /// <summary>Applications that go on logging: to each host's file of each tenant some lines now and then.</summary>
@@ -8,14 +6,14 @@ internal sealed class FleetLoad(FleetFixture fleet, string[] hosts, string[] ten
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Tenant, string Host), List<long>> _writtenAt = [];
+    private readonly Dictionary<(string Tenant, string Host), int> _written = [];
     private readonly CancellationTokenSource _stop = new();
     private Task _writing = Task.CompletedTask;
 
     /// <summary>All files together.</summary>
     public int Lines
     {
-        get { lock (_gate) return _writtenAt.Values.Sum(lines => lines.Count); }
+        get { lock (_gate) return _written.Values.Sum(); }
     }
 
     /// <summary>Writes a first line to each file, and goes on until stopped.</summary>
@@ -32,9 +30,8 @@ internal sealed class FleetLoad(FleetFixture fleet, string[] hosts, string[] ten
     {
         lock (_gate)
         {
-            if (!_writtenAt.TryGetValue((tenant, host), out var writtenAt)) _writtenAt[(tenant, host)] = writtenAt = [];
-            var from = writtenAt.Count;
-            writtenAt.AddRange(Enumerable.Repeat(Stopwatch.GetTimestamp(), lines));
+            var from = _written.GetValueOrDefault((tenant, host));
+            _written[(tenant, host)] = from + lines;
             fleet.WriteLogs(host, [tenant], lines, from, noise);
         }
     }
@@ -42,13 +39,7 @@ internal sealed class FleetLoad(FleetFixture fleet, string[] hosts, string[] ten
     /// <summary>How many lines each file has.</summary>
     public Dictionary<(string Tenant, string Host), int> Written()
     {
-        lock (_gate) return _writtenAt.ToDictionary(file => file.Key, file => file.Value.Count);
-    }
-
-    /// <summary>When a line was written (<see cref="Stopwatch.GetTimestamp"/>).</summary>
-    public long WrittenAt((string Tenant, string Host) file, int number)
-    {
-        lock (_gate) return _writtenAt[file][number];
+        lock (_gate) return _written.ToDictionary();
     }
 
     public async Task StopAsync()

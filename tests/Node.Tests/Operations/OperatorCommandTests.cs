@@ -264,7 +264,7 @@ public sealed class OperatorCommandTests : OperatorTrial
         var shown = new SignallingWriter();
         var running = Root().Parse(["tail", """{job="test"} |= "e" """, "--addr", Address(rig)]).InvokeAsync(
             new InvocationConfiguration { Output = shown, Error = Errors }, stop.Token);
-        while (rig.Delivery.Taps.Open is null) await Task.Delay(TimeSpan.FromMilliseconds(20));
+        await Signals.PollAsync("the tail is open", () => rig.Delivery.Taps.Open is not null);
 
         await rig.SendAsync("", "one", "two", "three \u001b[2J");
         await shown.Changed.UntilAsync("two lines", () => shown.Text.Count(letter => letter == '\n') == 2);

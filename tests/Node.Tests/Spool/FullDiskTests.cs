@@ -209,7 +209,7 @@ public sealed class FullDiskTests : IDisposable
             await inlet.SendAsync(batch, default);
         }
 
-        while (delivery.SpoolTrouble is null) await Task.Delay(5);
+        await Signals.PollAsync("the spool reports the full disk", () => delivery.SpoolTrouble is not null);
         _disk.Free(blocks: 300); // 1.2 MB
         await arrived.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
