@@ -1,3 +1,4 @@
+using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Committing;
@@ -15,7 +16,7 @@ internal sealed record SetAsideStream(LaneKey Key, string? Stream, Lane? Lane);
 /// <summary>The streams that the lanes of a node have set aside. Each has a lane of its own, so the spool, the ledger
 /// and the writers treat its entries like any other backlog. Any thread.</summary>
 /// <remarks>Every set-aside lane that has fragments is listed here. The spool is the only durable state: a stream's
-/// name is read from its fragments.</remarks>
+/// name is read from its fragments, or from its <see cref="SetAsideRecord"/>.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEncoders encoders)
 {
@@ -23,7 +24,11 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
     private const int ReadBytesMax = 512 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<LaneKey, Dictionary<LaneKey, SetAsideStream>> _byOrigin = [];
+    private readonly Dictionary<LaneKey, Dictionary<LaneKey, SetAsideStream>> _byOrigin = SetAsideRecord
+        .ReadAll(spool.PositionsAtOpen).ToDictionary(lane => lane.Key, lane => lane.ToDictionary(one => one.Key));
+
+    private readonly Dictionary<LaneKey, SourcePosition[]> _recorded = SetAsideRecord
+        .ReadAll(spool.PositionsAtOpen).ToDictionary(lane => lane.Key, CreateRecords);
 
     /// <summary>Call it after a lane has got fragments.</summary>
     public void Track(Lane lane)
@@ -82,6 +87,22 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
         }
     }
 
+    /// <summary>Makes a lane's list of set-aside streams durable if it has changed. Only its runner calls it.</summary>
+    /// <exception cref="IOException">The disk failed or is full.</exception>
+    public async ValueTask RecordAsync(LaneKey origin, CancellationToken cancel)
+    {
+        SourcePosition[] before, now;
+        lock (_gate) (before, now) = (_recorded.GetValueOrDefault(origin, []), CreateRecords(List(origin)));
+        if (Enumerable.SequenceEqual(before, now)) return;
+        var transaction = new SpoolTransaction { Forgotten = [.. before.Select(one => one.Source)], Positions = now };
+        await CommitAsync(transaction, isInDoubt: false, cancel);
+        lock (_gate)
+        {
+            if (now.Length > 0) _recorded[origin] = now;
+            else _recorded.Remove(origin);
+        }
+    }
+
     /// <summary>Reads the name of a lane's stream from the spool, unless it is known.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public async ValueTask LoadStreamAsync(LaneKey lane, CancellationToken cancel)
@@ -127,6 +148,9 @@ internal sealed class SetAsideLanes(ISpool spool, Committer committer, SnappyEnc
             await step;
         }
     }
+
+    private static SourcePosition[] CreateRecords(IEnumerable<SetAsideStream> streams) =>
+        [.. streams.Where(one => one.Stream is not null).Select(SetAsideRecord.Create)];
 
     private string? GetStream(LaneKey lane)
     {

@@ -15,6 +15,8 @@ namespace Weir.Routing.Delivery.Writers;
 /// time. The runner gets no further fragments before that.</item>
 /// <item>A stream returns to this lane only when its own lane is empty, which keeps its order. It does not return with
 /// fragments in doubt, because the endpoint may have those without the stream.</item>
+/// <item>A series is recorded in the spool before a push leaves it out. Otherwise, after a restart, the push's other
+/// series would count as proof that the endpoint has this one too.</item>
 /// </list>
 /// </remarks>
 /// <seealso href="docs/reference/answers.md"/>
@@ -54,7 +56,9 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, TimeProvider
             _scan = null;
             _parts.Clear();
             if (Key.IsSetAside) await aside.LoadStreamAsync(Key, cancel);
-            taken.AddRange(aside.List(Key) is [] ? _taken : Cut(await ListStreamsAsync(cancel)));
+            var rests = aside.List(Key) is [] ? _taken : Cut(await ListStreamsAsync(cancel));
+            if (HasSamples) await AwaitCommitAsync(aside.RecordAsync(Key, cancel));
+            taken.AddRange(rests);
             _handed = taken.Count;
             if (_handed > 0) return _isInDoubt;
             Acknowledge([], []);
@@ -175,17 +179,21 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, TimeProvider
         {
             Fragments = CreateFragments(), Acknowledged = [.. _acknowledged], DeadLetters = [.. _letters],
         };
+        await AwaitCommitAsync(aside.CommitAsync(transaction, _isInDoubt, cancel));
+        lane.Remove(_finished);
+        ClearFinished();
+    }
+
+    private static async ValueTask AwaitCommitAsync(ValueTask commit)
+    {
         try
         {
-            await aside.CommitAsync(transaction, _isInDoubt, cancel);
+            await commit;
         }
         catch (IOException fault)
         {
             throw new SetAsideException($"entries of set-aside streams cannot be stored: {fault.Message}", fault);
         }
-
-        lane.Remove(_finished);
-        ClearFinished();
     }
 
     /// <summary>One fragment for each stream, and a further one wherever its account changes.</summary>

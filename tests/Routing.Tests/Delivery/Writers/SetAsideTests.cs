@@ -240,6 +240,40 @@ public sealed class SetAsideTests
         Assert.True(setAside > 0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_kill_after_a_push_that_left_out_a_series_loses_none_of_its_samples(bool isReturning)
+    {
+        // After a restart, the first, middle and last series stand for a push. "b" is none of them.
+        const string Batch = "a b c d e a b c d e a b c d e";
+        var rig = new SetAsideRig("Prometheus") { IsFailing = series => series == "b" };
+        rig.Run(async () =>
+        {
+            if (isReturning) await rig.SendForAsync(5, Batch);
+            // This keeps the node between the push and its acknowledgement until the kill.
+            rig.Spool.Committing = commit =>
+                commit.Fragments.Any(one => one.Key.Partition < 0) ? throw new IOException("the disk") : default;
+            await rig.SendAsync(Batch);
+            await rig.WaitAsync(300);
+            rig.IsFailing = _ => false;
+            await rig.WaitAsync(3600);
+        }, killedAfter: TimeSpan.FromMinutes(30));
+        Assert.Equal(rig.GetAccepted("a"), rig.GetStored("a"));
+        Assert.Equal(rig.GetAccepted("b")[..^3], rig.GetStored("b"));
+
+        rig.Spool.Committing = _ => default;
+        rig.Run(async () =>
+        {
+            await rig.DeliveredAsync();
+            await rig.SendAsync(Batch);
+            await rig.DeliveredAsync();
+        });
+
+        AssertDelivered(rig, "a", "b", "c", "d", "e");
+        Assert.Empty(rig.Spool.PositionsAtOpen);
+    }
+
     private static void AssertDelivered(SetAsideRig rig, params string[] streams)
     {
         Assert.All(streams, stream => Assert.Equal(rig.GetAccepted(stream), rig.GetStored(stream)));
