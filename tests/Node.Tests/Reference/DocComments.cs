@@ -51,8 +51,13 @@ internal sealed partial class DocComments
         var text = comment.ToString();
         comment.Clear();
         if (!text.Contains("<summary>", StringComparison.Ordinal)) return;
-        var summary = XElement.Parse($"<doc>{text}</doc>").Element("summary")!;
-        _summaries[name] = Spaces().Replace(string.Concat(summary.Nodes().Select(Markdown)), " ").Trim();
+        var doc = XElement.Parse($"<doc>{text}</doc>");
+        _summaries[name] = Format(doc.Element("summary")!);
+        foreach (var parameter in doc.Elements("param"))
+            _summaries.TryAdd($"{name}.{parameter.Attribute("name")!.Value}", Format(parameter));
+
+        static string Format(XElement element) =>
+            Spaces().Replace(string.Concat(element.Nodes().Select(Markdown)), " ").Trim();
     }
 
     private static string Markdown(XNode node) => node switch

@@ -100,6 +100,7 @@ public sealed partial class ReferenceTests
     [Theory]
     [InlineData("| `key` | string | required |  |")]
     [InlineData("| [`tls`](#tls) | block |  |  |")]
+    [InlineData("- `handler`, otelcol.Handler.")]
     [InlineData("- `--flag`: ")]
     public void A_row_without_a_description_stops_the_generator(string row) => Assert.Contains(
         "no description", Record.Exception(() => AssertWritten("none/page.md", $"# Page\n\n{row}\n")).Message,
@@ -180,7 +181,7 @@ public sealed partial class ReferenceTests
             $"docs/reference/{page} is out of date: run docs/reference/generate.sh");
     }
 
-    [GeneratedRegex(@"^(\| \[?`.*\| +\||- `.*`: ?)$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^(\| \[?`.*\| +\||- `.*`: ?|- `\w+`, \S+)$", RegexOptions.Multiline)]
     private static partial Regex EmptyRow();
 
     [GeneratedRegex(@"```alloy\n(?<code>.*?)```", RegexOptions.Singleline)]

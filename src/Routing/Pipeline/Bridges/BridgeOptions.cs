@@ -78,6 +78,7 @@ public sealed record LokiReceiverOptions
 /// <summary>What <c>otelcol.receiver.loki</c> exports.</summary>
 public sealed record LokiReceiverExports
 {
+    /// <summary>Receiver for the lines to convert.</summary>
     [Export("receiver")]
     public required ILogsReceiver Receiver { get; init; }
 }
@@ -96,6 +97,7 @@ public sealed record PrometheusReceiverOptions
 /// <summary>What <c>otelcol.receiver.prometheus</c> exports.</summary>
 public sealed record PrometheusReceiverExports
 {
+    /// <summary>Receiver for the samples to convert.</summary>
     [Export("receiver")]
     public required ISamplesReceiver Receiver { get; init; }
 }

@@ -97,6 +97,7 @@ public sealed record ServerAuthentication(string Username, Secret Password, Secr
 /// <summary>What a component of <c>otelcol.auth</c> exports.</summary>
 public sealed record AuthenticationExports
 {
+    /// <summary>The value for the <c>auth</c> argument of another component.</summary>
     [Export("handler")]
     public required IAuthenticationHandler Handler { get; init; }
 }
