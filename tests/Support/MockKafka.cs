@@ -9,6 +9,7 @@ public sealed partial class MockKafka : IDisposable
 {
     // Kinds of requests, as the protocol has them.
     public const short Fetch = 1;
+    public const short ListOffsets = 2;
     public const short OffsetCommit = 8;
     public const short JoinGroup = 11;
 
@@ -51,6 +52,10 @@ public sealed partial class MockKafka : IDisposable
     public void Leave() => Check(rd_kafka_mock_broker_set_down(_cluster, AllBrokers));
 
     public void Return() => Check(rd_kafka_mock_broker_set_up(_cluster, AllBrokers));
+
+    /// <summary>The brokers keep their connections, and delay each response.</summary>
+    public void Delay(TimeSpan delay) =>
+        Check(rd_kafka_mock_broker_set_rtt(_cluster, AllBrokers, (int)delay.TotalMilliseconds));
 
     /// <summary>Has the first broker send its clients to another port.</summary>
     public void Advertise(string host, int port) => rd_kafka_mock_broker_set_host_port(_cluster, 1, host, port);
@@ -109,6 +114,9 @@ public sealed partial class MockKafka : IDisposable
 
     [LibraryImport(Library)]
     private static partial int rd_kafka_mock_broker_set_up(nint cluster, int broker);
+
+    [LibraryImport(Library)]
+    private static partial int rd_kafka_mock_broker_set_rtt(nint cluster, int broker, int milliseconds);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     private static partial void rd_kafka_mock_broker_set_host_port(nint cluster, int broker, string host, int port);

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Weir.Protocol.Dns;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;
@@ -67,6 +68,8 @@ public sealed class DnsTargets(IComponentHost host, DnsResolver resolver) : Poll
 {
     private Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>> _known =
         new(StringComparer.OrdinalIgnoreCase);
+
+    private protected override FaultKind FailureKind => DiscoveryFaults.LookupFailed;
 
     /// <inheritdoc/>
     protected override TimeSpan PeriodOf(DnsTargetsOptions options) => options.RefreshInterval;

@@ -3,6 +3,7 @@ using Weir.Node.Platform.Polling;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Library;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
 
@@ -86,7 +87,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         _known = found;
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
         if (problem.Length > 0) throw new ComponentException(problem);
-        if (warning.Length > 0) Host.Report(HealthState.Degraded, warning);
+        if (warning.Length > 0) Host.Report([DiscoveryFaults.ContentIgnored.Create().With("error", warning)]);
         else Host.Report(HealthState.Healthy, $"watching {found.Count} files");
     }
 

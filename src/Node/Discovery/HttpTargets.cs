@@ -4,6 +4,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
@@ -52,6 +53,8 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
         return base.DisposeAsync();
     }
 
+    private protected override FaultKind FailureKind => DiscoveryFaults.RequestFailed;
+
     /// <inheritdoc/>
     protected override TimeSpan PeriodOf(HttpTargetsOptions options) => options.RefreshInterval;
 
@@ -64,7 +67,7 @@ public sealed class HttpTargets(IComponentHost host) : PolledDiscovery<HttpTarge
             var (targets, warning) = await AskAsync(_text, options, cancel);
             isRead = true;
             Publish(new DiscoveredTargets(targets));
-            if (warning.Length > 0) Host.Report(HealthState.Degraded, warning);
+            if (warning.Length > 0) Host.Report([DiscoveryFaults.ContentIgnored.Create().With("error", warning)]);
             else Host.Report(HealthState.Healthy, $"{targets.Count} targets");
         }
         finally

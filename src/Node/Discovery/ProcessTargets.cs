@@ -3,6 +3,7 @@ using System.Text;
 using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Discovery;
@@ -79,7 +80,7 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     protected override ValueTask LookAsync(ProcessTargetsOptions options, CancellationToken cancel)
     {
         if (!KernelFolder.TryOpen(proc, out var processes))
-            throw new ComponentException($"cannot list processes: {proc} cannot be opened");
+            throw new ComponentException(ExporterFaults.ProcfsMissing.Create(proc));
         _users.Refresh();
         var found = new List<Dictionary<string, string>>();
         var denied = 0;
@@ -109,21 +110,12 @@ public sealed class ProcessTargets(IComponentHost host, string proc = "/proc")
     private void Report(List<Dictionary<string, string>> found, int denied)
     {
         var own = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
-        if (found.Exists(target => target[IdLabel] != own))
-        {
-            Host.Report(HealthState.Healthy,
-                $"found {found.Count} processes" + (denied > 0 ? "; those of other users cannot be read" : ""));
-        }
-        else if (denied > 0)
-        {
-            Host.Report(HealthState.Degraded,
-                $"reading other users' processes needs CAP_SYS_PTRACE; {DropIns.Describe("processes")}");
-        }
-        else
-        {
-            Host.Report(HealthState.Degraded, $"{proc} shows no process but Weir; in a container, use the host's "
-                + "PID namespace, and elsewhere remove hidepid or ProtectProc");
-        }
+        var seesOthers = found.Exists(target => target[IdLabel] != own);
+        var level = seesOthers ? FaultLevel.Note : FaultLevel.Warning;
+        Host.Report(
+            denied > 0 ? [ExporterFaults.ProcessesDenied.Create() with { Level = level }]
+                : seesOthers ? [] : [DiscoveryFaults.ProcessesHidden.Create(proc)],
+            $"found {found.Count} processes");
     }
 
     /// <summary>Gives processes the labels of their containers; containers are targets of their own, too.</summary>

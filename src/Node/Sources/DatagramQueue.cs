@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
 
@@ -15,6 +16,16 @@ internal sealed class DatagramQueue
     private readonly Signal _came = new();
     private Datagrams _filling = new();
     private Datagrams _emptying = new();
+    private long _added;
+
+    public UnreadData? Measure(string address)
+    {
+        lock (_gate)
+        {
+            var unread = _filling.Count + _emptying.Count - _emptying.Sent;
+            return unread == 0 ? null : new UnreadData(address, _added - unread, unread, UnreadUnit.Entries);
+        }
+    }
 
     /// <returns>False: it is full.</returns>
     public bool TryAdd(ReadOnlySpan<byte> datagram, SenderAddress sender)
@@ -23,6 +34,7 @@ internal sealed class DatagramQueue
         {
             if (_filling.Used + datagram.Length > BytesMax) return false;
             _filling.Add(datagram, sender);
+            _added++;
         }
 
         _came.Set();
@@ -61,6 +73,9 @@ internal sealed class Datagrams
 
     public int Count => _ends.Count;
 
+    /// <summary>The number of datagrams that the pipeline has accepted.</summary>
+    public int Sent { get; set; }
+
     public ReadOnlyMemory<byte> this[int index]
     {
         get
@@ -83,7 +98,7 @@ internal sealed class Datagrams
 
     public void Clear()
     {
-        Used = 0;
+        Used = Sent = 0;
         _ends.Clear();
     }
 }

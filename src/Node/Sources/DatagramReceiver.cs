@@ -6,7 +6,7 @@ namespace Weir.Node.Sources;
 
 /// <summary>Empties a UDP socket into a queue, so that the kernel keeps little: what it cannot keep is lost.</summary>
 /// <param name="refuse">Called for each datagram that the queue has no room for.</param>
-internal sealed class DatagramReceiver(Socket socket, Action refuse)
+internal sealed class DatagramReceiver(Socket socket, ListenerProgress progress, Action refuse)
 {
     /// <summary>Largest datagram of UDP.</summary>
     private const int DatagramBytesMax = 65_535;
@@ -22,6 +22,8 @@ internal sealed class DatagramReceiver(Socket socket, Action refuse)
     public async Task RunAsync(Func<Task, CancellationToken, Task> feed, CancellationToken cancel)
     {
         socket.ReceiveBufferSize = ReceiveBufferBytes;
+        var address = $"{socket.LocalEndPoint}";
+        using var tracked = progress.Track(() => Queue.Measure(address));
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var receiving = ReceiveAsync(both.Token);
         var feeding = feed(receiving, both.Token);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources;
@@ -38,9 +39,11 @@ internal sealed record ListenAddress(string Host, int Port)
     /// <summary>Takes over the socket that systemd holds for this address, or binds one.</summary>
     /// <exception cref="SocketException">The address is taken, or not of this host.</exception>
     /// <exception cref="ComponentException">systemd holds another address of the port.</exception>
-    public static Socket Bind(IPEndPoint endpoint, SocketType type, ProtocolType protocol)
+    public static Socket Bind(
+        IPEndPoint endpoint, SocketType type, ProtocolType protocol, HandedSockets? systemd = null)
     {
-        if (HandedSockets.OfProcess.Find(endpoint, type) is { } handed) return handed;
+        systemd ??= HandedSockets.OfProcess;
+        if (systemd.Find(endpoint, type) is { } handed) return handed;
         var bound = HostAddresses.OfProcess.Resolve(endpoint);
         var socket = new Socket(bound.AddressFamily, type, protocol);
         try
@@ -53,11 +56,13 @@ internal sealed record ListenAddress(string Host, int Port)
         {
             socket.Dispose();
             if (failed.SocketErrorCode != SocketError.AddressAlreadyInUse
-                || HandedSockets.OfProcess.FindOther(endpoint, type) is not { } other) throw;
+                || systemd.FindOther(endpoint, type) is not { } other) throw;
             var setting = type == SocketType.Stream ? "ListenStream" : "ListenDatagram";
-            throw new ComponentException(
-                $"systemd passed Weir a socket for another address, {other}: set {setting}={endpoint} in the socket "
-                + "unit");
+            throw new ComponentException(ListenerFaults.SocketMismatch.Create(endpoint.ToString())
+                .With("other", other.ToString()).With("setting", setting));
         }
     }
+
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal) && !Host.StartsWith('[') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }

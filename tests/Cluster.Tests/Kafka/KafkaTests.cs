@@ -125,6 +125,7 @@ public sealed class KafkaTests : SinkTrial
     }
 
     [Fact]
+    [Provokes("kafka.library_missing")]
     public async Task Without_the_library_only_this_component_fails_and_a_node_without_it_loads_nothing()
     {
         var files = ConfigureFiles("batch_wait = \"10ms\"", Sink);
@@ -142,7 +143,10 @@ public sealed class KafkaTests : SinkTrial
             CopyProgramWithout("librdkafka.so"), Folder,
             "run", files, "--storage.path", Data, "--server.http.listen-addr", "127.0.0.1:0");
 
-        await weir.HealthSaysAsync("librdkafka.so cannot be loaded");
+        await weir.HealthSaysAsync("loki.source.kafka");
+        using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
+        Assert.Contains(
+            "kafka.library_missing", await client.GetStringAsync("api/v1/components"), StringComparison.Ordinal);
         await File.AppendAllTextAsync(Path.Combine(Folder, "a.log"), "two\n");
         await Sink.WaitAsync(arrivals => arrivals.Any(one => one.Line == "two"), Eventually.Patience, "the next line");
     }

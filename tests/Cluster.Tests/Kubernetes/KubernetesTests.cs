@@ -101,7 +101,7 @@ public sealed class KubernetesTests : SinkTrial
               }
             }
             """));
-        await weir.HealthSaysAsync("the Secret default/loki does not exist");
+        await weir.HealthSaysAsync("remote.kubernetes.secret.");
         using var client = new HttpClient { BaseAddress = await weir.AddressAsync() };
         var shown = await client.GetStringAsync("/api/v1/overview") + await client.GetStringAsync("/api/v1/components");
 

@@ -93,6 +93,7 @@ public sealed class DnsTargetsTests
     }
 
     [Fact]
+    [Provokes("discovery.lookup_failed")]
     public async Task A_name_that_cannot_be_looked_up_keeps_its_targets_and_the_health_says_why()
     {
         var fails = false;
@@ -111,7 +112,7 @@ public sealed class DnsTargetsTests
         var running = component.RunAsync(stop.Token);
         await host.ReportedAsync(HealthState.Healthy, "2 targets");
         fails = true;
-        var problem = await host.ReportedAsync(HealthState.Unhealthy, "sent an error");
+        var problem = (await host.FaultAsync("discovery.lookup_failed", "sent an error"))["error"];
         var last = await host.ExportedAsync<DiscoveredTargets>("both", exported => exported.Targets.Count == 2);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);

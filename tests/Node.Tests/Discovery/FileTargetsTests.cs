@@ -56,11 +56,11 @@ public sealed class FileTargetsTests
         await rig.UntilAsync("both files", () => Addresses(rig).Count() == 2);
 
         rig.Write("a.json", "[{");
-        var line = await rig.Log.SeenAsync("discovery.file.d: unhealthy");
+        await rig.Log.SeenAsync("discovery.file.d: unhealthy");
         rig.Write("one.yml", "- targets: [y:2]\n");
         await rig.UntilAsync("the other file", () => Addresses(rig).Last() == "y:2 one.yml");
 
-        Assert.Contains("a.json: the text is not valid JSON", line, StringComparison.Ordinal);
+        Assert.True(rig["discovery.file.d"].Health.Has("discovery.file_unusable", "a.json: the text is not valid"));
         Assert.Equal(["a:1 a.json", "y:2 one.yml"], Addresses(rig));
         Assert.Equal(HealthState.Unhealthy, rig["discovery.file.d"].Health.State);
     }
@@ -126,18 +126,18 @@ public sealed class FileTargetsTests
     }
 
     [Theory]
-    [InlineData("- targets: [y:1]\n  lables: {a: b}\n", HealthState.Degraded, "did you mean \"labels\"?")]
-    [InlineData("- targets: [y:1] # M\u00fcnchen\n", HealthState.Degraded, "line 1 has bytes that are not UTF-8")]
-    [InlineData("- targets: [y:1]\n  labels: {a: M\u00fcnchen}\n", HealthState.Unhealthy, "line 2 has bytes")]
-    public async Task A_mistyped_key_and_Latin_1_are_named(string text, HealthState state, string said)
+    [InlineData("- targets: [y:1]\n  lables: {a: b}\n", "discovery.content_ignored", "did you mean \"labels\"?")]
+    [InlineData("- targets: [y:1] # M\u00fcnchen\n", "discovery.content_ignored", "line 1 has bytes")]
+    [InlineData("- targets: [y:1]\n  labels: {a: M\u00fcnchen}\n", "discovery.file_unusable", "line 2 has bytes")]
+    [Provokes("discovery.content_ignored", "discovery.file_unusable")]
+    public async Task A_mistyped_key_and_Latin_1_are_named(string text, string code, string said)
     {
         await using var rig = new RunningModules();
         File.WriteAllText(Path.Combine(rig.Folder, "one.yml"), text, Encoding.Latin1);
 
         await rig.LoadAsync(Configuration);
-        await rig.UntilAsync("the health", () => rig["discovery.file.d"].Health.State == state);
 
-        Assert.Contains(said, rig["discovery.file.d"].Health.Message, StringComparison.Ordinal);
+        await rig.UntilAsync(code, () => rig["discovery.file.d"].Health.Has(code, said));
     }
 
     [Theory]

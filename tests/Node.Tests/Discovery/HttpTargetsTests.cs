@@ -95,6 +95,7 @@ public sealed class HttpTargetsTests
     [InlineData(500, "application/json", "[]", "returned 500")]
     [InlineData(200, "text/html", "[]", "returned text/html, expected application/json")]
     [InlineData(200, "application/json", "[{", "invalid response: the text is not valid JSON")]
+    [Provokes("discovery.request_failed")]
     public async Task Another_answer_is_a_failure_that_is_counted_and_told(
         int status, string type, string text, string problem)
     {
@@ -104,7 +105,7 @@ public sealed class HttpTargetsTests
                 context.Response.StatusCode = status;
                 return Json(context, text, type);
             },
-            (host, _) => host.ReportedAsync(HealthState.Unhealthy, problem));
+            (host, _) => host.FaultAsync("discovery.request_failed", problem));
 
         Assert.Equal(1, host.Metrics.Sum("prometheus_sd_http_failures_total"));
     }

@@ -63,9 +63,10 @@ public sealed class ProcessTargetsTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, "PID namespace")]
-    [InlineData(true, "/usr/share/weir/systemd/processes.conf")]
-    public async Task Finding_only_Weir_is_reported_with_its_cause(bool isDenied, string remedy)
+    [InlineData(false, "discovery.processes_hidden")]
+    [InlineData(true, "exporter.processes_denied")]
+    [Provokes("discovery.processes_hidden")]
+    public async Task Finding_only_Weir_is_reported_with_its_cause(bool isDenied, string code)
     {
         Run(Environment.ProcessId, "/bin/weir", "0::/\n");
         if (isDenied)
@@ -80,7 +81,8 @@ public sealed class ProcessTargetsTests : IDisposable
         await discovery.ApplyAsync(new ProcessTargetsOptions(), stop.Token);
         var run = OrdinaryUser.Run(() => discovery.RunAsync(stop.Token));
 
-        await _host.ReportedAsync(HealthState.Degraded, remedy);
+        await _host.ReportedAsync(HealthState.Degraded, "");
+        Assert.Equal([code], _host.Codes);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }

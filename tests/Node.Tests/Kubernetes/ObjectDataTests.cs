@@ -51,7 +51,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
         PutSecret("zwölf");
         await _rig.UntilAsync("the new tenant", () => Tenant == "zwölf");
         _cluster.Refusal = "forbidden";
-        await SaysAsync("grant Weir's service account permission to get secrets in that namespace");
+        await SaysAsync("kubernetes.forbidden");
 
         Assert.Equal("zwölf", Tenant);
         Assert.True(_rig.Metrics.Sum("weir_remote_kubernetes_failures_total") > 0);
@@ -89,15 +89,16 @@ public sealed class ObjectDataTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", "the Secret shop/loki does not exist")]
-    [InlineData("no such right", "403 no such right")]
-    public async Task Without_a_first_answer_only_what_needs_it_waits(string refusal, string said)
+    [InlineData("", "discovery.object_missing")]
+    [InlineData("no such right", "kubernetes.forbidden")]
+    [Provokes("component.waiting")]
+    public async Task Without_a_first_answer_only_what_needs_it_waits(string refusal, string code)
     {
         _cluster.Refusal = refusal;
 
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users));
 
-        await SaysAsync(said);
+        await SaysAsync(code);
         Assert.Equal(["loki.write.w", "loki.relabel.before"], Waiting());
         Assert.Equal(HealthState.Healthy, _rig["loki.echo.other"].Health.State);
         Assert.Empty(await _rig.LoadAsync(SecretText() + Users)); // a reload meanwhile changes nothing
@@ -123,7 +124,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
             }
             """));
 
-        await SaysAsync("no response within 30ms");
+        await SaysAsync("kubernetes.unreachable", "no response within 30ms");
     }
 
     [Fact]
@@ -161,7 +162,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
 
         Assert.Empty(await _rig.LoadAsync(SecretText()));
 
-        await SaysAsync("not valid base64");
+        await SaysAsync("kubernetes.api_failed", "not valid base64");
         Assert.DoesNotContain(_rig.Log.Lines, line => line.Contains("hunter", StringComparison.Ordinal));
     }
 
@@ -172,12 +173,12 @@ public sealed class ObjectDataTests : IAsyncLifetime
         "is not a valid Kubernetes name",
         Assert.Single(await _rig.LoadAsync(SecretText(name))), StringComparison.Ordinal);
 
-    private Task SaysAsync(string text) => _rig.UntilAsync(text, () => _rig[Secret].Health is
-        { State: HealthState.Unhealthy, Message: var message } && message.Contains(text, StringComparison.Ordinal));
+    private Task SaysAsync(string code, string part = "") =>
+        _rig.UntilAsync(code, () => _rig[Secret].Health.Has(code, part));
 
     private List<string> Waiting() =>
     [
-        .. _rig.Graph.Components.Where(one => one.Health.Message == $"it starts when {Secret} is read")
+        .. _rig.Graph.Components.Where(one => one.Health.Has("component.waiting", Secret))
             .Select(one => one.Id),
     ];
 

@@ -13,12 +13,6 @@ internal interface IObjectWatch : IWatch
     /// <summary>Why changes are not known now; null while they are.</summary>
     Fault? Fault { get; }
 
-    /// <summary>The error of <see cref="Fault"/>; "" for none.</summary>
-    string Problem { get; }
-
-    /// <summary>Of the answer that caused the problem; 0 where there was none.</summary>
-    HttpStatusCode Status { get; }
-
     /// <summary>Grows after each change of the objects.</summary>
     long Changes { get; }
 }
@@ -48,10 +42,6 @@ internal sealed class ObjectWatch<T>(
     public bool IsListed { get; private set; }
 
     public Fault? Fault { get; private set; }
-
-    public string Problem => Fault?["error"] ?? "";
-
-    public HttpStatusCode Status { get; private set; }
 
     public long Changes => Interlocked.Read(ref _changes);
 
@@ -98,7 +88,6 @@ internal sealed class ObjectWatch<T>(
             catch (KubernetesException fault)
             {
                 if (fault.NeedsList) version = "";
-                Status = fault.Status;
                 // Load balancers cut long connections routinely, so the next attempt decides.
                 if (!fault.NeedsList && openedAt is { } at && time.GetElapsedTime(at) > SettleTime) failures = 0;
                 else Say(fault.ToFault(api.Host));

@@ -1,9 +1,9 @@
-using System.Net;
 using System.Text;
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Platform.Polling;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -27,6 +27,8 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
 
     private volatile bool _hasData;
 
+    private protected override FaultKind FailureKind => KubernetesFaults.ClientUnusable;
+
     protected override TimeSpan PeriodOf(ObjectDataOptions options) =>
         _hasData || options.PollFrequency < FirstAnswerWait ? options.PollFrequency : FirstAnswerWait;
 
@@ -43,7 +45,7 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
         }
         catch (ComponentException failure) when (mayWait)
         {
-            Host.Report(HealthState.Unhealthy, failure.Message);
+            Report(failure);
         }
 
         Follow(options);
@@ -62,7 +64,7 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
             var found = await api.FindAsync<DataObject>(
                 $"api/v1/namespaces/{Uri.EscapeDataString(options.Namespace)}/{resource}/"
                 + Uri.EscapeDataString(options.Name), either.Token)
-                ?? throw Failed($"{about} does not exist: create it, or correct name and namespace");
+                ?? throw Failed(DiscoveryFaults.ObjectMissing.Create(about));
             Host.Export(new ObjectDataExports
             {
                 Data = found.Data?.ToDictionary(one => one.Key, one => ValueOf(one.Value ?? "", isSecret)) ?? [],
@@ -72,27 +74,26 @@ internal sealed class ObjectData(IComponentHost host, Func<KubernetesClientOptio
         }
         catch (KubernetesException fault)
         {
-            throw Failed($"{about} cannot be read: {fault.Message}; " + (fault.Status is HttpStatusCode.Forbidden
-                ? $"grant Weir's service account permission to get {resource} in that namespace"
-                : $"check that the API server at {api.Host} is running and accepts Weir's credentials"));
+            throw Failed(fault.ToFault(api.Host));
         }
         catch (FormatException)
         {
-            throw Failed($"{about} has a value that is not valid base64: check that {api.Host} is an API server");
+            throw Failed(KubernetesFaults.ApiFailed.Create(api.Host)
+                .With("error", $"{about} has a value that is not valid base64"));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw Failed($"{about} cannot be read: no response within {GoDuration.Format(options.PollTimeout)}; check "
-                + $"that the API server at {api.Host} is running");
+            throw Failed(KubernetesFaults.Unreachable.Create(api.Host)
+                .With("error", $"{about}: no response within {GoDuration.Format(options.PollTimeout)}"));
         }
     }
 
     private static Value ValueOf(string text, bool isSecret) =>
         isSecret ? new SecretValue(Encoding.UTF8.GetString(Convert.FromBase64String(text))) : new StringValue(text);
 
-    private ComponentException Failed(string message)
+    private ComponentException Failed(Fault fault)
     {
         _failures.Increment();
-        return new ComponentException(message);
+        return new ComponentException(fault);
     }
 }

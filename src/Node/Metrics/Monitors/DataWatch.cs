@@ -4,12 +4,13 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Data;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Metrics.Monitors;
 
 /// <summary>What is known of a Secret or a ConfigMap.</summary>
-/// <param name="Values">By key. Null where there are none; there is trouble then.</param>
-internal sealed record KnownData(IReadOnlyDictionary<string, string>? Values, Trouble? Trouble);
+/// <param name="Values">By key. Null where there are none; there is fault then.</param>
+internal sealed record KnownData(IReadOnlyDictionary<string, string>? Values, Fault? Fault);
 
 /// <summary>Keeps the values of a Secret or a ConfigMap that resources name.</summary>
 /// <remarks>It asks again and again: a watch would need the right to list all Secrets of the namespace.</remarks>
@@ -30,13 +31,13 @@ internal sealed class DataWatch(WatchPool pool, bool isSecret, string @namespace
         for (var failures = 0; ;)
         {
             var (before, now) = (_known, await ReadAsync(cancel));
-            if (before is null || before.Trouble != now.Trouble || !OptionEquality.AreEqual(before.Values, now.Values))
+            if (before is null || before.Fault != now.Fault || !OptionEquality.AreEqual(before.Values, now.Values))
             {
                 _known = now;
                 pool.Changed();
             }
 
-            failures = now.Trouble is null ? 0 : failures + 1;
+            failures = now.Fault is null ? 0 : failures + 1;
             await Task.Delay(failures == 0 ? Period : retries.Delay(failures), pool.Time, cancel);
         }
     }
@@ -48,18 +49,18 @@ internal sealed class DataWatch(WatchPool pool, bool isSecret, string @namespace
         {
             return await pool.Api.FindAsync<DataObject>(path + Uri.EscapeDataString(name), cancel) is { } found
                 ? new(found.Data?.ToDictionary(one => one.Key, one => TextOf(one.Value ?? "")) ?? [], null)
-                : new(null, Trouble.Invalid($"{About} does not exist: create it, or correct its name"));
+                : new(null, DiscoveryFaults.ObjectMissing.Create(About));
         }
         catch (KubernetesException fault)
         {
             // The last values stay while the server is away, but not after it has taken the right to them.
             return new(
                 fault.Status == HttpStatusCode.Forbidden ? null : _known?.Values,
-                Trouble.OfApi($"{About} cannot be read: {fault.Message}", fault.Status));
+                fault.ToFault(pool.Api.Host));
         }
         catch (FormatException)
         {
-            return new(null, Trouble.Invalid($"{About} has a value that is not valid base64"));
+            return new(null, MonitorHealth.CreateInvalid($"{About} has a value that is not valid base64"));
         }
     }
 

@@ -3,6 +3,7 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
@@ -20,7 +21,7 @@ internal interface ITargetSource
     long Changes { get; }
 
     /// <summary>Why they are not current; null while they are.</summary>
-    Trouble? Trouble { get; }
+    Fault? Fault { get; }
 
     /// <summary>As they were known last, before any rule.</summary>
     IEnumerable<IReadOnlyDictionary<string, string>> Targets { get; }
@@ -35,7 +36,7 @@ internal sealed class ListedTargets(IReadOnlyList<string> addresses, Dictionary<
 
     public long Changes => 0;
 
-    public Trouble? Trouble => null;
+    public Fault? Fault => null;
 
     public IEnumerable<IReadOnlyDictionary<string, string>> Targets =>
         addresses.Select(address => new Dictionary<string, string>(labels) { [Rule.Address] = address });
@@ -49,13 +50,11 @@ internal sealed class SelectedObjects(WatchPool pool, LabelSelector selector, Ku
 
     public IEnumerable<IWatch> Watches => _objects.Watches;
 
-    public bool IsWaiting => _objects.Watches.Any(watch => !watch.IsListed && watch.Problem.Length == 0);
+    public bool IsWaiting => _objects.Watches.Any(watch => !watch.IsListed && watch.Fault is null);
 
     public long Changes => _objects.Watches.Sum(watch => watch.Changes);
 
-    public Trouble? Trouble => _objects.Watches
-        .Select(watch => watch.Problem is { Length: > 0 } problem ? Trouble.OfApi(problem, watch.Status) : null)
-        .FirstOrDefault(trouble => trouble is not null);
+    public Fault? Fault => _objects.Watches.Select(watch => watch.Fault).OfType<Fault>().FirstOrDefault();
 
     public IEnumerable<IReadOnlyDictionary<string, string>> Targets => !_objects.AreListed ? []
         : new ObjectTargets(_objects, options.AttachMetadata).Of(options.Role, selector).Select(one => one.Labels);
@@ -72,7 +71,7 @@ internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) 
 
     public long Changes => _last.Number;
 
-    public Trouble? Trouble => _last.Trouble;
+    public Fault? Fault => _last.Fault;
 
     public IEnumerable<IReadOnlyDictionary<string, string>> Targets => _last.Targets;
 
@@ -82,7 +81,7 @@ internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) 
         while (true)
         {
             var (last, now) = (_last, await AskAsync(text, cancel));
-            if (IsWaiting || last.Trouble != now.Trouble || !OptionEquality.AreEqual(last.Targets, now.Targets))
+            if (IsWaiting || last.Fault != now.Fault || !OptionEquality.AreEqual(last.Targets, now.Targets))
             {
                 _last = now;
                 pool.Changed();
@@ -98,12 +97,13 @@ internal sealed class ServedTargets(HttpTargetsOptions options, WatchPool pool) 
         {
             return new((await HttpTargets.AskAsync(text, options, cancel)).Targets, null, Changes + 1);
         }
-        catch (ComponentException fault)
+        catch (ComponentException failed)
         {
-            return new(_last.Targets, new("unreachable", $"httpSDConfigs: {fault.Message}"), Changes + 1);
+            var fault = DiscoveryFaults.RequestFailed.Create().With("error", $"httpSDConfigs: {failed.Message}");
+            return new(_last.Targets, fault, Changes + 1);
         }
     }
 
     private sealed record Answer(
-        IReadOnlyList<IReadOnlyDictionary<string, string>> Targets, Trouble? Trouble, long Number);
+        IReadOnlyList<IReadOnlyDictionary<string, string>> Targets, Fault? Fault, long Number);
 }

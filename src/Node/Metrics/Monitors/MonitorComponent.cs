@@ -4,6 +4,7 @@ using Weir.Node.Sources;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
@@ -20,7 +21,7 @@ internal sealed record MonitorStatus(
 
 /// <summary>The four <c>prometheus.operator.…</c>: they watch the resources of one kind, make jobs of them, and
 /// scrape these. While the API does not answer, the last jobs go on.</summary>
-internal sealed class MonitorComponent : Component<MonitorOptions>
+internal sealed class MonitorComponent : Component<MonitorOptions>, IProgressSource
 {
     private readonly Func<KubernetesClientOptions, KubernetesApi> _open;
     private readonly RunningArguments<MonitorOptions> _arguments = new();
@@ -49,10 +50,12 @@ internal sealed class MonitorComponent : Component<MonitorOptions>
             var (targets, unusable) = _loop.Status;
             var resources = _jobs.Monitors.Select(one => new ResourceStatus(
                 one.Resource.Metadata.Namespace, one.Resource.Metadata.Name, [.. one.Jobs.Select(job => job.Name)],
-                [.. one.Troubles.Select(trouble => trouble.Text)]));
+                [.. one.Faults.Select(fault => fault.Message)]));
             return new MonitorStatus([.. resources], targets, unusable);
         }
     }
+
+    public SourceProgress ReadProgress() => _loop.ReadProgress();
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -118,13 +121,12 @@ internal sealed class MonitorComponent : Component<MonitorOptions>
             name => unknown.Contains("") || unknown.Contains(name), options, pool);
         pool.RunOnly(_jobs.Monitors.SelectMany(one => one.Reading?.Watches ?? []).Concat(lists.Values).ToHashSet());
 
-        List<Trouble> troubles = [.. lists.Values.Select(TroubleOf).OfType<Trouble>()];
-        if (unknown.Count < lists.Count || troubles.Count > 0)
-            _health.ReportResources(options.Kind, troubles, _jobs.Monitors);
+        List<Fault> faults = [.. lists.Values.Select(FindFault).OfType<Fault>()];
+        if (unknown.Count < lists.Count || faults.Count > 0)
+            _health.ReportResources(options.Kind, faults, _jobs.Monitors);
 
-        Trouble? TroubleOf(ObjectWatch<MonitorObject> list) =>
-            list.Problem is { Length: > 0 } problem ? Trouble.OfApi(problem, list.Status)
-            : list.IsListed || !isLate ? null
-            : Trouble.OfApi($"not synced within informer_sync_timeout, {GoDuration.Format(options.SyncTimeout)}", 0);
+        Fault? FindFault(ObjectWatch<MonitorObject> list) =>
+            list.Fault ?? (list.IsListed || !isLate ? null : KubernetesFaults.Unreachable.Create(pool.Api.Host)
+                .With("error", $"not synced within informer_sync_timeout, {GoDuration.Format(options.SyncTimeout)}"));
     }
 }

@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -6,7 +7,7 @@ namespace Weir.Node.Metrics.Monitors;
 
 /// <summary>Says how a <c>prometheus.operator.…</c> is: its lists of resources, the resources, and their
 /// targets.</summary>
-/// <remarks>Its health names the worst. Each trouble is logged and counted when it begins.</remarks>
+/// <remarks>Each fault is logged and counted when it begins.</remarks>
 internal sealed class MonitorHealth(IComponentHost host)
 {
     private readonly MetricFamily _failures = host.Events.Metrics.Counter(
@@ -17,53 +18,60 @@ internal sealed class MonitorHealth(IComponentHost host)
         "weir_operator_resources", "Selected resources, by state: ok, troubled.", "component_id", "state");
 
     private readonly Lock _gate = new();
-    private HashSet<Trouble> _known = [];
-    private (HealthState State, string Message) _ofResources = (HealthState.Unknown, "");
-    private (HealthState State, string Message) _ofTargets = (HealthState.Healthy, "0 targets");
+    private IReadOnlyList<Fault> _ofResources = [], _ofTargets = [];
+    private string? _resourceCount; // null until the first list
+    private string _targetCount = "0 targets";
 
-    public void ReportTargets(HealthState state, string message)
+    public static Fault CreateInvalid(string error) => ScrapeFaults.ResourceInvalid.Create().With("error", error);
+
+    public void ReportTargets(IReadOnlyList<Fault> faults, string count)
     {
         lock (_gate)
         {
-            _ofTargets = (state, message);
+            (_ofTargets, _targetCount) = (faults, count);
             Report();
         }
     }
 
     /// <param name="ofLists">Why resources are not known, or their changes.</param>
-    public void ReportResources(MonitorKind kind, IReadOnlyList<Trouble> ofLists, IReadOnlyList<KnownMonitor> monitors)
+    public void ReportResources(MonitorKind kind, IReadOnlyList<Fault> ofLists, IReadOnlyList<KnownMonitor> monitors)
     {
-        List<Trouble> all =
+        List<Fault> all =
         [
-            .. ofLists.Select(trouble => trouble with { Text = $"{kind.Name}s cannot be watched: {trouble.Text}" }),
-            .. from monitor in monitors
-               from trouble in monitor.Troubles
-               select trouble with { Text = $"{kind.Name} {monitor.Resource.Key}: {trouble.Text}" },
+            .. ofLists,
+            .. monitors.SelectMany(
+                monitor => monitor.Faults, (monitor, fault) => Attribute(fault, $"{kind.Name} {monitor.Resource.Key}")),
         ];
-        var troubled = monitors.Count(monitor => monitor.Troubles.Count > 0);
+        var troubled = monitors.Count(monitor => monitor.Faults.Count > 0);
         _resources.With(host.Id, "ok").Set(monitors.Count - troubled);
         _resources.With(host.Id, "troubled").Set(troubled);
         lock (_gate)
         {
-            foreach (var trouble in all.Except(_known))
+            foreach (var fault in all.Except(_ofResources))
             {
-                _failures.With(host.Id, trouble.Reason).Increment();
-                host.Events.Log.Write(LogSeverity.Warn, host.Id, trouble.Text);
+                _failures.With(host.Id, GetReason(fault.Kind)).Increment();
+                host.Events.Log.Write(LogSeverity.Warn, host.Id, fault.Message);
             }
 
-            _known = [.. all];
-            _ofResources = all is [var first, ..]
-                ? (ofLists.Count > 0 ? HealthState.Unhealthy : HealthState.Degraded, first.Text)
-                : (HealthState.Healthy, $"{monitors.Count} {kind.Name}{(monitors.Count == 1 ? "" : "s")}");
+            (_ofResources, _resourceCount) = (all, $"{monitors.Count} {kind.Name}{(monitors.Count == 1 ? "" : "s")}");
             Report();
         }
     }
 
+    /// <summary>The fault of one resource is a warning, because the others are still scraped.</summary>
+    private static Fault Attribute(Fault fault, string resource) => fault with
+    {
+        Level = FaultLevel.Warning, Subject = fault.Subject.Length > 0 ? $"{fault.Subject} for {resource}" : resource,
+    };
+
+    private static string GetReason(FaultKind kind) =>
+        kind == KubernetesFaults.Forbidden ? "forbidden"
+        : kind == KubernetesFaults.ResourceUnknown ? "missing_kind"
+        : kind == ScrapeFaults.ResourceInvalid || kind == DiscoveryFaults.ObjectMissing ? "invalid" : "unreachable";
+
     private void Report()
     {
-        if (_ofTargets.State != HealthState.Blocked && _ofResources.State != HealthState.Healthy)
-            host.Report(_ofResources.State, _ofResources.Message);
-        else if (_ofTargets.State != HealthState.Healthy) host.Report(_ofTargets.State, _ofTargets.Message);
-        else host.Report(HealthState.Healthy, $"{_ofResources.Message}, {_ofTargets.Message}");
+        if (_resourceCount is null) host.Report(HealthState.Unknown, "");
+        else host.Report([.. _ofResources, .. _ofTargets], $"{_resourceCount}, {_targetCount}");
     }
 }

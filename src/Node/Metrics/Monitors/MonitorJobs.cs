@@ -2,6 +2,7 @@ using Weir.Node.Kubernetes.Api;
 using Weir.Node.Metrics.Exporters;
 using Weir.Node.Metrics.Scraping;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -10,7 +11,7 @@ namespace Weir.Node.Metrics.Monitors;
 /// <summary>A resource, with the jobs that are scraped for it.</summary>
 /// <param name="Reading">Null: the list of its namespace is asked for anew, and its jobs go on until then.</param>
 internal sealed record KnownMonitor(
-    MonitorObject Resource, MonitorReading? Reading, IReadOnlyList<ScrapeJob> Jobs, IReadOnlyList<Trouble> Troubles);
+    MonitorObject Resource, MonitorReading? Reading, IReadOnlyList<ScrapeJob> Jobs, IReadOnlyList<Fault> Faults);
 
 /// <summary>Keeps the jobs of a scrape loop as the resources of a cluster want them.</summary>
 /// <remarks>While an answer is still to come, the jobs that it concerns go on as they were.</remarks>
@@ -58,8 +59,8 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
 
     private KnownMonitor Make(MonitorObject resource, MonitorReading reading, IReadOnlyList<ScrapeJob> before)
     {
-        var troubles = reading.Troubles.ToList();
-        if (reading.IsWaiting) return new KnownMonitor(resource, reading, before, troubles);
+        var faults = reading.Faults.ToList();
+        if (reading.IsWaiting) return new KnownMonitor(resource, reading, before, faults);
         var jobs = new List<ScrapeJob>();
         foreach (var plan in reading.Plans)
         {
@@ -68,15 +69,15 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
             {
                 if (known is not null) jobs.Add(known);
             }
-            else if (ClientOf(plan.Options, known?.Client, troubles) is { } client)
+            else if (ClientOf(plan.Options, known?.Client, faults) is { } client)
                 jobs.Add(plan.MakeJob(client, host.Labels, loop.Started));
         }
 
-        return new KnownMonitor(resource, reading, jobs, troubles);
+        return new KnownMonitor(resource, reading, jobs, faults);
     }
 
     /// <returns>Null: a certificate cannot be read.</returns>
-    private PageClient? ClientOf(ScrapeOptions options, PageClient? known, List<Trouble> troubles)
+    private PageClient? ClientOf(ScrapeOptions options, PageClient? known, List<Fault> faults)
     {
         try
         {
@@ -85,7 +86,7 @@ internal sealed class MonitorJobs(IComponentHost host, ScrapeLoop loop)
         }
         catch (ComponentException unreadable)
         {
-            troubles.Add(Trouble.Invalid($"{options.JobName}: {unreadable.Message}"));
+            faults.Add(MonitorHealth.CreateInvalid($"{options.JobName}: {unreadable.Message}"));
             return null;
         }
     }

@@ -4,6 +4,7 @@ using Weir.Node.Kubernetes.Targets;
 using Weir.Node.Metrics.Scraping;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Time;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Relabeling;
 
 namespace Weir.Node.Metrics.Monitors;
@@ -29,7 +30,7 @@ internal sealed class MonitorReader(MonitorObject resource, MonitorOptions optio
     public CredentialReader Credentials { get; } = new(pool, resource.Metadata.Namespace, options);
 
     /// <summary>What the resource asks for in vain. The rest of it counts.</summary>
-    public List<Trouble> Ignored { get; } = [];
+    public List<Fault> Ignored { get; } = [];
 
     /// <summary>How a job is scraped.</summary>
     /// <param name="owner">An endpoint, or the whole spec: it has times, credentials and parameters.</param>

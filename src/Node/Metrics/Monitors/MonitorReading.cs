@@ -1,4 +1,5 @@
 using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Monitors;
@@ -11,13 +12,13 @@ internal sealed class MonitorReading
     private readonly MonitorOptions _options;
     private readonly WatchPool _pool;
     private readonly Dictionary<DataWatch, KnownData?> _named;
-    private readonly List<Trouble> _troubles;
+    private readonly List<Fault> _faults;
 
     public MonitorReading(MonitorObject resource, MonitorOptions options, WatchPool pool)
     {
         var reader = new MonitorReader(resource, options, pool);
         (_resource, _options, _pool) = (resource, options, pool);
-        (_named, Files, _troubles) = (reader.Credentials.Named, reader.Credentials.Files, reader.Ignored);
+        (_named, Files, _faults) = (reader.Credentials.Named, reader.Credentials.Files, reader.Ignored);
         try
         {
             List<JobPlan> plans = [.. options.Kind.ReadJobs(reader)];
@@ -26,10 +27,10 @@ internal sealed class MonitorReading
         }
         catch (ComponentException mistake)
         {
-            _troubles.Insert(0, Trouble.Invalid(mistake.Message));
+            _faults.Insert(0, MonitorHealth.CreateInvalid(mistake.Message));
         }
 
-        _troubles.AddRange(_named.Values.Select(known => known?.Trouble).OfType<Trouble>());
+        _faults.AddRange(_named.Values.Select(known => known?.Fault).OfType<Fault>());
     }
 
     /// <summary>None where the resource cannot be used, or not yet.</summary>
@@ -44,7 +45,7 @@ internal sealed class MonitorReading
     /// <summary>What must run for it.</summary>
     public IEnumerable<IWatch> Watches => Sources.SelectMany(source => source.Watches).Concat(_named.Keys);
 
-    public IEnumerable<Trouble> Troubles => _troubles.Concat(Sources.Select(one => one.Trouble).OfType<Trouble>());
+    public IEnumerable<Fault> Faults => _faults.Concat(Sources.Select(one => one.Fault).OfType<Fault>());
 
     private IEnumerable<ITargetSource> Sources => Plans.SelectMany(plan => plan.Sources).Distinct();
 

@@ -25,7 +25,8 @@ internal static class ScrapeConfigJobs
             from field in spec.ToMap(field => field)
             where field.Key.EndsWith("SDConfigs", StringComparison.Ordinal) && field.Key != Served
                 && field.Value.Items().Count > 0
-            select Trouble.Invalid($"{field.Value.Path} is not supported: use staticConfigs or {Served}"));
+            select MonitorHealth.CreateInvalid(
+                $"{field.Value.Path} is not supported: use staticConfigs or {Served}"));
 
         foreach (var (at, listed) in spec["staticConfigs"].Items(MonitorReader.PartsMax).Index())
         {

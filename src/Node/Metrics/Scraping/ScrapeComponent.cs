@@ -9,7 +9,7 @@ namespace Weir.Node.Metrics.Scraping;
 public sealed record ScrapeStatus(IReadOnlyList<TargetStatus> Targets, IReadOnlyList<string> Unusable);
 
 /// <summary><c>prometheus.scrape</c>: asks targets for their metrics at their intervals and sends them on.</summary>
-internal sealed class ScrapeComponent : Component<ScrapeOptions>
+internal sealed class ScrapeComponent : Component<ScrapeOptions>, IProgressSource
 {
     private readonly ExporterPages _exporters;
     private readonly ScrapeLoop _loop;
@@ -27,6 +27,8 @@ internal sealed class ScrapeComponent : Component<ScrapeOptions>
 
     /// <inheritdoc cref="ScrapeLoop.Scrapers"/>
     internal IReadOnlyList<TargetScraper> Scrapers => _loop.Scrapers;
+
+    public SourceProgress ReadProgress() => _loop.ReadProgress();
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _loop.RunAsync(cancel);

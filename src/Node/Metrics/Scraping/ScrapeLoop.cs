@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Checksums;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -13,7 +14,7 @@ namespace Weir.Node.Metrics.Scraping;
 /// <param name="report">Is told how the targets are, from any thread.</param>
 internal sealed class ScrapeLoop(
     IComponentHost host, Func<IReadOnlyList<ISamplesReceiver>> receivers, Func<IWorkSharing?> sharing,
-    Action<HealthState, string> report) : IDisposable
+    Action<IReadOnlyList<Fault>, string> report) : IDisposable
 {
     /// <summary>A scrape that begins this much beside its time gets that time: even steps compress better.</summary>
     private static readonly TimeSpan ToleranceMax = TimeSpan.FromMilliseconds(2);
@@ -49,6 +50,11 @@ internal sealed class ScrapeLoop(
     public IReadOnlyList<TargetScraper> Scrapers => _scrapers;
 
     private TimeSpan Now => host.Time.GetElapsedTime(_epoch);
+
+    public SourceProgress ReadProgress() => new([], _scrapers.Max(scraper => scraper.LastSuccess))
+    {
+        Faults = [.. _scrapers.Where(one => one.IsHung).Select(one => ScrapeFaults.Hung.Create($"{one.Target.Url}"))],
+    };
 
     /// <summary>Takes over other jobs, and their clients. Calls must not overlap.</summary>
     /// <param name="jobs">Each with another name.</param>
@@ -209,47 +215,20 @@ internal sealed class ScrapeLoop(
     {
         lock (_reporting)
         {
-            var (all, failing, isBlocked) = (0, 0, false);
-            TargetScraper? first = null, doubtful = null;
+            var (all, isBlocked) = (0, false);
+            List<Fault> faults = _unusable is [var first, ..] unusable
+                ? [ScrapeFaults.TargetInvalid.Create().With("targets", unusable.Count).With("error", first)] : [];
             foreach (var scraper in _scrapers)
             {
                 if (scraper.IsGone || scraper.IsElsewhere) continue;
                 all++;
                 isBlocked |= scraper.IsBlocked;
-                if (scraper.Warning.Length > 0) doubtful ??= scraper;
-                if (scraper.Problem.Length == 0) continue;
-                failing++;
-                first ??= scraper;
+                if (scraper.Fault is { } fault) faults.Add(fault);
             }
 
+            if (isBlocked) faults.Add(ScrapeFaults.Blocked.Create());
             _metrics.Targets.Set(all);
-            if (isBlocked)
-                report(HealthState.Blocked, "skipping scrapes: downstream components accept no more samples");
-            else if (_unusable is [var unusable, ..])
-                report(HealthState.Degraded, $"{Count(_unusable.Count)} cannot be used: {unusable}");
-            else if (first is not null)
-                report(HealthState.Degraded,
-                    $"{Which(failing, all)} be scraped: {first.Target.Url}: {first.Problem}; {GetRemedy(first)}");
-            else if (doubtful is not null)
-                report(HealthState.Degraded, $"{doubtful.Target.Url}: {doubtful.Warning}");
-            else
-                report(HealthState.Healthy, Count(all));
+            report(faults, all == 1 ? "1 target" : $"{all} targets");
         }
     }
-
-    private static string GetRemedy(TargetScraper scraper) => scraper.Failure switch
-    {
-        ScrapeFailure.Timeout => "check the target's load and the network, or raise scrape_timeout",
-        ScrapeFailure.Status => "check metrics_path, the credentials and the target's log",
-        ScrapeFailure.Page => "check that this URL serves valid metrics within the label limits",
-        ScrapeFailure.BodySizeLimit or ScrapeFailure.SampleLimit => "raise the limit, or expose fewer series",
-        ScrapeFailure.TargetLimit => "raise target_limit, or drop targets with discovery.relabel",
-        _ => "check that the target is running and reachable; `weir nodes NODE` lists all targets",
-    };
-
-    /// <summary>Without numbers: each new text is logged, and many targets often fail together.</summary>
-    private static string Which(int failing, int all) =>
-        failing == 1 ? "a target cannot" : failing == all ? "no target can" : "some targets cannot";
-
-    private static string Count(int targets) => targets == 1 ? "1 target" : $"{targets} targets";
 }

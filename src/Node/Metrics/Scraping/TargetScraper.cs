@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -20,6 +21,12 @@ internal sealed class TargetScraper(
     IComponentHost host, ScrapeMetrics metrics, SeriesHandover handover,
     Func<IReadOnlyList<ISamplesReceiver>> receivers, Action changed) : IDisposable
 {
+    /// <summary>After this many late sends in a row, the target counts as blocked between its sends too.</summary>
+    private const int LateSendsMax = 2;
+
+    /// <summary>Added to the timeout, which cannot interrupt the system call of a built-in exporter.</summary>
+    private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(30);
+
     private readonly SamplesFanOut _inlet = new(receivers);
     private readonly PageReader _reader = new();
     private TargetSamples? _samples;
@@ -28,6 +35,10 @@ internal sealed class TargetScraper(
     private volatile bool _isSending;
     private volatile bool _hasSkipped;
     private long _skipped;
+    private volatile int _lateSends;
+    private volatile bool _isFetching;
+    private long _fetchStarted;
+    private volatile Outcome? _lastSuccess;
     private int _pageBytes;
     private List<LabelSet> _offered = [];
     private int _turnsGone; // how often it was due since discovery removed it
@@ -49,16 +60,14 @@ internal sealed class TargetScraper(
     public Task Running { get; private set; } = Task.CompletedTask;
 
     /// <summary>Its samples wait for what follows, and a scrape was left out for that.</summary>
-    public bool IsBlocked => _isSending && _hasSkipped;
+    public bool IsBlocked => (_isSending && _hasSkipped) || _lateSends >= LateSendsMax;
 
-    /// <summary>Why the last scrape failed; "" where it did not.</summary>
-    public string Problem => _last.Problem;
+    public bool IsHung => _isFetching && host.Time.GetElapsedTime(_fetchStarted) > Target.Timeout + HungAfter;
 
-    /// <summary>The kind of <see cref="Problem"/>.</summary>
-    public ScrapeFailure Failure => _last.Failure;
+    /// <summary>Why the last scrape failed or dropped samples.</summary>
+    public Fault? Fault => _last.Fault;
 
-    /// <summary>Why samples of the last page were left out; "" where none were.</summary>
-    public string Warning => _last.Warning;
+    public DateTimeOffset? LastSuccess => _lastSuccess?.At;
 
     public TargetStatus Status
     {
@@ -126,16 +135,19 @@ internal sealed class TargetScraper(
         if (_last.At is { } before) metrics.Began(target.Interval, at - before);
         var (samples, started) = (_samples!, host.Time.GetTimestamp());
         using var page = new TargetPage(_pageBytes);
+        (_fetchStarted, _isFetching) = (started, true);
         var answer = job.Refusal.Length > 0
             ? PageAnswer.Failed(ScrapeFailure.TargetLimit, job.Refusal)
             : await job.Client.FetchAsync(target, job.Options, page, cancel);
+        _isFetching = false;
         samples.Begin(at.ToUnixTimeMilliseconds());
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
         if (_offered.Count > 0) samples.MarkStale(WithdrawOffer(), at.ToUnixTimeMilliseconds()); // it came back
         var outcome = new Outcome(
-            answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept, answer.Failure);
+            answer.Problem, WarningOf(counts), at, host.Time.GetElapsedTime(started), counts.Kept,
+            Classify(target, answer, counts));
         Report(samples, counts, outcome.Took, answer.Failure);
         if (job.Options.ExtraMetrics)
         {
@@ -233,9 +245,26 @@ internal sealed class TargetScraper(
         if (counts.OutOfBounds > 0) metrics.OutOfBounds.Add(counts.OutOfBounds);
         if (counts.Dropped > 0) metrics.Dropped(counts.Dropped);
         if (failure != ScrapeFailure.None) metrics.Failed(failure);
+        else _lastSuccess = outcome;
         var before = _last;
         _last = outcome;
-        if ((before.Problem, before.Warning) != (outcome.Problem, outcome.Warning)) changed();
+        if (before.Fault != outcome.Fault) changed();
+    }
+
+    private static Fault? Classify(ScrapeTarget target, PageAnswer answer, in ScrapeCounts counts)
+    {
+        var error = answer.Failure == ScrapeFailure.None ? WarningOf(counts) : answer.Problem;
+        var kind = answer.Failure switch
+        {
+            ScrapeFailure.None => error.Length > 0 ? ScrapeFaults.SamplesDropped : null,
+            ScrapeFailure.Timeout => ScrapeFaults.Timeout,
+            ScrapeFailure.Status => ScrapeFaults.Rejected,
+            ScrapeFailure.Page => ScrapeFaults.InvalidResponse,
+            ScrapeFailure.BodySizeLimit or ScrapeFailure.SampleLimit => ScrapeFaults.TooLarge,
+            ScrapeFailure.TargetLimit => ScrapeFaults.TooManyTargets,
+            _ => ScrapeFaults.Unreachable,
+        };
+        return kind?.Create(target.Url.ToString()).With("error", error);
     }
 
     private static string WarningOf(in ScrapeCounts counts)
@@ -249,6 +278,7 @@ internal sealed class TargetScraper(
 
     private async ValueTask SendAsync(TargetSamples samples, CancellationToken cancel)
     {
+        var skipped = Interlocked.Read(ref _skipped);
         _isSending = true;
         try
         {
@@ -263,12 +293,14 @@ internal sealed class TargetScraper(
         }
         finally
         {
+            var wasLate = _lateSends > 0;
+            _lateSends = Interlocked.Read(ref _skipped) > skipped ? _lateSends + 1 : 0;
             _isSending = false;
-            if (_hasSkipped) changed();
+            if (_hasSkipped || wasLate) changed();
         }
     }
 
     private sealed record Outcome(
         string Problem, string Warning, DateTimeOffset? At, TimeSpan Took, int Samples,
-        ScrapeFailure Failure = ScrapeFailure.None);
+        Fault? Fault = null);
 }

@@ -4,14 +4,15 @@ using System.Net.Sockets;
 using Weir.Node.Kubernetes.Api;
 using Weir.Routing.Expressions.Time;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.OpenTelemetry.Balancing;
 
 /// <summary>What a resolver has found.</summary>
 /// <param name="Backends">Null: it does not know, and the former ones stay.</param>
-/// <param name="Problem">Why it does not know, or why there are none, with the remedy.</param>
-internal sealed record Resolution(IReadOnlyList<string>? Backends, string Problem);
+/// <param name="Fault">Why it does not know, or why there are none.</param>
+internal sealed record Resolution(IReadOnlyList<string>? Backends, Fault Fault);
 
 /// <summary>Follows the backends of a name in DNS, or of a Service of Kubernetes.</summary>
 /// <param name="lookUp">The addresses of a name.</param>
@@ -63,7 +64,7 @@ internal sealed class BackendResolver(
                 var addresses = await lookup.WaitAsync(options.Timeout, time, cancel);
                 resolution = new Resolution(
                     [.. addresses.Select(address => BackendAddress.Of(address.ToString(), options.Port))],
-                    $"{options.Hostname} has no address");
+                    TelemetryFaults.NoBackend.Create(options.Hostname));
             }
             catch (SocketException fault)
             {
@@ -79,7 +80,7 @@ internal sealed class BackendResolver(
         }
 
         Resolution Failed(string why) =>
-            new(null, $"cannot resolve {options.Hostname}: {why}; check hostname and the name servers");
+            new(null, DiscoveryFaults.LookupFailed.Create(options.Hostname).With("error", why));
     }
 
     private async Task FollowServiceAsync(
@@ -92,7 +93,7 @@ internal sealed class BackendResolver(
         }
         catch (ComponentException unusable)
         {
-            await found(new Resolution(null, unusable.Message));
+            await found(new Resolution(null, KubernetesFaults.ClientUnusable.Create().With("error", unusable.Message)));
             await Task.Delay(RetryDelay, time, cancel);
             return;
         }
@@ -117,12 +118,10 @@ internal sealed class BackendResolver(
             {
                 await changed.WaitAsync(either);
                 await Task.Delay(BurstPause, time, either);
-                await found(watch.Problem is [_, ..] problem
-                    ? new Resolution(null, $"the pods of the Service {space}/{name} cannot be read: {problem}; Weir "
-                        + "needs the API server, and permission to list and watch endpointslices")
-                    : new Resolution(BackendsOf(watch.Objects, options, $"{name}.{space}"),
-                        $"the Service {space}/{name} has no ready pod"
-                        + (options.ReturnsHostnames ? " with a host name" : "")));
+                await found(watch.Fault is { } fault
+                    ? new Resolution(null, fault)
+                    : new Resolution(BackendsOf(watch.Objects, options, $"{name}.{space}"), TelemetryFaults.NoBackend
+                        .Create($"the Service {space}/{name}").With("hostnames", options.ReturnsHostnames)));
             }
         }
     }

@@ -4,6 +4,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
@@ -22,7 +23,7 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
     private readonly SemaphoreSlim _turn = new(1); // of reloads and resolutions
     private readonly Lock _reporting = new();
     private string[] _backends = []; // changed in a turn
-    private volatile Trouble? _trouble;
+    private volatile Fault? _fault;
 
     /// <param name="open">Makes the client of a backend; the component disposes it.</param>
     public LoadBalancer(
@@ -60,7 +61,7 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
             await _arguments.ReplaceAsync(options, goesOn: isSameResolver);
             if (!isSameResolver)
             {
-                _trouble = options.Resolver.Static is { Hostnames: [] } ? NoBackend("hostnames is empty") : null;
+                _fault = options.Resolver.Static is { Hostnames: [] } ? TelemetryFaults.NoBackend.Create() : null;
                 Report();
             }
         }
@@ -71,9 +72,6 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
 
         Host.Export(new TelemetryExports { Input = this });
     }
-
-    private static Trouble NoBackend(string why) =>
-        new(HealthState.Unhealthy, $"there is no backend, so everything waits in the spool: {why}");
 
     private Task FollowAsync(LoadBalancingOptions options, CancellationToken replaced) =>
         _resolver.FollowAsync(options.Resolver, found => TakeAsync(found, replaced), replaced);
@@ -91,13 +89,13 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
             Events.Metrics.Counter("otelcol_loadbalancer_num_resolutions_total",
                 "Number of backend resolutions.", "component_id", "resolver", "success")
                 .With(Id, options.Resolver.Kind, found.Backends is null ? "false" : "true").Increment();
-            var trouble = backends.Length == 0 ? NoBackend(found.Problem)
-                : found.Backends is null ? new Trouble(HealthState.Degraded, $"backends unchanged: {found.Problem}")
-                : all.Length > backends.Length ? new Trouble(HealthState.Degraded,
-                    $"only {backends.Length} of {all.Length} backends are used: spread them over several exporters")
+            var fault = backends.Length == 0 ? found.Fault
+                : found.Backends is null ? found.Fault with { Level = FaultLevel.Warning } // the backends stay in use
+                : all.Length > backends.Length
+                    ? TelemetryFaults.TooManyBackends.Create().With("used", backends.Length).With("found", all.Length)
                 : null;
-            if (trouble == _trouble) return;
-            _trouble = trouble;
+            if (fault == _fault) return;
+            _fault = fault;
             Report();
         }
         finally
@@ -132,17 +130,12 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
             "Number of changes to the list of backends.", "component_id", "resolver").With(Id, kind).Increment();
     }
 
-    /// <summary>Without a backend, that is what ails the lanes too.</summary>
     private void Report()
     {
         lock (_reporting)
         {
-            var (state, message) = _signals.Health;
-            if (_trouble is { } own && (own.State == HealthState.Unhealthy || state == HealthState.Healthy))
-                (state, message) = own;
-            Host.Report(state, message);
+            if (_fault is { } own) Host.Report([own]);
+            else Host.Report(_signals.Health.State, _signals.Health.Message);
         }
     }
-
-    private sealed record Trouble(HealthState State, string Message);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources;
 using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Foundation.Metrics;
@@ -29,9 +30,12 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
     private readonly Metric _repaired = host.Events.Metrics.Counter("weir_otlp_repaired_requests_total",
         "Requests in which invalid Unicode was replaced by U+FFFD.", "component_id").With(host.Id);
 
-    private readonly UnrecognizedRequests _unrecognized = new(host, "an OTLP request for the signal of its path");
+    private readonly UnrecognizedRequests _unrecognized =
+        new(host, intake.Progress, "an OTLP request for the signal of its path");
 
     public TimeProvider Time => host.Time;
+
+    public ListenerProgress Progress => intake.Progress;
 
     /// <summary>Counts a request, whatever was wrong with it.</summary>
     /// <param name="status">In the words of the protocol.</param>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.Platform.Http.Server;
+using Weir.Node.Sources.Push;
 using Weir.Protocol.Otlp;
 
 namespace Weir.Node.OpenTelemetry.Receiving;
@@ -103,6 +104,7 @@ internal sealed class GrpcRoutes(
     public static async Task EndAsync(HttpContext context, ExportIntake intake, RpcStatus status)
     {
         intake.Answered("grpc", status.Code.ToString());
+        SenderObserver.Observe(context, ToHttpStatus(status), intake.Progress);
         var response = context.Response;
         response.ContentType = ContentType;
         response.Headers["grpc-accept-encoding"] = $"identity,{BodyEncoding.Supported.Replace(" ", "")}";
@@ -115,6 +117,17 @@ internal sealed class GrpcRoutes(
         if (status.RetryAfter is not null)
             response.AppendTrailer("grpc-status-details-bin", Convert.ToBase64String(status.ToArray()).TrimEnd('='));
     }
+
+    private static int ToHttpStatus(RpcStatus status) => status.Code switch
+    {
+        RpcCode.Ok => StatusCodes.Status200OK,
+        _ when status.RetryAfter is not null => StatusCodes.Status503ServiceUnavailable,
+        RpcCode.Unauthenticated => StatusCodes.Status401Unauthorized,
+        RpcCode.Unimplemented => StatusCodes.Status404NotFound,
+        RpcCode.DeadlineExceeded => StatusCodes.Status408RequestTimeout,
+        RpcCode.ResourceExhausted => StatusCodes.Status413PayloadTooLarge,
+        _ => StatusCodes.Status400BadRequest,
+    };
 
     /// <summary>Reads a number of at most eight digits and its unit.</summary>
     /// <returns>Null where there is none.</returns>

@@ -21,24 +21,25 @@ public sealed record OtlpStatus(Uri? Grpc, Uri? Http);
 /// <summary><c>otelcol.receiver.otlp</c>: takes logs, metrics and traces by OTLP, and answers when the spool has
 /// them.</summary>
 internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions)
-    : Component<OtlpReceiverOptions>(host)
+    : Component<OtlpReceiverOptions>(host), IProgressSource
 {
     /// <summary>At once, on each listener. Every process of a fleet keeps one to its gateway.</summary>
     private const int ConnectionsMax = 20_000;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
     private readonly RunningArguments<OtlpReceiverOptions> _arguments = new();
     private readonly PushBudget _budget = new(host);
+    private readonly ListenerProgress _progress = new(host.Time);
     private volatile OtlpStatus _status = new(null, null);
 
     /// <summary>An <see cref="OtlpStatus"/>.</summary>
     public override object? Status => _status;
 
+    public SourceProgress ReadProgress() => _progress.Read();
+
     public override Task RunAsync(CancellationToken cancel)
     {
         var intake = new PushIntake(Host, positions, () => new TelemetryTarget(() => _arguments.Current!.Output),
-            hasOwnTimes: true);
+            hasOwnTimes: true) { Progress = _progress };
         var exports = new ExportIntake(Host, intake);
         return intake.RunAsync(either => _arguments.RunAsync(
             (options, replaced) => ServeAsync(options, exports, replaced), either), cancel);
@@ -54,10 +55,12 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
 
     private async Task ServeAsync(OtlpReceiverOptions options, ExportIntake exports, CancellationToken cancel)
     {
+        var starting = options.Grpc?.Endpoint;
         try
         {
             OtlpSignal[] signals = [.. Enum.GetValues<OtlpSignal>().Where(signal => IsWanted(options, signal))];
             await using var grpc = await ListenGrpcAsync(options.Grpc, signals, exports, cancel);
+            starting = options.Http?.Endpoint;
             await using var http = await ListenHttpAsync(options.Http, signals, exports, cancel);
             _status = new OtlpStatus(grpc?.Address, http?.Address);
             Uri?[] addresses = [_status.Grpc, _status.Http];
@@ -66,8 +69,8 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
         }
         catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
         {
-            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
-            await Task.Delay(RetryDelay, Time, cancel);
+            Host.Report([ListenErrors.Classify(failed, starting ?? "")]);
+            await Task.Delay(ListenErrors.RetryDelay, Time, cancel);
         }
         finally
         {
@@ -116,12 +119,12 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     {
         _ = ListenAddress.TryParse(text, out var address); // checked when the options were
         var endpoint = await address!.ResolveAsync(cancel);
-        var server = new ApiServer(endpoint, settings, map);
+        var server = new ApiServer(endpoint, settings with { Progress = _progress }, map);
         try
         {
             await server.StartAsync(cancel);
         }
-        catch (IOException)
+        catch (Exception failed) when (failed is IOException or SocketException)
         {
             await server.DisposeAsync();
             throw;

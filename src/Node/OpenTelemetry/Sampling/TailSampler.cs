@@ -8,6 +8,7 @@ using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Sampling;
@@ -130,12 +131,7 @@ internal sealed class TailSampler : Component<TailSamplingOptions>, ITelemetryRe
             _isFull = most > 0 && Lanes.Sum(lane => lane.BacklogBytes) > most;
             if (said == _isFull) continue;
             said = _isFull;
-            if (_isFull)
-            {
-                Host.Report(HealthState.Unhealthy, "spans of undecided traces fill half of the spool, which causes "
-                    + "backpressure: increase the spool size, or reduce decision_wait");
-            }
-            else Host.Report(HealthState.Healthy, "sampling");
+            Host.Report(_isFull ? [TelemetryFaults.SamplingFull.Create()] : [], "sampling");
         }
     }
 

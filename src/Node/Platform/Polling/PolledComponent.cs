@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Polling;
@@ -20,6 +21,9 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
 
     protected PolledComponent(IComponentHost host)
         : base(host) => _wake = new WakeSignal(Time);
+
+    /// <summary>The kind of a failure that carries no fault of its own.</summary>
+    private protected virtual FaultKind FailureKind => DiscoveryFaults.FileUnusable;
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -75,6 +79,9 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
     /// <summary>Looks now, not only at the end of the period.</summary>
     protected void Wake() => _wake.Pulse();
 
+    private protected void Report(ComponentException failure) =>
+        Host.Report([failure.Fault ?? FailureKind.Create().With("error", failure.Message)]);
+
     private async ValueTask LookAgainAsync(CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
@@ -84,7 +91,7 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
         }
         catch (ComponentException failure)
         {
-            Host.Report(HealthState.Unhealthy, failure.Message);
+            Report(failure);
         }
         finally
         {

@@ -33,7 +33,7 @@ internal sealed class FaroRoutes(
         "too many requests: send less often, or raise rate in rate_limiting of faro.receiver", "rate");
 
     private readonly PushBudget _budget = new(host);
-    private readonly UnrecognizedRequests _unrecognized = new(host, "a Faro JSON payload");
+    private readonly UnrecognizedRequests _unrecognized = new(host, intake.Progress, "a Faro JSON payload");
 
     public void Map(IEndpointRouteBuilder routes)
     {

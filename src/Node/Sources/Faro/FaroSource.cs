@@ -15,25 +15,29 @@ internal sealed record FaroSettings(FaroReceiverOptions Options, FaroRates Rates
 
 /// <summary><c>faro.receiver</c>: takes what browsers send, and answers when the spool has it.</summary>
 internal sealed class FaroSource(IComponentHost host, ISourcePositions positions)
-    : Component<FaroReceiverOptions>(host)
+    : Component<FaroReceiverOptions>(host), IProgressSource
 {
     /// <summary>At once. Each open page keeps one.</summary>
     private const int ConnectionsMax = 10_000;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
     private readonly RunningArguments<FaroSettings> _settings = new();
     private readonly FaroMetrics _metrics = new(host.Events.Metrics, host.Id);
     private readonly SourceMapEvents _mapEvents = new(host);
+    private readonly ListenerProgress _progress = new(host.Time);
     private volatile Uri? _address;
 
     /// <summary>An <see cref="ApiStatus"/>.</summary>
     public override object? Status => new ApiStatus(_address);
 
+    public SourceProgress ReadProgress() => _progress.Read();
+
     public override Task RunAsync(CancellationToken cancel)
     {
         var intake = new PushIntake(
-            Host, positions, () => new FaroTarget(() => _settings.Current!.Options.Output), hasOwnTimes: true);
+            Host, positions, () => new FaroTarget(() => _settings.Current!.Options.Output), hasOwnTimes: true)
+        {
+            Progress = _progress,
+        };
         var routes = new FaroRoutes(Host, intake, _metrics, () => _settings.Current!);
         return intake.RunAsync(either => _settings.RunAsync(
             (settings, replaced) => ListenAsync(settings.Options.Server, routes, replaced), either), cancel);
@@ -62,12 +66,14 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
 
     private async Task ListenAsync(FaroServerOptions options, FaroRoutes routes, CancellationToken cancel)
     {
+        var address = new ListenAddress(options.Address.Trim('[', ']'), options.Port);
         try
         {
-            var endpoint = await new ListenAddress(options.Address.Trim('[', ']'), options.Port).ResolveAsync(cancel);
+            var endpoint = await address.ResolveAsync(cancel);
             var settings = new ListenerSettings
             {
                 BodyBytesMax = options.PayloadBytesMax, ConnectionsMax = ConnectionsMax, Time = Time,
+                Progress = _progress,
             };
             await using var server = new ApiServer(endpoint, settings, routes.Map);
             await server.StartAsync(cancel);
@@ -83,8 +89,8 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
         }
         catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
         {
-            Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
-            await Task.Delay(RetryDelay, Time, cancel);
+            Host.Report([ListenErrors.Classify(failed, address.ToString())]);
+            await Task.Delay(ListenErrors.RetryDelay, Time, cancel);
         }
         finally
         {

@@ -9,19 +9,21 @@ namespace Weir.Node.Sources.Gelf;
 public sealed record GelfStatus(string? Address);
 
 /// <summary><c>loki.source.gelf</c>: messages that Docker, Graylog's libraries and others send over UDP.</summary>
-internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOptions>(host)
+internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOptions>(host), IProgressSource
 {
     private const int BatchLinesMax = 4096;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
 
     private readonly RunningArguments<GelfSourceOptions> _arguments = new();
     private readonly GelfMetrics _metrics = new(host.Events, host.Id);
+    private readonly ListenerProgress _progress = new(host.Time);
     private volatile string? _address;
 
     /// <summary>A <see cref="GelfStatus"/>.</summary>
     public override object? Status => new GelfStatus(_address);
+
+    public SourceProgress ReadProgress() => _progress.Read();
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) => _arguments.RunAsync(async (options, either) =>
@@ -32,9 +34,8 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
         }
         catch (Exception failed) when (failed is SocketException or ComponentException)
         {
-            Host.Report(HealthState.Unhealthy,
-                $"cannot listen on {options.Address}: {failed.Message}; retrying");
-            await Task.Delay(RetryDelay, Time, either);
+            Host.Report([ListenErrors.Classify(failed, options.Address)]);
+            await Task.Delay(ListenErrors.RetryDelay, Time, either);
         }
     }, cancel);
 
@@ -49,7 +50,7 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
             await address!.ResolveAsync(cancel), SocketType.Dgram, ProtocolType.Udp);
         _address = socket.LocalEndPoint!.ToString();
         Host.Report(HealthState.Healthy, $"listens on {_address}");
-        var receiver = new DatagramReceiver(socket, () => _metrics.Miss("udp_queue_full", 1));
+        var receiver = new DatagramReceiver(socket, _progress, () => _metrics.Miss("udp_queue_full", 1));
         var drops = new SocketDrops(socket);
         try
         {
@@ -102,8 +103,10 @@ internal sealed class GelfSource(IComponentHost host) : Component<GelfSourceOpti
                 for (; next < datagrams.Count && batch.Count < BatchLinesMax
                     && batch.BytesUsed < LogBatch.ArenaDefault; next++) lines.Take(datagrams[next].Span, batch);
                 _metrics.Lines.Add((long)batch.Count);
+                if (batch.Count > 0) _progress.Accept();
                 if (batch.Count > 0) await inlet.SendAsync(batch, cancel);
                 else batch.Dispose();
+                datagrams.Sent = next;
             }
         }
         finally

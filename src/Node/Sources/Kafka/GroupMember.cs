@@ -19,6 +19,7 @@ internal sealed class GroupMember : IDisposable
     private readonly WatchedFiles? _certificates;
     private readonly HandOverTime _handOver;
     private readonly OwnedPartitions _partitions;
+    private readonly PartitionEnds _ends;
     private readonly KafkaCallbacks _callbacks = new();
     private readonly IConsumer<int, int> _consumer;
     private readonly HashSet<TopicPartition> _paused = [];
@@ -36,12 +37,20 @@ internal sealed class GroupMember : IDisposable
         _certificates = options.Authentication.UsedTls is { } tls ? TlsMaterial.Watch(tls) : null;
         var lines = new MessageLines(context);
         _consumer = CreateConsumer(lines, options.Authentication.UsedSasl);
+        _ends = new PartitionEnds(_consumer, context.Host.Time);
         _handOver = new HandOverTime(cancel);
         _partitions = new OwnedPartitions(context, options, lines, _health, _handOver.Token);
     }
 
     /// <summary>Any thread can read it.</summary>
     public IReadOnlyList<KafkaPartitionStatus> Partitions => _partitions.Status;
+
+    /// <summary>Any thread.</summary>
+    public SourceProgress ReadProgress() =>
+        new([.. _partitions.Readers.Select(reader => reader.Unread).Where(one => one.Amount > 0)], _ends.LastContact)
+        {
+            Faults = [.. _health.FindTimedFaults(_ends.Stall)],
+        };
 
     /// <summary>Reads until it is cancelled, or needs other certificates. Then it leaves the group.</summary>
     /// <exception cref="ComponentException">The library cannot go on.</exception>
@@ -62,8 +71,7 @@ internal sealed class GroupMember : IDisposable
         }
         catch (KafkaException failed)
         {
-            _health.Fail(failed.Error, null);
-            throw new ComponentException(_health.Message);
+            throw new ComponentException(_health.Fail(failed.Error, null));
         }
     }
 
@@ -94,7 +102,7 @@ internal sealed class GroupMember : IDisposable
         }
         catch (Exception refused) when (refused is InvalidOperationException or ArgumentException)
         {
-            throw new ComponentException($"{refused.Message}: check brokers and authentication");
+            throw new ComponentException(refused.Message);
         }
     }
 
@@ -116,6 +124,7 @@ internal sealed class GroupMember : IDisposable
             if (time.GetElapsedTime(tendedAt) >= _settings.Turn / 2)
             {
                 _partitions.Tend(_consumer);
+                MeasureEnds();
                 tendedAt = time.GetTimestamp();
             }
 
@@ -135,6 +144,7 @@ internal sealed class GroupMember : IDisposable
             if (_cancel.IsCancellationRequested) return;
             while (TryRead(TimeSpan.Zero, pauses: true)) { }
             _partitions.Offer(_consumer);
+            MeasureEnds();
         }
 
         if (_paused.Count == 0) return;
@@ -148,6 +158,11 @@ internal sealed class GroupMember : IDisposable
         }
 
         _paused.Clear();
+    }
+
+    private void MeasureEnds()
+    {
+        if (!_health.IsCutOff && !_cancel.IsCancellationRequested) _ends.Measure(_partitions.Readers);
     }
 
     private void Subscribe(List<TopicMetadata> topics)
@@ -215,8 +230,7 @@ internal sealed class GroupMember : IDisposable
         catch (Exception failed) when (failed is CredentialException or KafkaException)
         {
             // It comes back as an error of the library.
-            client.OAuthBearerSetTokenFailure($"{failed.Message}; set AZURE_TENANT_ID, AZURE_CLIENT_ID and "
-                + "AZURE_CLIENT_SECRET, or give Weir a workload identity or a managed identity");
+            client.OAuthBearerSetTokenFailure(failed.Message);
         }
     }
 }

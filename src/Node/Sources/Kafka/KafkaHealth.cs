@@ -1,13 +1,15 @@
 using Confluent.Kafka;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
 
-/// <summary>Makes a cause and a remedy of each error of the library, counts it, and tells the component's health.
-/// </summary>
+/// <summary>A fault whose age decides whether it is reported.</summary>
+internal sealed record TimedFault(Fault Fault, long Timestamp);
+
+/// <summary>Classifies and counts the errors of the library, and reports the component's faults.</summary>
 /// <remarks>The library never says that an error is over. So each holds until what failed is seen to work. Only the
-/// loop of the member uses it, except for <see cref="Note"/>.</remarks>
+/// loop of the member uses it, except for <see cref="Note"/> and <see cref="FindTimedFaults"/>.</remarks>
 internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions options)
 {
     // What can fail beside a topic. No topic has a space in its name.
@@ -16,13 +18,17 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
 
     private const string Unreachable = "unreachable";
 
-    private readonly SortedDictionary<string, string> _troubles = new(StringComparer.Ordinal);
-    private (string Reason, string Text)? _refusal;
+    /// <summary>Longer than a leader election, or a rebalance that waits for a dead member.</summary>
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan LossShownFor = TimeSpan.FromHours(1);
+
+    private readonly SortedDictionary<string, Fault> _troubles = new(StringComparer.Ordinal);
+    private (string Reason, Fault Fault)? _refusal;
     private IReadOnlyList<string> _missing = [];
     private string _doing = "fetching topic metadata from the brokers";
-
-    /// <summary>What was reported last.</summary>
-    public string Message { get; private set; } = "";
+    private bool _hasTopics;
+    private volatile TimedFault? _rebalance, _reset;
 
     /// <summary>A connection has failed since the brokers last answered.</summary>
     public bool DoubtsBrokers => _refusal is not null;
@@ -35,7 +41,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     {
         if (error.Code == ErrorCode.Local_AllBrokersDown)
         {
-            _refusal ??= (Unreachable, AdviseOnBrokers(error.Reason));
+            _refusal ??= (Unreachable, CreateUnreachable(error.Reason));
             return;
         }
 
@@ -46,7 +52,7 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     }
 
     /// <summary>No broker has answered a question.</summary>
-    public void MissBrokers(Error error) => Set(Brokers, _refusal?.Text ?? AdviseOnBrokers(error.Reason));
+    public void MissBrokers(Error error) => Set(Brokers, _refusal?.Fault ?? CreateUnreachable(error.Reason));
 
     /// <summary>A broker has answered.</summary>
     /// <param name="missing">The configured topics and patterns for which it has no topic.</param>
@@ -54,25 +60,56 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     {
         foreach (var _ in missing.Except(_missing)) context.Metrics.CountError("topic");
         (_refusal, _missing) = (null, missing);
-        Set(Brokers, null);
+        _troubles.Remove(Brokers);
+        Report();
     }
 
     /// <summary>A request has failed.</summary>
     /// <param name="topic">Null: it was one of the group.</param>
-    public void Fail(Error error, string? topic)
+    public Fault Fail(Error error, string? topic)
     {
         var trouble = Explain(error, topic);
         Count(trouble);
-        Set(topic ?? Group, trouble.Text);
+        Set(topic ?? Group, trouble.Fault);
+        return trouble.Fault;
     }
 
     /// <summary>The group has given partitions, or has taken offsets.</summary>
     public void SeeGroup() => Set(Group, null);
 
     /// <summary>A topic was read, or is read no more.</summary>
-    public void SeeTopic(string topic)
+    public void SeeTopic(string topic) => Set(topic, null);
+
+    public void Subscribe(bool hasTopics)
     {
-        if (_troubles.ContainsKey(topic)) Set(topic, null);
+        (_hasTopics, _rebalance) = (hasTopics, null);
+        BeginRebalance();
+    }
+
+    public void BeginRebalance()
+    {
+        if (_hasTopics) _rebalance ??= Stamp(KafkaFaults.Stalled.Create().With("group", options.Group));
+    }
+
+    public void EndRebalance()
+    {
+        _rebalance = null;
+        SeeGroup();
+    }
+
+    public void ResetOffset(Fault fault)
+    {
+        _reset = Stamp(fault);
+        Count(("offset_reset", fault));
+    }
+
+    /// <param name="stall">Of a partition. A stall is reported only if no error explains it.</param>
+    public IEnumerable<Fault> FindTimedFaults(TimedFault? stall)
+    {
+        var time = context.Host.Time;
+        if (_troubles.Count == 0 && (_rebalance ?? stall) is { } stuck
+            && time.GetElapsedTime(stuck.Timestamp) >= StalledAfter) yield return stuck.Fault;
+        if (_reset is { } reset && time.GetElapsedTime(reset.Timestamp) < LossShownFor) yield return reset.Fault;
     }
 
     /// <summary>Says what the member does while nothing is wrong.</summary>
@@ -87,59 +124,49 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
     {
         var isWarning = line.Level <= SyslogLevel.Warning;
         if (isWarning && line.Facility == "OFFSET")
-        {
-            Count(("offset_reset", $"{line.Message}. Resuming from the oldest message. If Kafka has removed "
-                + "messages before they were read, raise retention.ms or retention.bytes of the topic"));
-        }
+            ResetOffset(KafkaFaults.OffsetReset.Create().With("error", line.Message));
         // Failed connections come as errors too.
         else if (isWarning && line.Facility is not ("FAIL" or "ERROR")) context.Warn(line.Message);
         else context.Host.Events.Log.Write(LogSeverity.Debug, context.Host.Id, line.Message);
     }
 
-    private (string Reason, string Text) Explain(Error error, string? topic = null) => error.Code switch
+    private (string Reason, Fault Fault) Explain(Error error, string? topic = null) => error.Code switch
     {
         ErrorCode.Local_Transport or ErrorCode.Local_Resolve or ErrorCode.Local_TimedOut =>
-            (Unreachable, AdviseOnBrokers(error.Reason)),
-        ErrorCode.Local_Ssl => ("tls", $"TLS failed: {error.Reason}; check tls_config, and that this port uses TLS"),
-        ErrorCode.Local_Authentication => ("authentication",
-            $"authentication failed: {error.Reason}; check mechanism and credentials in sasl_config"),
-        ErrorCode.TopicAuthorizationFailed => ("rights", $"not allowed to read {topic ?? "a topic"}: {error.Reason}; "
-            + "grant Weir's user the Read permission on the topic (kafka-acls.sh --add --consumer)"),
-        ErrorCode.GroupAuthorizationFailed => ("rights", $"not allowed to use the group {options.Group}: "
-            + "grant Weir's user Read on the group (kafka-acls.sh --add --consumer), or set another group_id"),
-        ErrorCode.InconsistentGroupProtocol => ("group", $"other members of the group {options.Group} use another "
-            + "assignor: set the same one on all members. Alloy and Weir cannot share sticky"),
-        ErrorCode.InvalidSessionTimeout => ("group", "the brokers rejected session_timeout: set it between their "
-            + "group.min.session.timeout.ms and group.max.session.timeout.ms"),
-        ErrorCode.Local_MaxPollExceeded => ("group", "backpressure lasted too long, so Weir left the group "
-            + "and is rejoining; check why the destination or the spool was full"),
-        _ => ("other", $"{topic ?? "Kafka"}: {error.Reason}; retrying; check the broker's log for details"),
+            (Unreachable, CreateUnreachable(error.Reason)),
+        ErrorCode.Local_Ssl => ("tls", KafkaFaults.TlsFailed.Create().With("error", error.Reason)),
+        ErrorCode.Local_Authentication => ("authentication", KafkaFaults.AuthenticationFailed.Create()
+            .With("error", error.Reason)
+            .With("oauth", options.Authentication.UsedSasl?.Mechanism == KafkaSaslOptions.Bearer)),
+        ErrorCode.TopicAuthorizationFailed =>
+            ("rights", KafkaFaults.TopicDenied.Create(topic ?? "").With("error", error.Reason)),
+        ErrorCode.GroupAuthorizationFailed => ("rights", KafkaFaults.GroupDenied.Create(options.Group)),
+        ErrorCode.InconsistentGroupProtocol => ("group", KafkaFaults.AssignorMismatch.Create(options.Group)),
+        ErrorCode.InvalidSessionTimeout => ("group", KafkaFaults.SessionTimeoutRejected.Create()),
+        ErrorCode.Local_MaxPollExceeded =>
+            ("group", KafkaFaults.RequestFailed.Create().With("error", error.Reason).With("backpressure", true)),
+        _ => ("other", KafkaFaults.RequestFailed.Create(topic ?? "").With("error", error.Reason)),
     };
 
-    private string AdviseOnBrokers(string cause) =>
-        $"{string.Join(", ", options.Brokers)} cannot be reached: {cause}; check brokers, the addresses that they "
-        + "advertise, and whether authentication matches their listener";
+    private Fault CreateUnreachable(string error) =>
+        KafkaFaults.Unreachable.Create(string.Join(", ", options.Brokers)).With("error", error);
 
-    private void Count((string Reason, string Text) error)
+    private TimedFault Stamp(Fault fault) => new(fault, context.Host.Time.GetTimestamp());
+
+    private void Count((string Reason, Fault Fault) error)
     {
         context.Metrics.CountError(error.Reason);
-        context.Warn(error.Text);
+        context.Warn(error.Fault.Message, new LogField("code", error.Fault.Code));
     }
 
-    /// <param name="text">Null: it works.</param>
-    private void Set(string what, string? text)
+    /// <param name="fault">Null: it works.</param>
+    private void Set(string what, Fault? fault)
     {
-        if (text is null) _troubles.Remove(what);
-        else _troubles[what] = text;
+        if (fault is not null) _troubles[what] = fault;
+        else if (!_troubles.Remove(what)) return;
         Report();
     }
 
-    private void Report()
-    {
-        var (state, message) = _troubles.Count > 0 ? (HealthState.Unhealthy, _troubles.First().Value)
-            : _missing.Count == 0 ? (HealthState.Healthy, _doing)
-            : (HealthState.Degraded, $"no topic found for {string.Join(", ", _missing)}: create it, or "
-                + "grant Weir's user Read on it; Weir reads the topic once it is available");
-        if (message != Message) context.Host.Report(state, Message = message);
-    }
+    private void Report() => context.Host.Report(
+        [.. _troubles.Values, .. _missing.Select(topic => KafkaFaults.TopicMissing.Create(topic))], _doing);
 }

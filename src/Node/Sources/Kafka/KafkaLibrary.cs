@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Confluent.Kafka;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Kafka;
@@ -22,8 +23,7 @@ internal static class KafkaLibrary
         catch (Exception missing) when (missing is DllNotFoundException or InvalidOperationException or IOException)
         {
             throw new ComponentException(
-                $"{Path.Combine(AppContext.BaseDirectory, "librdkafka.so")} cannot be loaded, and Weir needs it to "
-                + "read Kafka: reinstall Weir with all files from its package or tarball");
+                KafkaFaults.LibraryMissing.Create(Path.Combine(AppContext.BaseDirectory, "librdkafka.so")));
         }
     }
 }

@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -8,7 +9,7 @@ namespace Weir.Node.Sources.Kafka;
 /// certificate), the component is unhealthy, says what to do, and tries again.</summary>
 /// <seealso href="docs/decisions/0065-kafka.md"/>
 internal sealed class KafkaSource(IComponentHost host, ISourcePositions positions, Func<string, string?> environment)
-    : Component<KafkaSourceOptions>(host)
+    : Component<KafkaSourceOptions>(host), IProgressSource
 {
     private static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
@@ -22,6 +23,8 @@ internal sealed class KafkaSource(IComponentHost host, ISourcePositions position
     /// <summary>A <see cref="KafkaStatus"/>.</summary>
     public override object? Status =>
         _arguments.Current is { } options ? new KafkaStatus(options.Group, _member?.Partitions ?? []) : null;
+
+    public SourceProgress ReadProgress() => _member?.ReadProgress() ?? SourceProgress.None;
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -39,7 +42,7 @@ internal sealed class KafkaSource(IComponentHost host, ISourcePositions position
             catch (ComponentException failed)
             {
                 _metrics.CountError("setup");
-                Host.Report(HealthState.Unhealthy, $"{failed.Message}; retrying");
+                Host.Report([failed.Fault ?? KafkaFaults.SettingsUnusable.Create().With("error", failed.Message)]);
                 await Task.Delay(Retries.Delay(++failures), Time, either);
             }
         }, cancel);
@@ -51,6 +54,7 @@ internal sealed class KafkaSource(IComponentHost host, ISourcePositions position
 
     private void Read(KafkaSourceOptions options, Action opened, CancellationToken cancel)
     {
+        _member = null;
         KafkaLibrary.Load();
         var context = new KafkaContext(Host, positions, _metrics, () => _arguments.Current!, environment)
         {

@@ -24,6 +24,9 @@ internal sealed class OwnedPartitions(
     /// <summary>Any thread can read it.</summary>
     public IReadOnlyList<KafkaPartitionStatus> Status => Array.ConvertAll(_shown, reader => reader.Status);
 
+    /// <summary>Any thread can read it.</summary>
+    public IReadOnlyList<PartitionReader> Readers => _shown;
+
     private bool MayCommit => !context.IsTrial && !health.IsCutOff;
 
     /// <returns>Where reading begins in each.</returns>
@@ -35,14 +38,14 @@ internal sealed class OwnedPartitions(
         var starts = committed.ConvertAll(one =>
         {
             var key = PartitionPlace.KeyOf(context.Host.Id, options.Group, one.Topic, one.Partition);
-            var reader = new PartitionReader(context, lines, one.TopicPartition, key, handOver);
+            var reader = new PartitionReader(context, health, lines, one.TopicPartition, key, handOver);
             if (_autoCommitFloors.Remove(one.TopicPartition, out var floor)) reader.AutoCommitFloor = floor;
             _leaving.Remove(one.TopicPartition);
             _owned[one.TopicPartition] = reader;
             return reader.Begin(one.Offset, member);
         });
         Show();
-        health.SeeGroup();
+        health.EndRebalance();
         return starts;
     }
 
@@ -51,6 +54,7 @@ internal sealed class OwnedPartitions(
     public void GiveUp(IConsumer<int, int> consumer, IEnumerable<TopicPartition> partitions)
     {
         var readers = partitions.Select(_owned.GetValueOrDefault).OfType<PartitionReader>().ToList();
+        health.BeginRebalance();
         try
         {
             _open = null;

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -10,8 +11,8 @@ namespace Weir.Node.Sources.Kafka;
 /// <remarks>Only the thread of the member uses it. One send at a time runs in the background.</remarks>
 /// <param name="handOver">Cancelled some time after a stop.</param>
 internal sealed class PartitionReader(
-    KafkaContext context, MessageLines lines, TopicPartition partition, SourceKey key, CancellationToken handOver)
-    : IDisposable
+    KafkaContext context, KafkaHealth health, MessageLines lines, TopicPartition partition, SourceKey key,
+    CancellationToken handOver) : IDisposable
 {
     private readonly FanOut _inlet = new(() => context.Options().ForwardTo) { Source = context.Host };
     private readonly CancellationTokenSource _abandon = CancellationTokenSource.CreateLinkedTokenSource(handOver);
@@ -37,6 +38,10 @@ internal sealed class PartitionReader(
     private bool _isVerifying;
     private bool _hasSkipped;
 
+    /// <summary>The last end that was reached. Transaction markers put it beyond the last message.</summary>
+    private long _reached;
+    private int _sendingCount;
+
     public TopicPartition Partition => partition;
 
     /// <summary>Completes when the pipeline has accepted the last batch.</summary>
@@ -48,6 +53,20 @@ internal sealed class PartitionReader(
     /// <summary>Any thread can read it.</summary>
     public KafkaPartitionStatus Status =>
         new(partition.Topic, partition.Partition, Volatile.Read(ref _next), Volatile.Read(ref _committed));
+
+    /// <summary>The partition's high watermark, as far as it is known.</summary>
+    public long End { get; set; }
+
+    /// <summary>Any thread can read it.</summary>
+    public UnreadData Unread
+    {
+        get
+        {
+            var read = Math.Max(Volatile.Read(ref _next), Volatile.Read(ref _reached));
+            var passed = read - (Sending.IsCompleted ? 0 : _sendingCount);
+            return new UnreadData(partition.ToString(), passed, Math.Max(End, read) - passed, UnreadUnit.Entries);
+        }
+    }
 
     /// <param name="committed">The group's offset.</param>
     /// <returns>Where reading begins.</returns>
@@ -74,6 +93,7 @@ internal sealed class PartitionReader(
     /// <summary>The library has reached the end of the partition.</summary>
     public void SeeEnd(IConsumer<int, int> consumer, long end)
     {
+        End = _reached = end;
         if (end < _next)
         {
             // The messages that were skipped are those of another, shorter topic.
@@ -138,6 +158,7 @@ internal sealed class PartitionReader(
         _batch.Checkpoint = context.Positions.Begin(
             new PartitionPlace(_committed, _timestampMax, _obsolete).ToPosition(key, _next));
         var batch = _batch;
+        _sendingCount = batch.Count;
         (_batch, _sent, _recorded) = (null, _next, _committed);
         Sending = _inlet.SendAsync(batch, _abandon.Token).AsTask();
     }
@@ -217,7 +238,7 @@ internal sealed class PartitionReader(
     {
         if (_committed != PartitionPlace.None) _obsolete = _committed;
         _committed = _offered = _sent = PartitionPlace.None;
-        _next = next;
+        End = _reached = _next = next;
     }
 
     /// <summary>Verification starts at the oldest message, so the library reports no offset that is out of range.
@@ -225,9 +246,8 @@ internal sealed class PartitionReader(
     private void CheckOldest(long offset)
     {
         if (_hasSkipped || offset <= _next) return;
-        context.Metrics.CountError("offset_reset");
-        context.Warn($"{partition}: Kafka removed the offsets {_next} to {offset - 1} before they were read; "
-            + "raise retention.ms or retention.bytes of the topic");
+        health.ResetOffset(
+            KafkaFaults.OffsetReset.Create(partition.ToString()).With("first", _next).With("last", offset - 1));
     }
 
     private bool TryCommit(IConsumer<int, int> consumer, TopicPartitionOffset offset)

@@ -46,6 +46,7 @@ internal sealed class TopicChoice(
         if (topics.SequenceEqual(_topics)) return null;
         _topics = topics;
         health.Tell($"joining group {options.Group}");
+        health.Subscribe(hasTopics: topics.Length > 0);
         return found;
     }
 

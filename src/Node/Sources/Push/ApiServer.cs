@@ -35,6 +35,9 @@ internal sealed record ListenerSettings
     /// <summary>Stands around each connection; null: nothing does.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate>? AroundConnection { get; init; }
 
+    /// <summary>Records the failures of senders.</summary>
+    public ListenerProgress? Progress { get; init; }
+
     public static ListenerSettings Of(IPushListenerOptions options) => new()
     {
         BodyBytesMax = options.MessageSizeMax.Bytes,
@@ -82,7 +85,9 @@ internal sealed class ApiServer : IAsyncDisposable
             {
                 listen.Protocols = settings.Protocols;
                 if (settings.AroundConnection is { } around) listen.Use(around);
-                if (tls is not null) listen.UseHttps(tls);
+                if (settings.Progress is { } senders)
+                    listen.Use(next => connection => SenderObserver.ConnectAsync(connection, next, settings, senders));
+                if (tls is not null) listen.UseHttps(tls).Use(SenderObserver.MarkEstablished);
                 else if (settings.Protocols == HttpProtocols.Http1AndHttp2)
                     listen.Use(next => connection => PriorKnowledge.ServeAsync(connection, next, settings.IdleTimeout));
             });
@@ -92,6 +97,8 @@ internal sealed class ApiServer : IAsyncDisposable
         ListenSockets.AddTo(builder.Services);
         ReceiveBuffers.AddTo(builder.Services);
         _application = builder.Build();
+        if (settings.Progress is { } progress)
+            _application.Use(next => context => SenderObserver.ServeAsync(context, next, progress));
         map(_application);
     }
 

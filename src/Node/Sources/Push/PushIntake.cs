@@ -39,7 +39,11 @@ internal sealed class PushIntake(
     private readonly Signal _handedOver = new();
     private readonly Signal _committed = new();
     private long _sequence;
+    private long _sent;
     private bool _isNoted; // the last position names pushes without an answer
+    private volatile int _sending; // entries of the push that the pipeline has not accepted yet
+
+    public ListenerProgress Progress { get; init; } = new(host.Time);
 
     /// <returns>False, and nothing is taken: too many wait.</returns>
     public bool TryPost(ReceivedPush push)
@@ -50,6 +54,7 @@ internal sealed class PushIntake(
             _queued.AddLast(push);
         }
 
+        Progress.Accept();
         _coming.Set();
         return true;
     }
@@ -146,6 +151,8 @@ internal sealed class PushIntake(
 
     private async Task FeedAsync(CancellationToken cancel)
     {
+        using var tracked = Progress.Track(() => _sending is > 0 and var entries
+            ? new UnreadData("", Interlocked.Read(ref _sent), entries, UnreadUnit.Entries) : null);
         using var inlet = open();
         try
         {
@@ -281,16 +288,19 @@ internal sealed class PushIntake(
     private async ValueTask SendAsync(ReceivedPush push, IPushTarget inlet, CancellationToken cancel)
     {
         var (owned, isSent, isStored) = (0, false, false);
+        _sending = push.Lines;
         try
         {
             while (owned < push.Batches.Count)
             {
                 var batch = push.Batches[owned];
+                var count = batch.Count;
                 var checkpoint = batch.Checkpoint = await BeginAsync(
                     owned == push.Batches.Count - 1 ? push : null, cancel);
                 checkpoint.IsAwaited = true;
                 owned++;
                 await inlet.SendAsync(batch, _sequence, cancel);
+                (_sent, _sending) = (_sent + count, _sending - count);
                 // Completion first: a builder marks a checkpoint as sent before it releases it.
                 isStored |= await EndStepAsync(inlet, cancel) || !checkpoint.IsComplete || checkpoint.IsSent;
             }
@@ -308,6 +318,7 @@ internal sealed class PushIntake(
         }
         finally
         {
+            _sending = 0;
             if (!isSent)
             {
                 _held.AbandonStep();

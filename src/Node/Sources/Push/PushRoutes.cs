@@ -30,7 +30,7 @@ internal abstract class PushRoutes(
 
     private const string RetryAfterSeconds = "1";
 
-    private readonly UnrecognizedRequests _unrecognized = new(host, format);
+    private readonly UnrecognizedRequests _unrecognized = new(host, intake.Progress, format);
 
     public abstract void Map(IEndpointRouteBuilder routes);
 

@@ -17,12 +17,12 @@ public sealed record ApiStatus(Uri? Address);
 /// <remarks>Arguments that are not the listener's leave it alone.</remarks>
 /// <param name="what">What everybody who reaches it may push.</param>
 internal abstract class PushSource<TOptions>(
-    IComponentHost host, ISourcePositions positions, ApiMetrics metrics, string what) : Component<TOptions>(host)
+    IComponentHost host, ISourcePositions positions, ApiMetrics metrics, string what)
+    : Component<TOptions>(host), IProgressSource
     where TOptions : class, IPushListenerOptions
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
     private readonly RunningArguments<TOptions> _arguments = new();
+    private readonly ListenerProgress _progress = new(host.Time);
     private volatile ApiServer? _server;
 
     /// <summary>An <see cref="ApiStatus"/>.</summary>
@@ -36,10 +36,12 @@ internal abstract class PushSource<TOptions>(
     /// <summary>Those in force.</summary>
     protected TOptions Arguments => _arguments.Current!;
 
+    public SourceProgress ReadProgress() => _progress.Read();
+
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel)
     {
-        var intake = new PushIntake(Host, positions, OpenTarget);
+        var intake = new PushIntake(Host, positions, OpenTarget) { Progress = _progress };
         return intake.RunAsync(either => ServeAsync(intake, either), cancel);
     }
 
@@ -56,23 +58,23 @@ internal abstract class PushSource<TOptions>(
     private Task ServeAsync(PushIntake intake, CancellationToken cancel) => _arguments.RunAsync(
         async (options, either) =>
         {
+            var address = new ListenAddress(options.Http.Address, options.Http.Port);
             try
             {
-                await ListenAsync(options, intake, either);
+                await ListenAsync(address, options, intake, either);
             }
-            catch (Exception failed)
-                when (failed is IOException or SocketException or UnauthorizedAccessException)
+            catch (Exception failed) when (failed is IOException or SocketException or UnauthorizedAccessException)
             {
-                Host.Report(HealthState.Unhealthy, $"cannot listen: {failed.Message}; retrying");
-                await Task.Delay(RetryDelay, Time, either);
+                Host.Report([ListenErrors.Classify(failed, address.ToString())]);
+                await Task.Delay(ListenErrors.RetryDelay, Time, either);
             }
         }, cancel);
 
-    private async Task ListenAsync(TOptions options, PushIntake intake, CancellationToken cancel)
+    private async Task ListenAsync(ListenAddress address, TOptions options, PushIntake intake, CancellationToken cancel)
     {
-        var endpoint = await new ListenAddress(options.Http.Address, options.Http.Port).ResolveAsync(cancel);
+        var endpoint = await address.ResolveAsync(cancel);
         var routes = MakeRoutes(intake, new PushAccess(options.Http.Auth));
-        var settings = ListenerSettings.Of(options) with { Time = Time };
+        var settings = ListenerSettings.Of(options) with { Time = Time, Progress = _progress };
         await using var server = new ApiServer(endpoint, settings, routes.Map);
         await server.StartAsync(cancel);
         _server = server;

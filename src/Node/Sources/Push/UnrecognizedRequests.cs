@@ -1,3 +1,4 @@
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -8,7 +9,7 @@ namespace Weir.Node.Sources.Push;
 /// <remarks>The protocols require receivers to skip unknown fields, so a request in the wrong format looks like an
 /// empty one, and its sender sees no error.</remarks>
 /// <param name="format">The format that the receiver expects.</param>
-internal sealed class UnrecognizedRequests(IComponentHost host, string format)
+internal sealed class UnrecognizedRequests(IComponentHost host, ListenerProgress progress, string format)
 {
     private readonly Metric _requests = host.Events.Metrics.Counter("weir_receiver_unrecognized_requests_total",
         "Requests that had unknown fields and no data that the receiver understood.", "component_id").With(host.Id);
@@ -19,6 +20,7 @@ internal sealed class UnrecognizedRequests(IComponentHost host, string format)
     {
         if (items > 0 || !hasUnknownFields) return;
         _requests.Increment();
+        progress.Reject(ListenerFaults.Malformed.Create().With("format", format));
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
             "a request had only unknown fields, so nothing was stored: check the sender's format and URL path",
             new LogField("expected", format));

@@ -9,7 +9,7 @@ namespace Weir.Node.Sources.Syslog;
 
 /// <summary>Reads one sender's connection: no more is read until what came before is handed over.</summary>
 internal sealed class SyslogConnection(
-    SyslogContext context, Stream stream, SyslogPeer peer, Func<SyslogForm> form)
+    SyslogContext context, ConnectionBacklog backlog, Stream stream, SyslogPeer peer, Func<SyslogForm> form)
 {
     /// <summary>Bytes read at once from a busy connection, if the memory budget has room.</summary>
     private const int ReadBytes = 64 * 1024;
@@ -156,7 +156,9 @@ internal sealed class SyslogConnection(
             if (batch.Count == 0) return;
             var filled = batch;
             batch = null;
+            backlog.BeginSend(consumed);
             await inlet.SendAsync(filled, cancel);
+            backlog.EndSend();
         }
         finally
         {

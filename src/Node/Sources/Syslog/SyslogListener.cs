@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
@@ -9,22 +10,22 @@ namespace Weir.Node.Sources.Syslog;
 /// <param name="changed">Called when the state has.</param>
 internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Action changed)
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
     private readonly Supervisor _supervisor = context.Host.Supervisor.CreateChild(
         first.Options.Address, "listener", $"{context.Host.Id} {first.Options.Address}");
 
     private volatile SyslogForm _form = first;
     private volatile IPEndPoint? _bound;
-    private volatile string? _fault;
+    private volatile Fault? _fault;
 
     public ListenerOptions Options => _form.Options;
+
+    public ListenerProgress Progress { get; } = new(context.Host.Time);
 
     /// <summary>Where it listens, with the port that the system chose when 0 was asked for; null: not yet.</summary>
     public IPEndPoint? Bound => _bound;
 
     /// <summary>Why it does not listen; null: it does, or is about to.</summary>
-    public string? Fault => _fault;
+    public Fault? Fault => _fault;
 
     /// <summary>Takes over other arguments of the same address.</summary>
     public void Apply(SyslogForm form) => _form = form;
@@ -43,9 +44,9 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
             }
             catch (Exception failed) when (failed is SocketException or ComponentException)
             {
-                (_bound, _fault) = (null, $"cannot listen on {Options.Address}: {failed.Message}; retrying");
+                (_bound, _fault) = (null, ListenErrors.Classify(failed, Options.Address));
                 changed();
-                await Task.Delay(RetryDelay, context.Host.Time, cancel);
+                await Task.Delay(ListenErrors.RetryDelay, context.Host.Time, cancel);
             }
         }
     }
@@ -58,8 +59,8 @@ internal sealed class SyslogListener(SyslogContext context, SyslogForm first, Ac
         using var socket = ListenAddress.Bind(
             endpoint, isTcp ? SocketType.Stream : SocketType.Dgram, isTcp ? ProtocolType.Tcp : ProtocolType.Udp);
         var serving = isTcp
-            ? new TcpListener(context, _supervisor, socket, () => _form).RunAsync(cancel)
-            : new UdpListener(context, socket, () => _form).RunAsync(cancel);
+            ? new TcpListener(context, Progress, _supervisor, socket, () => _form).RunAsync(cancel)
+            : new UdpListener(context, Progress, socket, () => _form).RunAsync(cancel);
         if (!serving.IsFaulted)
         {
             (_bound, _fault) = ((IPEndPoint)socket.LocalEndPoint!, null);

@@ -1,4 +1,5 @@
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Syslog;
@@ -14,7 +15,7 @@ public sealed record SyslogStatus(IReadOnlyList<ListenerStatus> Listeners);
 /// <summary><c>loki.source.syslog</c>: messages that others send over TCP and UDP.</summary>
 /// <remarks>There is nothing to resume: a sender over TCP is read no faster than the pipeline takes, one over UDP is
 /// not waited for, and what is refused is counted. Other labels or rules leave sockets and connections alone.</remarks>
-internal sealed class SyslogSource : Component<SyslogSourceOptions>
+internal sealed class SyslogSource : Component<SyslogSourceOptions>, IProgressSource
 {
     private readonly SyslogContext _context;
     private readonly ChangeSignal _changed = new();
@@ -32,6 +33,15 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>
     public override object? Status => new SyslogStatus([.. _shown.Select(listener => new ListenerStatus(
         listener.Options.Address, listener.Options.Protocol == ListenerProtocol.Tcp ? "tcp" : "udp",
         listener.Bound?.ToString()))]);
+
+    public SourceProgress ReadProgress()
+    {
+        var all = _shown.Select(listener => listener.Progress.Read()).ToList();
+        return new SourceProgress([.. all.SelectMany(one => one.Unread)], all.Max(one => one.LastContact))
+        {
+            Faults = [.. all.SelectMany(one => one.Faults)],
+        };
+    }
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -102,8 +112,8 @@ internal sealed class SyslogSource : Component<SyslogSourceOptions>
 
     private void Report()
     {
-        var faults = _shown.Where(listener => listener.Fault is not null).Select(listener => listener.Fault).ToList();
-        if (faults.Count > 0) Host.Report(HealthState.Unhealthy, string.Join("; ", faults));
+        var faults = _shown.Select(listener => listener.Fault).OfType<Fault>().ToList();
+        if (faults.Count > 0) Host.Report(faults);
         else if (_shown.All(listener => listener.Bound is not null))
             Host.Report(HealthState.Healthy, $"listens on {string.Join(", ", _shown.Select(one => one.Bound))}");
     }

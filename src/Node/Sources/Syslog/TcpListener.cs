@@ -12,7 +12,7 @@ namespace Weir.Node.Sources.Syslog;
 /// <summary>Accepts connections of senders, each with a loop of its own.</summary>
 /// <param name="supervisor">The listener's: the parent of the connections.</param>
 internal sealed class TcpListener(
-    SyslogContext context, Supervisor supervisor, Socket socket, Func<SyslogForm> form)
+    SyslogContext context, ListenerProgress progress, Supervisor supervisor, Socket socket, Func<SyslogForm> form)
 {
     /// <summary>Connections of one listener; further ones are closed at once.</summary>
     public const int ConnectionsMax = 1024;
@@ -52,6 +52,7 @@ internal sealed class TcpListener(
 
                 accepted.Dispose();
                 context.Metrics.ClosedForTooMany.Increment();
+                progress.Overflow(form().Options.Address, ConnectionsMax);
                 context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id,
                     "too many connections: closed a new connection", new LogField("connections", ConnectionsMax));
             }
@@ -66,17 +67,21 @@ internal sealed class TcpListener(
     private async Task ServeAsync(Socket accepted, ListenerTls? tls, CancellationToken cancel)
     {
         context.Metrics.Connections.Add(1L);
+        var sender = "";
         try
         {
             var address = ((IPEndPoint)accepted.RemoteEndPoint!).Address;
+            sender = address.ToString();
             await using var plain = new NetworkStream(accepted, ownsSocket: true);
             var peer = await context.Peers.FindAsync(address, form().NamesPeers, cancel);
             Stream stream = tls is null ? plain : await HandshakeAsync(plain, tls, cancel);
-            await new SyslogConnection(context, stream, peer, form).RunAsync(cancel);
+            using var backlog = new ConnectionBacklog(accepted, progress);
+            await new SyslogConnection(context, backlog, stream, peer, form).RunAsync(cancel);
         }
         catch (Exception refused) when (refused is AuthenticationException or TimeoutException)
         {
             context.Metrics.ClosedForTls.Increment();
+            if (refused is AuthenticationException) progress.FailHandshake(sender, FailureText.Of(refused));
             context.Host.Events.Log.Write(LogSeverity.Warn, context.Host.Id, "a TLS handshake failed",
                 new LogField("reason", FailureText.Of(refused)));
         }

@@ -7,7 +7,8 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Node.Sources.Syslog;
 
 /// <summary>Takes messages from a UDP socket: one loop empties the socket, another one feeds the pipeline.</summary>
-internal sealed class UdpListener(SyslogContext context, Socket socket, Func<SyslogForm> form)
+internal sealed class UdpListener(
+    SyslogContext context, ListenerProgress progress, Socket socket, Func<SyslogForm> form)
 {
     /// <summary>Lines of a batch; one is sent when its arena is full, too.</summary>
     private const int BatchLinesMax = 4096;
@@ -22,7 +23,7 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
     /// <exception cref="SocketException">The socket cannot be read.</exception>
     public Task RunAsync(CancellationToken cancel)
     {
-        var receiver = new DatagramReceiver(socket, Refuse);
+        var receiver = new DatagramReceiver(socket, progress, Refuse);
         return receiver.RunAsync((receiving, both) => FeedAsync(receiver.Queue, receiving, both), cancel);
     }
 
@@ -80,10 +81,12 @@ internal sealed class UdpListener(SyslogContext context, Socket socket, Func<Sys
                     }
 
                     context.Metrics.Add(_lines.TakeCounts());
+                    progress.Accept();
                     var filled = batch;
                     batch = null;
                     if (filled.Count > 0) await inlet.SendAsync(filled, cancel);
                     else filled.Dispose();
+                    datagrams.Sent = next;
                 }
                 finally
                 {

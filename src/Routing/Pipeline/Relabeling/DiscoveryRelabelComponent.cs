@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Relabeling;
@@ -40,9 +41,8 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
         Host.Export(new DiscoveryRelabelExports { Output = output, Rules = rules });
         var dropsAll = output.Count == 0 && options.Targets.Count > 0;
         Host.Report(
-            dropsAll ? HealthState.Degraded : HealthState.Healthy,
-            $"{output.Count} of {options.Targets.Count} targets kept"
-            + (dropsAll ? ": its rules drop every one, so nothing is read" : ""));
+            dropsAll ? [DiscoveryFaults.AllDropped.Create().With("targets", options.Targets.Count)] : [],
+            $"{output.Count} of {options.Targets.Count} targets kept");
         return ValueTask.CompletedTask;
     }
 }

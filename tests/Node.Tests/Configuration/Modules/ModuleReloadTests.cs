@@ -76,9 +76,9 @@ public sealed class ModuleReloadTests
         await rig.LoadAsync(Main);
 
         rig.Write("lib.alloy", "declare \"pipe\" {");
-        var line = await rig.Log.SeenAsync("import.file.lib: unhealthy");
+        await rig.Log.SeenAsync("import.file.lib: unhealthy");
 
-        Assert.Contains("lib.alloy:1:", line, StringComparison.Ordinal);
+        Assert.True(rig["import.file.lib"].Health.Has("discovery.file_unusable", "lib.alloy:1:"));
         Assert.Contains("lib.pipe.a/loki.process.one", rig.Ids);
     }
 

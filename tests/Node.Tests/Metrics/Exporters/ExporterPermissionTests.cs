@@ -1,10 +1,11 @@
 using System.Net.Sockets;
 using Weir.Node.Metrics.Exporters;
 using Weir.Node.Metrics.Exporters.Blackbox;
+using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Metrics.Exporters.Processes;
 using Weir.Node.Metrics.Exporters.Unix;
 using Weir.Routing.Configuration.Values;
-using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Exporters;
@@ -27,6 +28,7 @@ public sealed class ExporterPermissionTests : IDisposable
     }
 
     [Fact]
+    [Provokes("exporter.processes_denied")]
     public async Task Values_of_processes_that_cannot_be_read_are_omitted_and_reported()
     {
         _proc.Run(10, "db", "db", new FakeUse(OpenFiles: 3));
@@ -40,16 +42,16 @@ public sealed class ExporterPermissionTests : IDisposable
         await OrdinaryUser.Run(() => component.ApplyAsync((object)options, default).AsTask());
 
         var denied = await ReadAsync();
-        var health = _host.LastHealth;
+        var fault = Assert.Single(_host.Faults);
         Reopen();
         var granted = await ReadAsync();
 
         Assert.DoesNotMatch("(open_filedesc|fd_ratio|bytes_total){groupname=\"db|\"db\",memtype=\"prop", denied);
         Assert.Contains("num_procs{groupname=\"db\"} 1\n", denied, StringComparison.Ordinal);
         Assert.Contains("open_filedesc{groupname=\"own\"} 2\n", denied, StringComparison.Ordinal);
-        Assert.Contains("/usr/share/weir/systemd/processes.conf", health, StringComparison.Ordinal);
+        Assert.Equal(("exporter.processes_denied", "db", FaultLevel.Warning), (fault.Code, fault.Subject, fault.Level));
         Assert.Contains("open_filedesc{groupname=\"db\"} 3\n", granted, StringComparison.Ordinal);
-        Assert.Equal("", _host.LastHealth);
+        Assert.Empty(_host.Codes);
     }
 
     [Fact]
@@ -64,7 +66,7 @@ public sealed class ExporterPermissionTests : IDisposable
 
         await ReadAsync();
 
-        Assert.Equal("", _host.LastHealth);
+        Assert.Empty(_host.Codes);
     }
 
     [Fact]
@@ -80,7 +82,7 @@ public sealed class ExporterPermissionTests : IDisposable
         await component.ApplyAsync((object)options, default);
 
         Assert.DoesNotContain("open_filedesc{", await ReadAsync(), StringComparison.Ordinal);
-        await _host.ReportedAsync(HealthState.Healthy, "omitted");
+        Assert.Equal(FaultLevel.Note, (await _host.FaultAsync("exporter.processes_denied")).Level);
     }
 
     [Theory]
@@ -88,6 +90,7 @@ public sealed class ExporterPermissionTests : IDisposable
     [InlineData("rapl", Zone + "/energy_uj", false)]
     [InlineData("textfile", "../text/a.prom", true)]
     [InlineData("textfile", "../text", true)]
+    [Provokes("exporter.collector_denied")]
     public async Task A_denied_collector_is_a_problem_only_if_it_is_named(string collector, string path, bool isNamed)
     {
         _proc.Write(Zone + "/name", "package-0\n");
@@ -105,18 +108,18 @@ public sealed class ExporterPermissionTests : IDisposable
         await component.ApplyAsync((object)options, default);
 
         await ReadAsync();
-        await _host.ReportedAsync(isNamed ? HealthState.Degraded : HealthState.Healthy, collector);
-        var health = _host.LastHealth;
+        var fault = await _host.FaultAsync("exporter.collector_denied", collector);
         Reopen();
         await ReadAsync();
 
-        Assert.Equal(isNamed, health.Contains("/usr/share/weir/systemd/read-all.conf", StringComparison.Ordinal));
-        Assert.Equal("", _host.LastHealth);
+        Assert.Equal(isNamed ? FaultLevel.Warning : FaultLevel.Note, fault.Level);
+        Assert.Empty(_host.Codes);
     }
 
     [Theory]
     [InlineData(SocketError.AccessDenied, true)]
     [InlineData(SocketError.AddressFamilyNotSupported, false)]
+    [Provokes("exporter.icmp_denied")]
     public async Task An_ICMP_probe_is_a_problem_only_if_it_lacks_the_permission(SocketError error, bool isProblem)
     {
         await using var component = new BlackboxComponent(
@@ -127,7 +130,41 @@ public sealed class ExporterPermissionTests : IDisposable
         var page = await Pages.ReadAsync(_pages, _host.Id, "?module=ping&target=127.0.0.1");
 
         Assert.Contains("probe_success 0\n", page, StringComparison.Ordinal);
-        Assert.Equal(isProblem, _host.LastHealth.Contains("/systemd/icmp.conf", StringComparison.Ordinal));
+        Assert.Equal(isProblem, _host.Codes.Contains("exporter.icmp_denied"));
+    }
+
+    [Theory]
+    [InlineData("", "/closed")]
+    [InlineData("28 1 8:0 / /proc rw - ext4 /dev/sda rw", null)]
+    public void The_size_of_a_file_system_comes_from_any_mount_point_that_can_be_opened(string other, string? denied)
+    {
+        _proc.Write("1/mountinfo", $"27 1 8:0 / /closed rw - ext4 /dev/sda rw\n{other}");
+        _proc.Write("../closed/a", "");
+        Close("../closed");
+        var samples = new FilesystemSamples(new(), ContainerMetricKinds.DiskUse, new HostFolders(_proc.Root, ""));
+        samples.Refresh(new BlockDevices("8 0 sda 1 2 3 4 5 6 7 8 9 10 11 12\n"u8));
+
+        Assert.Equal(denied, OrdinaryUser.Run(() =>
+        {
+            samples.AddHost(new SampleLabels([]));
+            return samples.DeniedPath;
+        }));
+    }
+
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(11, false)]
+    public void The_open_files_of_a_cgroup_are_denied_unless_its_process_has_exited(int id, bool isDenied)
+    {
+        _proc.Run(10, "db", "db", new FakeUse(OpenFiles: 3));
+        Close("10/fd");
+        var samples = new ProcessSamples(new(), ContainerMetricKinds.Processes, _proc.Folder);
+
+        Assert.Equal(isDenied, OrdinaryUser.Run(() =>
+        {
+            samples.AddProcesses(new SampleLabels([]), [id]);
+            return samples.IsDenied;
+        }));
     }
 
     private Task<string> ReadAsync() => OrdinaryUser.Run(() => Pages.ReadAsync(_pages, _host.Id));

@@ -100,6 +100,7 @@ public sealed class MonitorArgumentTests
     }
 
     [Fact]
+    [Provokes("kubernetes.unreachable")]
     public async Task A_list_that_is_late_is_reported_and_still_taken()
     {
         using var held = new ManualResetEventSlim();
@@ -108,7 +109,7 @@ public sealed class MonitorArgumentTests
 
         await rig.ApplyAsync("informer_sync_timeout = `5ms`");
 
-        await rig.Host.ReportedAsync(HealthState.Unhealthy, "not synced within informer_sync_timeout, 5ms");
+        await rig.Host.FaultAsync("kubernetes.unreachable", "informer_sync_timeout, 5ms");
         held.Set();
         await rig.Host.ReportedLastAsync("0 ServiceMonitors, 0 targets");
     }

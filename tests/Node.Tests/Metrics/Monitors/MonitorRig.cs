@@ -58,6 +58,7 @@ internal sealed class MonitorRig : IAsyncDisposable
         .. Status.Targets.Select(target => $"{target.Url} {target.LastError}"), .. Status.Unusable,
         .. _seen.Lines.Distinct(), .. Samples.Samples.Select(one => one[..one.LastIndexOf(' ')] + ";").Distinct(),
         Host.Metrics.Render(), _seen.HasMetadata ? "with metadata" : "", Host.LastHealth, .. Host.Log.Lines,
+        .. Host.Faults.Select(FaultFacts.Join),
     ]), $@"(?<![\d.]){_server.Port}(?!\d)", "PORT").Replace('"', '\'');
 
     public static async Task<MonitorRig> CreateAsync(

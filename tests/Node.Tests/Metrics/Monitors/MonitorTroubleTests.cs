@@ -5,6 +5,7 @@ using Weir.Node.Metrics.Monitors;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Tests.Kubernetes;
 using Weir.Node.Tests.Wiring;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -33,8 +34,10 @@ public sealed class MonitorTroubleTests
     [InlineData("'endpoints':[{'tlsConfig':{'ca':{'secret':{'name':'s','key':'k'}}}}]", "contains no certificate")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'s','key':'x'}}]", "the Secret shop/s has no key 'x'")]
     [InlineData("'endpoints':[{'bearerTokenSecret':{'name':'far','key':'k','namespace':'office'}}]",
-        "the Secret shop/far does not exist: create it")]
-    public async Task A_bad_resource_is_named_and_counted_and_costs_only_itself(string spec, string problem)
+        "the Secret shop/far", "discovery.object_missing")]
+    [Provokes("scrape.resource_invalid", "discovery.object_missing")]
+    public async Task A_bad_resource_is_named_and_counted_and_costs_only_itself(
+        string spec, string problem, string code = "scrape.resource_invalid")
     {
         await using var rig = await MonitorRig.CreateAsync();
         rig.PutData("secrets", "s", "k", "hidden-word");
@@ -46,7 +49,7 @@ public sealed class MonitorTroubleTests
 
         await rig.SeeAsync(problem);
         await rig.SeeAsync(MonitorResourceTests.OfService);
-        await rig.Host.ReportedAsync(HealthState.Degraded, "ServiceMonitor shop/bad: ");
+        Assert.Equal(FaultLevel.Warning, (await rig.Host.FaultAsync(code, "ServiceMonitor shop/bad")).Level);
         Assert.Equal([0, 1], rig.Status.Resources.Select(one => one.Jobs.Count));
         Assert.Contains("reason='invalid'} 1\n", rig.Seen, StringComparison.Ordinal);
         Assert.Contains(
@@ -60,6 +63,7 @@ public sealed class MonitorTroubleTests
         + "{'targetLabel':'__scrape_timeout__','replacement':'1us'", "its interval is shorter than 10ms")]
     [InlineData("'targetLabel':'a b','replacement':'c'", "'a b' is not a valid label name")]
     [InlineData("'action':'labeldrop','regex':'__address__'", "a target has no __address__")]
+    [Provokes("scrape.target_invalid")]
     public async Task A_target_that_would_harm_others_is_not_scraped(string rule, string problem)
     {
         await using var rig = await MonitorRig.CreateAsync();
@@ -68,25 +72,26 @@ public sealed class MonitorTroubleTests
         await rig.ApplyAsync();
 
         await rig.SeeAsync(problem);
-        await rig.Host.ReportedAsync(HealthState.Degraded, "1 target cannot be used: serviceMonitor/shop/m/0: ");
+        await rig.Host.FaultAsync("scrape.target_invalid", "serviceMonitor/shop/m/0: ");
         Assert.Single(rig.Status.Targets);
     }
 
     [Theory]
-    [InlineData("servicemonitors", 404, "missing_kind", "install its CustomResourceDefinition")]
-    [InlineData("servicemonitors", 403, "forbidden", "grant Weir's service account that permission")]
-    [InlineData("servicemonitors", 500, "unreachable", "check that the API server is running")]
-    [InlineData("pods", 403, "forbidden", "ServiceMonitor shop/m: GET /api/v1/namespaces/shop/pods: 403")]
-    [InlineData("secrets/s", 403, "forbidden", "the Secret shop/s cannot be read")]
+    [InlineData("servicemonitors", 404, "missing_kind", "kubernetes.resource_unknown")]
+    [InlineData("servicemonitors", 403, "forbidden", "kubernetes.forbidden")]
+    [InlineData("servicemonitors", 500, "unreachable", "kubernetes.api_failed")]
+    [InlineData("pods", 403, "forbidden", "kubernetes.forbidden")]
+    [InlineData("secrets/s", 403, "forbidden", "kubernetes.forbidden")]
     public async Task A_refusal_names_cause_and_remedy_and_ends_by_itself(
-        string path, int status, string reason, string text)
+        string path, int status, string reason, string code)
     {
         await using var rig = await MonitorRig.CreateAsync();
         rig.Cluster.StatusOf = asked => asked.EndsWith(path, StringComparison.Ordinal) ? status : 0;
         rig.PutData("secrets", "s", "k", "word");
         rig.PutResource(Guarded);
         await rig.ApplyAsync();
-        await rig.Host.ReportedAsync(path == "servicemonitors" ? HealthState.Unhealthy : HealthState.Degraded, text);
+        var fault = await rig.Host.FaultAsync(code, path);
+        Assert.Equal(path == "servicemonitors" ? FaultLevel.Error : FaultLevel.Warning, fault.Level);
 
         rig.Cluster.StatusOf = _ => 0;
 
@@ -120,7 +125,7 @@ public sealed class MonitorTroubleTests
         await rig.SeeAsync("Bearer second");
         rig.Cluster.StatusOf = _ => 503;
         rig.Cluster.Break();
-        await rig.SeeAsync("the Secret shop/s cannot be read");
+        await rig.SeeAsync("/secrets/s");
         await rig.ApplyAsync("informer_sync_timeout = `2m`"); // all watches begin anew
         await rig.ScrapesAsync(5);
         rig.Cluster.StatusOf = _ => 0;
@@ -195,7 +200,8 @@ public sealed class MonitorTroubleTests
             }
             """);
 
-        await graph.HealthAsync("prometheus.operator.scrapeconfigs.t", "is not running");
+        await graph.UntilAsync("the failure", () =>
+            graph["prometheus.operator.scrapeconfigs.t"].Health.Has("scrape.unreachable", "is not running"));
     }
 
     [Fact]
@@ -229,9 +235,9 @@ public sealed class MonitorTroubleTests
             else place.Parent![place.GetPropertyName()] = value;
             var resource = new MonitorObject { Spec = JsonElement.Parse(spec.ToJsonString()) };
 
-            var troubles = new MonitorReading(resource, kinds[random.Next(4)], pool).Troubles.ToList();
+            var troubles = new MonitorReading(resource, kinds[random.Next(4)], pool).Faults.ToList();
 
-            Assert.All(troubles, trouble => Assert.StartsWith("spec", trouble.Text, StringComparison.Ordinal));
+            Assert.All(troubles, trouble => Assert.StartsWith("spec", trouble["error"], StringComparison.Ordinal));
             refused += troubles.Count;
         });
 

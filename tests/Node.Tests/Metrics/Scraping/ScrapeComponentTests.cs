@@ -118,14 +118,15 @@ public sealed class ScrapeComponentTests
         var target = Assert.Single(rig.Status.Targets);
         Assert.Equal("down", target.Health);
         Assert.StartsWith(expected, target.LastError, StringComparison.Ordinal);
-        await rig.Host.ReportedAsync(
-            HealthState.Degraded, $"a target cannot be scraped: {target.Url}: {expected}");
+        await rig.Host.ReportedAsync(HealthState.Degraded, "");
+        Assert.Equal((target.Url, target.LastError), (rig.Host.Faults[0].Subject, rig.Host.Faults[0]["error"]));
         Assert.Contains(
             $"weir_scrape_failures_total{{component_id=\"prometheus.scrape.x\",reason=\"{reason}\"}} 1",
             rig.Host.Metrics.Render(), StringComparison.Ordinal);
     }
 
     [Fact]
+    [Provokes("scrape.samples_dropped")]
     public async Task Samples_that_are_left_out_are_told_and_counted()
     {
         await using var rig = await ScrapeRig.StartAsync("a 1\na 2\nb 1 1000\n");
@@ -136,7 +137,7 @@ public sealed class ScrapeComponentTests
         const string Doubt = "samples were dropped: the response has a duplicate series, samples are more than 10 min "
             + "ahead or 30 days old";
         Assert.Equal(Doubt, Assert.Single(rig.Status.Targets).LastWarning);
-        await rig.Host.ReportedAsync(HealthState.Degraded, Doubt);
+        await rig.Host.FaultAsync("scrape.samples_dropped", Doubt);
         Assert.Equal(1, rig.Host.Metrics.Sum("prometheus_target_scrapes_sample_duplicate_timestamp_total"));
         Assert.Equal(1, rig.Host.Metrics.Sum("prometheus_target_scrapes_sample_out_of_bounds_total"));
     }
@@ -202,6 +203,7 @@ public sealed class ScrapeComponentTests
     }
 
     [Fact]
+    [Provokes("scrape.blocked")]
     public async Task Scrapes_are_left_out_while_what_follows_is_full()
     {
         var full = new FullReceiver();
@@ -210,7 +212,7 @@ public sealed class ScrapeComponentTests
         await full.Reached.Task;
 
         await rig.TurnAsync();
-        await rig.Host.ReportedAsync(HealthState.Blocked, "downstream components accept no more samples");
+        await rig.Host.FaultAsync("scrape.blocked");
         full.Room.SetResult();
 
         await rig.IdleAsync();

@@ -43,6 +43,8 @@ internal sealed class ScrapeRig : IAsyncDisposable
 
     public ScrapeStatus Status => (ScrapeStatus)_component.Status!;
 
+    public SourceProgress Progress => _component.ReadProgress();
+
     /// <param name="page">What the server answers; targets are told apart by their paths.</param>
     public static async Task<ScrapeRig> StartAsync(
         Func<HttpContext, Task> page, Func<ScrapeOptions, ScrapeOptions>? with = null, params string[] paths)

@@ -6,6 +6,7 @@ using Weir.Node.OpenTelemetry.Balancing;
 using Weir.Node.Tests.Kubernetes;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.OpenTelemetry.Balancing;
 
@@ -33,11 +34,12 @@ public sealed class BackendResolverTests : IAsyncLifetime
     public async Task DisposeAsync() => await _rig.DisposeAsync();
 
     [Fact]
+    [Provokes("discovery.lookup_failed")]
     public async Task The_addresses_of_a_name_are_followed_and_stay_while_it_cannot_be_looked_up()
     {
         _answer = NoSuchName;
         await _rig.StartAsync("resolver { dns { hostname = 'tempo.shop'; port = '4000'; interval = '5ms' } }");
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "waits in the spool: cannot resolve tempo.shop");
+        await _rig.Host.FaultAsync("discovery.lookup_failed", "tempo.shop");
         await SendAsync(round: 1);
         _rig.Answers["10.0.0.1:4000"] = 503;
 
@@ -46,7 +48,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         _answer = Addresses("10.0.0.2", "fd00::3");
         await _rig.LedgerAsync(read: Traces, delivered: Traces);
         _answer = NoSuchName;
-        await _rig.Host.ReportedAsync(HealthState.Degraded, "backends unchanged: cannot resolve tempo.shop");
+        await _rig.Host.ReportedAsync(HealthState.Degraded, "");
         await SendAsync(round: 2);
         await _rig.LedgerAsync(read: 2 * Traces, delivered: 2 * Traces);
         // At the default interval these would take minutes.
@@ -66,7 +68,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         _answer = () => late.Task;
         await _rig.StartAsync("resolver { dns { hostname = 'tempo'; interval = '1ms'; timeout = '7ms' } }");
 
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "no response within 7ms");
+        await _rig.Host.FaultAsync("discovery.lookup_failed", "no response within 7ms");
         await SendAsync(round: 1);
         await _rig.LedgerAsync(read: Traces, delivered: 0, waiting: Traces);
         Assert.Single(_asked);
@@ -94,13 +96,14 @@ public sealed class BackendResolverTests : IAsyncLifetime
     }
 
     [Fact]
+    [Provokes("telemetry.too_many_backends")]
     public async Task More_backends_than_the_limit_are_reported()
     {
         _answer = Addresses([.. Enumerable.Range(1, BackendAddress.BackendsMax + 1).Select(i => $"fd00::{i}")]);
 
         await _rig.StartAsync("resolver { dns { hostname = 'tempo' } }");
 
-        await _rig.Host.ReportedAsync(HealthState.Degraded, "only 512 of 513 backends are used");
+        await _rig.Host.FaultAsync("telemetry.too_many_backends", "512: 513");
     }
 
     [Theory]
@@ -109,6 +112,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         "10.0.0.1:1 10.0.0.1:2", "10.0.0.2:1 10.0.0.2:2")]
     [InlineData("resolver { kubernetes { service = 'tempo'; return_hostnames = true } }",
         "t-1.tempo.shop:4317", "t-2.tempo.shop:4317")]
+    [Provokes("telemetry.no_backend")]
     public async Task The_ready_pods_of_a_service_are_followed(string resolver, string first, string second)
     {
         await using var cluster = await FakeCluster.StartAsync();
@@ -122,7 +126,7 @@ public sealed class BackendResolverTests : IAsyncLifetime
         foreach (var backend in first.Split(' ')) await _rig.RefusedAsync(backend);
 
         cluster.Put(Slices, Slice(ready: 0));
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "the Service shop/tempo has no ready pod");
+        await _rig.Host.FaultAsync("telemetry.no_backend", "shop/tempo");
         cluster.Put(Slices, Slice(ready: 2));
 
         await _rig.LedgerAsync(read: Traces, delivered: Traces);
@@ -146,19 +150,19 @@ public sealed class BackendResolverTests : IAsyncLifetime
 
         await _rig.StartAsync("resolver { kubernetes { service = 'tempo.shop' } }");
 
-        Assert.Contains("permission to list and watch endpointslices",
-            await _rig.Host.ReportedAsync(HealthState.Unhealthy, "endpointslices is forbidden"));
+        await _rig.Host.FaultAsync("kubernetes.forbidden", "endpointslices is forbidden");
         await _rig.DisposeAsync();
     }
 
     [Fact]
+    [Provokes("kubernetes.client_unusable")]
     public async Task A_missing_cluster_is_named()
     {
         _rig.OpenCluster = () => BackendResolver.OpenCluster(_ => null, TimeProvider.System);
 
         await _rig.StartAsync("resolver { kubernetes { service = 'tempo.shop' } }");
 
-        await _rig.Host.ReportedAsync(HealthState.Unhealthy, "run Weir in a pod, or set KUBECONFIG");
+        await _rig.Host.FaultAsync("kubernetes.client_unusable");
     }
 
     private static Func<Task<IPAddress[]>> Addresses(params string[] addresses) =>

@@ -151,12 +151,12 @@ public sealed class LoadBalancerTests : IAsyncLifetime
 
         await SendAsync(round: 1);
         await _rig.LedgerAsync(read: Traces, delivered: 0, waiting: Traces);
-        var health = _rig.Host.LastHealth;
+        var codes = _rig.Host.Codes;
         await _rig.ReloadAsync(BalancerRig.Static(Three));
         await SendAsync(round: 2);
 
         await _rig.LedgerAsync(read: 2 * Traces, delivered: 2 * Traces);
-        Assert.Equal("there is no backend, so everything waits in the spool: hostnames is empty", health);
+        Assert.Equal("telemetry.no_backend", codes[0]);
         AssertOnceAndTogether(2 * Traces);
     }
 

@@ -117,6 +117,7 @@ public sealed class ListenerArgumentTests : OtlpTrial
     }
 
     [Fact]
+    [Provokes("listener.credentials_unusable")]
     public async Task With_an_empty_token_nothing_listens()
     {
         Options = TelemetryText.Load<OtlpReceiverOptions>(
@@ -125,7 +126,7 @@ public sealed class ListenerArgumentTests : OtlpTrial
 
         await BeginAsync();
 
-        await Host.ReportedAsync(HealthState.Unhealthy, "an empty token");
+        await Host.FaultAsync("listener.credentials_unusable", "an empty token");
         Assert.Null(Status.Http);
     }
 

@@ -71,6 +71,7 @@ public sealed class TailSamplerTests
     }
 
     [Fact]
+    [Provokes("telemetry.sampling_full")]
     public async Task Undecided_spans_in_half_of_the_spool_make_senders_wait_and_it_says_so()
     {
         await RunAsync(Long, async sampler =>
@@ -78,7 +79,7 @@ public sealed class TailSamplerTests
             await SendAsync(sampler, Span(1, "a"));
             await UntilStoredAsync(1);
             _spool.BytesMax = _spool.Fragments[0].Body.Length * 3 / 2;
-            await _host.ReportedAsync(HealthState.Unhealthy, "reduce decision_wait");
+            await _host.FaultAsync("telemetry.sampling_full");
 
             var sending = SendAsync(sampler, Span(2, "b"));
             Assert.False(sending.IsCompleted);

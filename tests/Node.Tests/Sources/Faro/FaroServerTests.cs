@@ -291,7 +291,7 @@ public sealed class FaroServerTests : FaroTrial
         using var other = new TcpListener(IPAddress.Loopback, LoopbackPort.Pick());
         other.Start();
         await Graph.LoadAsync(TextOf("", $"listen_port = {((IPEndPoint)other.LocalEndpoint).Port}"));
-        await Graph.HealthAsync(Id, "cannot listen");
+        await Graph.UntilAsync("the fault", () => Graph[Id].Health.Has("listener.address_in_use"));
 
         other.Stop();
 

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Weir.Node.Tests.OpenTelemetry;
 using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Routing.Pipeline.Components;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Kafka;
 
@@ -56,6 +57,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     [InlineData(true, "", "certificate verify failed")]
     [InlineData(false, "ca_file = CERT_FILE", "certificate verify failed")]
     [InlineData(true, "ca_file = CERT_FILE\nmin_version = \"TLS13\"", "handshake")]
+    [Provokes("kafka.tls_failed")]
     public async Task A_broker_that_is_not_trusted_has_another_name_or_is_too_old_is_refused(
         bool hasName, string tls, string cause)
     {
@@ -66,8 +68,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
 
         await LoadTlsAsync(certificate, tls);
 
-        await HealthAsync(HealthState.Unhealthy, cause);
-        Assert.Contains("check tls_config", Graph[Id].Health.Message, StringComparison.Ordinal);
+        await FaultAsync("kafka.tls_failed", cause);
         Assert.True(Count(Errors, "tls") > 0);
         Assert.Empty(Graph.Receiver.Lines);
     }
@@ -90,16 +91,17 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     }
 
     [Fact]
+    [Provokes("kafka.settings_unusable")]
     public async Task A_file_that_is_missing_or_wrong_is_read_again()
     {
         OpenTls(_own);
 
         await LoadTlsAsync(_own, "ca_file = \"FOLDER/ca.pem\"");
 
-        await HealthAsync(HealthState.Unhealthy, "ca.pem");
+        await FaultAsync("kafka.settings_unusable", "ca.pem");
         Assert.True(Count(Errors, "setup") > 0);
         Graph.Write("ca.pem", _other.Certificate.ExportCertificatePem());
-        await HealthAsync(HealthState.Unhealthy, "TLS failed");
+        await FaultAsync("kafka.tls_failed");
         Graph.Write("ca.pem", _own.Certificate.ExportCertificatePem());
         Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
     }
@@ -121,15 +123,16 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     }
 
     [Fact]
+    [Provokes("kafka.authentication_failed")]
     public async Task A_missing_or_wrong_password_is_named_and_not_shown_and_the_right_one_is_used_at_once()
     {
         Produce("logs", "one");
         OpenDoor().Account = new SaslAccount("PLAIN", "reader", Password);
 
         await LoadSaslAsync("");
-        await HealthAsync(HealthState.Unhealthy, "user or password is empty");
+        await FaultAsync("kafka.settings_unusable", "password");
         await LoadSaslAsync(Password + "-old");
-        await HealthAsync(HealthState.Unhealthy, "check mechanism and credentials");
+        await FaultAsync("kafka.authentication_failed");
         Assert.True(Count(Errors, "authentication") > 0);
         Assert.DoesNotContain(Password, Graph[Id].Health.Message, StringComparison.Ordinal);
         await LoadSaslAsync(Password);
@@ -168,7 +171,7 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
 
         await LoadAsync(Azure);
 
-        await HealthAsync(HealthState.Unhealthy, "the token server returned 400; set AZURE_TENANT_ID");
+        await FaultAsync("kafka.authentication_failed", "returned 400");
     }
 
     [Theory]

@@ -88,6 +88,7 @@ public sealed class KafkaSourceTests : KafkaTrial
     }
 
     [Fact]
+    [Provokes("kafka.topic_missing")]
     public async Task Topics_that_match_a_pattern_of_Go_or_come_later_are_read()
     {
         foreach (var topic in new[] { "App-1", "app-x" }) Kafka.CreateTopic(topic);
@@ -96,7 +97,7 @@ public sealed class KafkaSourceTests : KafkaTrial
         await LoadAsync("""topics = [`^(?i)app-\d+$`, "late"]""");
 
         Assert.Equal(["App-1"], await Graph.Receiver.LinesAsync(1));
-        await HealthAsync(HealthState.Degraded, "no topic found for late: create it");
+        await FaultAsync("kafka.topic_missing", "late");
         Assert.Equal(1, Count("weir_source_kafka_errors_total", "topic"));
 
         foreach (var topic in new[] { "app-2", "late" }) Kafka.CreateTopic(topic);

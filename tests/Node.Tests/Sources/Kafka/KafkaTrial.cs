@@ -98,6 +98,9 @@ public abstract class KafkaTrial : IAsyncLifetime
         () => Graph[Id].Health is var health && health.State == state
             && health.Message.Contains(part, StringComparison.Ordinal));
 
+    protected Task FaultAsync(string code, string part = "") =>
+        Graph.UntilAsync($"{code} with \"{part}\"", () => Graph[Id].Health.Has(code, part));
+
     protected double Count(string metric, string reason) => Graph.Metrics.Counter(
         metric, "", "component_id", "reason").With(Id, reason).Value;
 

@@ -13,6 +13,7 @@ public sealed class KafkaTroubleTests : KafkaTrial
     private const string Changed = "weir_source_kafka_changed_messages_total";
 
     [Fact]
+    [Provokes("kafka.unreachable")]
     public async Task A_broker_that_is_away_at_the_start_or_later_is_named_and_waited_for()
     {
         Produce("logs", "one");
@@ -20,13 +21,13 @@ public sealed class KafkaTroubleTests : KafkaTrial
 
         await LoadAsync();
 
-        await HealthAsync(HealthState.Unhealthy, $"{Kafka.Brokers} cannot be reached");
+        await FaultAsync("kafka.unreachable", Kafka.Brokers);
         await Graph.UntilAsync("a count", () => Count(Errors, "unreachable") > 0);
         Kafka.Return();
         await CommittedAsync(1);
 
         Kafka.Leave();
-        await HealthAsync(HealthState.Unhealthy, "check brokers");
+        await FaultAsync("kafka.unreachable");
         Kafka.Return();
         await HealthAsync(HealthState.Healthy, "reading 1 partition");
         Produce("logs", "two");
@@ -34,18 +35,20 @@ public sealed class KafkaTroubleTests : KafkaTrial
     }
 
     [Theory]
-    [InlineData(MockKafka.Fetch, ErrorCode.TopicAuthorizationFailed, "rights", "the Read permission on the topic")]
-    [InlineData(MockKafka.JoinGroup, ErrorCode.GroupAuthorizationFailed, "rights", "Read on the group")]
-    [InlineData(MockKafka.OffsetCommit, ErrorCode.GroupAuthorizationFailed, "rights", "Read on the group")]
-    [InlineData(MockKafka.JoinGroup, ErrorCode.InconsistentGroupProtocol, "group", "use another assignor")]
-    public async Task A_refusal_is_named_until_it_is_over(short request, ErrorCode error, string reason, string remedy)
+    [InlineData(MockKafka.Fetch, ErrorCode.TopicAuthorizationFailed, "rights", "kafka.topic_denied")]
+    [InlineData(MockKafka.JoinGroup, ErrorCode.GroupAuthorizationFailed, "rights", "kafka.group_denied")]
+    [InlineData(MockKafka.OffsetCommit, ErrorCode.GroupAuthorizationFailed, "rights", "kafka.group_denied")]
+    [InlineData(MockKafka.JoinGroup, ErrorCode.InconsistentGroupProtocol, "group", "kafka.assignor_mismatch")]
+    [InlineData(MockKafka.JoinGroup, ErrorCode.InvalidSessionTimeout, "group", "kafka.session_timeout_rejected")]
+    [Provokes("kafka.topic_denied", "kafka.group_denied", "kafka.assignor_mismatch", "kafka.session_timeout_rejected")]
+    public async Task A_refusal_is_named_until_it_is_over(short request, ErrorCode error, string reason, string code)
     {
         Produce("logs", "one");
         Kafka.Refuse(request, (int)error);
 
         await LoadAsync();
 
-        await HealthAsync(HealthState.Unhealthy, remedy);
+        await FaultAsync(code);
         Assert.True(Count(Errors, reason) > 0);
         Kafka.Allow(request);
         await HealthAsync(HealthState.Healthy, "reading 1 partition");
@@ -55,6 +58,7 @@ public sealed class KafkaTroubleTests : KafkaTrial
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Provokes("kafka.offset_reset")]
     public async Task Messages_that_Kafka_removed_before_they_were_read_are_reported(bool isCommitted)
     {
         foreach (var line in new[] { "0", "1", "2" }) Produce("logs", line);
@@ -66,7 +70,11 @@ public sealed class KafkaTroubleTests : KafkaTrial
         await LoadAsync();
 
         Assert.Equal(["2"], await Graph.Receiver.LinesAsync(1));
-        await Graph.Log.SeenAsync("raise retention.ms");
+        await Graph.Log.SeenAsync("kafka.offset_reset");
+        var source = (IProgressSource)Graph[Id].Component!;
+        Assert.Equal("kafka.offset_reset", Assert.Single(source.ReadProgress().Faults).Code);
+        Skip(TimeSpan.FromHours(1));
+        Assert.Empty(source.ReadProgress().Faults);
         Assert.True(Count(Errors, "offset_reset") > 0);
     }
 

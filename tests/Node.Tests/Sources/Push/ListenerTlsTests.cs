@@ -118,11 +118,12 @@ public sealed class ListenerTlsTests : IAsyncLifetime, IDisposable
         Assert.Contains(expected, Assert.Single(read.Warnings), StringComparison.Ordinal);
     }
 
-    private async Task<string> ListenAsync(string tls, string health = "listens on")
+    private async Task<string> ListenAsync(string tls, string? error = null)
     {
         var text = Server(tls);
         await _graph.LoadAsync(text);
-        await _graph.HealthAsync("loki.source.api.a", health);
+        await (error is null ? _graph.HealthAsync("loki.source.api.a", "listens on") : _graph.UntilAsync(
+            error, () => _graph["loki.source.api.a"].Health.Has("listener.credentials_unusable", error)));
         return text;
     }
 

@@ -152,6 +152,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
     }
 
     [Fact]
+    [Provokes("listener.address_in_use")]
     public async Task A_taken_address_is_told_and_tried_again()
     {
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -160,7 +161,7 @@ public sealed class SyslogSourceTests : SyslogSourceRig
 
         await OpenAsync(Tcp with { Address = taken.LocalEndPoint!.ToString()! });
 
-        await Host.ReportedAsync(HealthState.Unhealthy, "cannot listen on 127.0.0.1:");
+        await Host.FaultAsync("listener.address_in_use", "127.0.0.1:");
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
+using Weir.Support;
 
 namespace Weir.Routing.Tests.Pipeline.Relabeling;
 
@@ -49,6 +50,7 @@ public sealed class RelabelComponentsTests
     }
 
     [Fact]
+    [Provokes("discovery.all_dropped")]
     public async Task Rules_that_drop_every_target_are_reported_as_such()
     {
         var component = new DiscoveryRelabelComponent(_host);
@@ -60,7 +62,7 @@ public sealed class RelabelComponentsTests
             new DiscoveryRelabelOptions { Targets = targets, Rules = [Drop("a", "1")] }, default);
         await component.ApplyAsync(new DiscoveryRelabelOptions { Rules = [Drop("a", "1")] }, default);
 
-        await _host.ReportedAsync(HealthState.Degraded, "0 of 2 targets kept: its rules drop every one");
+        Assert.Equal("2", (await _host.ReportedAsync("discovery.all_dropped"))["targets"]);
         await _host.ReportedAsync(HealthState.Healthy, "1 of 2 targets kept");
         await _host.ReportedAsync(HealthState.Healthy, "0 of 0 targets kept");
     }

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Weir.Node.Discovery;
-using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
@@ -52,9 +52,8 @@ internal sealed class BlackboxComponent(
     {
         lock (_reporting)
         {
-            if (_icmp!.IsDenied)
-                Host.Report(HealthState.Degraded, $"ICMP probes fail without CAP_NET_RAW; {DropIns.Describe("icmp")}");
-            else Host.Report(HealthState.Healthy, _targets == 1 ? "1 target" : $"{_targets} targets");
+            Host.Report(_icmp!.IsDenied ? [ExporterFaults.IcmpDenied.Create()] : [],
+                _targets == 1 ? "1 target" : $"{_targets} targets");
         }
     }
 

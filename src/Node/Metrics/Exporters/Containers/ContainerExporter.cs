@@ -1,6 +1,7 @@
 using Weir.Node.Docker;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Faults;
 using static Weir.Node.Metrics.Exporters.Containers.ContainerFamilies;
 
 namespace Weir.Node.Metrics.Exporters.Containers;
@@ -16,7 +17,7 @@ internal sealed class ContainerExporter : IMetricsExporter
     private readonly HostFolders _host;
     private readonly EngineContainers _engine;
     private readonly TimeProvider _time;
-    private readonly Action<string> _report;
+    private readonly Action<IReadOnlyList<Fault>> _report;
     private readonly Cgroups _cgroups;
     private readonly Machine _machine;
     private readonly FamilyPage _families = new();
@@ -26,10 +27,10 @@ internal sealed class ContainerExporter : IMetricsExporter
     private string? _trouble;
 
     /// <param name="open">Connects to the engine.</param>
-    /// <param name="report">Told why the engine does not answer, "" when it does; only when that changes.</param>
+    /// <param name="report">Receives the faults of each page.</param>
     public ContainerExporter(
         ContainerExporterOptions options, HostFolders host, Func<DockerEngine> open, LayerSizes sizes,
-        TimeProvider time, Action<string> report)
+        TimeProvider time, Action<IReadOnlyList<Fault>> report)
     {
         _options = options;
         _kinds = options.Kinds;
@@ -49,11 +50,12 @@ internal sealed class ContainerExporter : IMetricsExporter
     {
         var containers = await ListAsync(cancel);
         // A host may do without an engine: that is no error.
-        var isLost = _trouble is { Length: > 0 } && _engine.Info.ServerVersion.Length > 0;
+        var isLost = _trouble is not null && _engine.Info.ServerVersion.Length > 0;
         _families.Add(ScrapeError, isLost ? 1 : 0);
         _machine.Add(_families, _engine.Info.ServerVersion, BuildInfo.Version);
         var devices = ReadDevices();
         _filesystems.Refresh(devices);
+        _processes.IsDenied = false;
         var samples = new ContainerSamples(_families, _kinds, devices.NameOf);
         foreach (var path in _cgroups.List())
         {
@@ -67,6 +69,7 @@ internal sealed class ContainerExporter : IMetricsExporter
 
         _families.MoveTo(page);
         BuildInfo.Write(page, "cadvisor");
+        _report([.. FindFaults()]);
     }
 
     private void Add(string path, EngineContainer? container, CgroupUsage usage, ContainerSamples samples)
@@ -146,25 +149,27 @@ internal sealed class ContainerExporter : IMetricsExporter
         try
         {
             var containers = await _engine.ListAsync(either.Token);
-            Report("");
+            _trouble = null;
             return containers;
         }
         catch (DockerException silent)
         {
-            Report(silent.Message);
+            _trouble = silent.Message;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            Report($"no response within {EngineTimeout.TotalSeconds} s");
+            _trouble = $"no response within {EngineTimeout.TotalSeconds} s";
         }
 
         return new Dictionary<string, EngineContainer>();
     }
 
-    private void Report(string trouble)
+    private IEnumerable<Fault> FindFaults()
     {
-        if (trouble == _trouble) return;
-        _trouble = trouble;
-        _report(trouble);
+        if (_trouble is not null) yield return ExporterFaults.EngineUnavailable.Create().With("error", _trouble);
+        if (_processes.IsDenied) yield return ExporterFaults.ProcessesDenied.Create();
+        if (_filesystems.DeniedPath is not { } path) yield break;
+        // The configuration names no mount point.
+        yield return ExporterFaults.CollectorDenied.Create("disk").With("path", path) with { Level = FaultLevel.Note };
     }
 }

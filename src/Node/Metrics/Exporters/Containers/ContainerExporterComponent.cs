@@ -23,14 +23,8 @@ internal sealed class ContainerExporterComponent : ExporterComponent<ContainerEx
         Open().Dispose(); // a certificate that cannot be read is said now
         if (options.Unused.ToList() is { Count: > 0 } unused)
             Log.Write(LogSeverity.Warn, Id, $"these settings have no effect: {string.Join(", ", unused)}");
-        return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, ReportEngine);
+        return new ContainerExporter(options, HostFolders.Find(), Open, _sizes, Time, faults => Host.Report(faults));
     }
 
     private DockerEngine Open() => DockerEngine.Connect(_options.DockerHost, _options.DockerClient, Time);
-
-    private void ReportEngine(string trouble)
-    {
-        if (trouble.Length == 0) Host.Report(HealthState.Healthy, "");
-        else Host.Report(HealthState.Degraded, $"cgroup metrics have no container names: {trouble}");
-    }
 }

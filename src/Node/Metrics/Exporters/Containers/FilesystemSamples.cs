@@ -34,10 +34,14 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     private readonly List<(BlockDevice Device, string Point)> _mounts = [];
     private byte[] _text = new byte[16 * 1024];
 
+    /// <summary>A mount point whose sizes were omitted from this page for lack of a permission.</summary>
+    public string? DeniedPath { get; private set; }
+
     /// <summary>Reads what is mounted; once a page.</summary>
     public void Refresh(BlockDevices devices)
     {
         _mounts.Clear();
+        DeniedPath = null;
         if ((kinds & (Kinds.DiskUse | Kinds.DiskTraffic)) == 0) return;
         if (!KernelFolder.TryOpen(host.Proc, out var proc)) return;
         using (proc)
@@ -62,41 +66,49 @@ internal sealed class FilesystemSamples(FamilyPage page, Kinds kinds, HostFolder
     /// <summary>Writes each file system once, however often it is mounted.</summary>
     public void AddHost(SampleLabels labels)
     {
-        foreach (var (device, point) in _mounts.DistinctBy(mount => mount.Device.Name)) Add(labels, device, point);
+        foreach (var (device, _) in _mounts.DistinctBy(mount => mount.Device.Name)) Add(labels, device);
     }
 
     /// <summary>Writes what a container uses of the file system that its files are on.</summary>
     /// <param name="folder">The folder of all containers.</param>
     public void AddLayer(SampleLabels labels, string folder, long bytes)
     {
-        var (device, point) = _mounts.Where(mount => IsBelow(folder, mount.Point)).MaxBy(mount => mount.Point.Length);
-        if (device is null || !KernelFolder.TryOpen(host.Root + point, out var mounted)) return;
-        using (mounted)
-        {
-            page.Add(Used, bytes, labels.With(("device", device.Name)));
-            if (mounted.TryReadCapacity(out var capacity))
-                page.Add(Limit, capacity.Bytes, labels.With(("device", device.Name)));
-        }
+        var (device, _) = _mounts.Where(mount => IsBelow(folder, mount.Point)).MaxBy(mount => mount.Point.Length);
+        if (device is null) return;
+        page.Add(Used, bytes, labels.With(("device", device.Name)));
+        if (ReadCapacity(device) is { } capacity) page.Add(Limit, capacity.Bytes, labels.With(("device", device.Name)));
     }
 
     private static bool IsBelow(string folder, string point) =>
         folder.StartsWith(point.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    private void Add(SampleLabels labels, BlockDevice device, string mountPoint)
+    /// <summary>Uses the first of the device's mount points that can be opened.</summary>
+    private FileSystemCapacity? ReadCapacity(BlockDevice device)
+    {
+        string? denied = null;
+        foreach (var (_, point) in _mounts.Where(mount => mount.Device.Name == device.Name))
+        {
+            if (KernelFolder.TryOpen(host.Root + point, out var folder))
+            {
+                using (folder) return folder.TryReadCapacity(out var capacity) ? capacity : null;
+            }
+
+            if (AccessErrors.WasDenied) denied ??= point;
+        }
+
+        DeniedPath ??= denied;
+        return null;
+    }
+
+    private void Add(SampleLabels labels, BlockDevice device)
     {
         var name = ("device", device.Name);
-        if (kinds.HasFlag(Kinds.DiskUse) && KernelFolder.TryOpen(host.Root + mountPoint, out var folder))
+        if (kinds.HasFlag(Kinds.DiskUse) && ReadCapacity(device) is { } capacity)
         {
-            using (folder)
-            {
-                if (folder.TryReadCapacity(out var capacity))
-                {
-                    page.Add(Limit, capacity.Bytes, labels.With(name));
-                    page.Add(Used, capacity.Bytes - capacity.FreeBytes, labels.With(name));
-                    page.Add(Files, capacity.Files, labels.With(name));
-                    page.Add(FreeFiles, capacity.FreeFiles, labels.With(name));
-                }
-            }
+            page.Add(Limit, capacity.Bytes, labels.With(name));
+            page.Add(Used, capacity.Bytes - capacity.FreeBytes, labels.With(name));
+            page.Add(Files, capacity.Files, labels.With(name));
+            page.Add(FreeFiles, capacity.FreeFiles, labels.With(name));
         }
 
         if (!kinds.HasFlag(Kinds.DiskTraffic)) return;

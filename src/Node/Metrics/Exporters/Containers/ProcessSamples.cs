@@ -21,6 +21,9 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
     private readonly NameTable _names = new();
     private byte[] _text = new byte[16 * 1024];
 
+    /// <summary>Set when open files or sockets were omitted for lack of a permission.</summary>
+    public bool IsDenied { get; set; }
+
     /// <summary>Writes what the network of a process has seen.</summary>
     /// <param name="id">Of the container's first process.</param>
     public void AddNetwork(SampleLabels labels, int id)
@@ -45,23 +48,31 @@ internal sealed class ProcessSamples(FamilyPage page, Kinds kinds, string proc)
     /// <summary>Writes how many processes there are, and what they have open.</summary>
     public void AddProcesses(SampleLabels labels, IReadOnlyList<int> processes)
     {
-        var (files, sockets) = (0, 0);
+        var (files, sockets, hasFiles, hasSockets) = (0, 0, true, true);
         foreach (var id in processes)
         {
-            if (!KernelFolder.TryOpen($"{proc}/{id}/fd", out var open)) continue;
+            if (!KernelFolder.TryOpen($"{proc}/{id}/fd", out var open))
+            {
+                if (AccessErrors.WasDenied) hasFiles = hasSockets = false;
+                continue;
+            }
+
             using (open)
             {
                 foreach (var file in open.ReadNames(_entries))
                 {
                     files++;
-                    if (open.ReadLink(file, _link).StartsWith("socket:"u8)) sockets++;
+                    var target = open.ReadLink(file, _link);
+                    if (target.IsEmpty && AccessErrors.WasDenied) hasSockets = false;
+                    else if (target.StartsWith("socket:"u8)) sockets++;
                 }
             }
         }
 
         page.Add(ProcessCount, processes.Count, labels.With());
-        page.Add(OpenFiles, files, labels.With());
-        page.Add(Sockets, sockets, labels.With());
+        if (hasFiles) page.Add(OpenFiles, files, labels.With());
+        if (hasSockets) page.Add(Sockets, sockets, labels.With());
+        else IsDenied = true;
         if (processes.Count == 0 || !KernelFolder.TryOpen($"{proc}/{processes[0]}", out var first)) return;
         using (first)
         {

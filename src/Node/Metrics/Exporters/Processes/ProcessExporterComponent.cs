@@ -1,4 +1,4 @@
-using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Processes;
@@ -8,7 +8,7 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
     : ExporterComponent<ProcessExporterOptions>(host, pages, "integrations/process")
 {
     private readonly Lock _reporting = new();
-    private (HealthState State, string Message) _health;
+    private IReadOnlyList<Fault> _faults = [];
     private ProcessTracker? _tracker;
 
     /// <inheritdoc/>
@@ -17,13 +17,13 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
         var tracker = new ProcessTracker(options, Time);
         // What processes have used until now is not counted; what they use from now on is.
         tracker.Scan();
-        lock (_reporting) (_tracker, _health) = (tracker, Judge(options, tracker));
+        lock (_reporting) (_tracker, _faults) = (tracker, FindFaults(options, tracker));
         return new ProcessExporter(tracker, options, () =>
         {
             lock (_reporting)
             {
                 if (_tracker != tracker) return; // a scrape that began before a reload
-                _health = Judge(options, tracker);
+                _faults = FindFaults(options, tracker);
                 Report();
             }
         });
@@ -32,27 +32,19 @@ internal sealed class ProcessExporterComponent(IComponentHost host, ExporterPage
     /// <inheritdoc/>
     protected override void Report()
     {
-        lock (_reporting) Host.Report(_health.State, _health.Message);
+        lock (_reporting) Host.Report(_faults);
     }
 
-    private static (HealthState, string) Judge(ProcessExporterOptions options, ProcessTracker tracker)
+    private static IReadOnlyList<Fault> FindFaults(ProcessExporterOptions options, ProcessTracker tracker)
     {
         if (!File.Exists(Path.Combine(options.ProcPath, "stat")))
+            return [ExporterFaults.ProcfsMissing.Create(options.ProcPath)];
+        if (options.Matchers.Count == 0) return [ExporterFaults.NoMatcher.Create()];
+        return tracker.Groups.Where(group => group.DeniedCount > 0).MaxBy(group => group.IsNamed) switch
         {
-            return (HealthState.Unhealthy,
-                $"procfs_path: {options.ProcPath} does not exist; mount the host's /proc there");
-        }
-
-        if (options.Matchers.Count == 0)
-        {
-            return (HealthState.Degraded, "no processes are tracked, because there is no matcher block: "
-                + "matcher { cmdline = [\".+\"] } tracks all processes");
-        }
-
-        return tracker.Groups.FirstOrDefault(group => group is { IsNamed: true, DeniedCount: > 0 }) is { } denied
-            ? (HealthState.Degraded,
-                $"reading group {denied.Name} needs CAP_SYS_PTRACE; {DropIns.Describe("processes")}")
-            : (HealthState.Healthy, tracker.Groups.Any(group => group.DeniedCount > 0)
-                ? "I/O and open files of some processes cannot be read, and are omitted" : "");
+            null => [],
+            { IsNamed: true } named => [ExporterFaults.ProcessesDenied.Create(named.Name)],
+            _ => [ExporterFaults.ProcessesDenied.Create() with { Level = FaultLevel.Note }],
+        };
     }
 }

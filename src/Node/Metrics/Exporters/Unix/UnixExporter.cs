@@ -22,8 +22,8 @@ internal sealed class UnixExporter(
     private readonly FamilyPage _scrapes = new();
     private readonly SortedDictionary<string, CollectorFailure> _failures = new(StringComparer.Ordinal);
 
-    /// <summary>Called when <see cref="Failures"/> has changed.</summary>
-    public Action? FailuresChanged { get; set; }
+    /// <summary>Called after each page.</summary>
+    public Action? Collected { get; set; }
 
     /// <summary>Why collectors, or parts of them, were left out of the last page, by name.</summary>
     public IReadOnlyDictionary<string, CollectorFailure> Failures
@@ -57,6 +57,7 @@ internal sealed class UnixExporter(
         if (hasOwn) OwnMetrics.Collect(_files, _scrapes);
         _scrapes.MoveTo(page);
         BuildInfo.Write(page, "node_exporter");
+        Collected?.Invoke();
     }
 
     private async ValueTask<bool> TryCollectAsync(string name, ICollector collector, CancellationToken cancel)
@@ -78,19 +79,12 @@ internal sealed class UnixExporter(
             failure = new CollectorFailure(unreadable.Message, IsDenied: unreadable is UnauthorizedAccessException);
         }
 
-        if (TrySetFailure(name, failure)) FailuresChanged?.Invoke();
-        return isCollected;
-    }
-
-    /// <returns>False if nothing has changed.</returns>
-    private bool TrySetFailure(string name, CollectorFailure? failure)
-    {
         lock (_failures)
         {
-            if (failure == _failures.GetValueOrDefault(name)) return false;
             if (failure is null) _failures.Remove(name);
             else _failures[name] = failure;
-            return true;
         }
+
+        return isCollected;
     }
 }

@@ -1,4 +1,4 @@
-using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Unix;
@@ -18,7 +18,7 @@ internal sealed class UnixExporterComponent(IComponentHost host, ExporterPages p
     protected override IMetricsExporter Create(UnixOptions options)
     {
         var exporter = CollectorCatalog.Open(options, Time);
-        exporter.FailuresChanged = Report;
+        exporter.Collected = Report;
         lock (_reporting) (_exporter, _options) = (exporter, options);
         return exporter;
     }
@@ -26,39 +26,27 @@ internal sealed class UnixExporterComponent(IComponentHost host, ExporterPages p
     /// <inheritdoc/>
     protected override void Report()
     {
-        lock (_reporting)
-        {
-            var (state, message) = Judge(_options, _exporter!.Failures);
-            Host.Report(state, message);
-        }
+        lock (_reporting) Host.Report([.. FindFaults(_options, _exporter!.Failures)]);
     }
 
-    /// <summary>A collector that only runs by default does not degrade the component.</summary>
-    private static (HealthState, string) Judge(
+    private static IEnumerable<Fault> FindFaults(
         UnixOptions options, IReadOnlyDictionary<string, CollectorFailure> failures)
     {
         if (!File.Exists(Path.Combine(options.ProcfsPath, "stat")))
         {
-            return (HealthState.Unhealthy,
-                $"procfs_path: {options.ProcfsPath} does not exist; mount the host's /proc there");
+            yield return ExporterFaults.ProcfsMissing.Create(options.ProcfsPath);
+            yield break;
         }
 
-        if (failures.FirstOrDefault(one => CollectorCatalog.IsNamed(one.Key, options)) is ({ } named, var failure))
+        foreach (var (name, failure) in failures)
         {
-            return (HealthState.Degraded, failure.IsDenied
-                ? $"collector {named} may not read its files; {DropIns.Describe("read-all")}"
-                : $"collector {named}: {failure.Reason}; fix that, or remove the collector");
+            var fault = (failure.IsDenied ? ExporterFaults.CollectorDenied : ExporterFaults.CollectorFailed)
+                .Create(name).With("error", failure.Reason);
+            yield return CollectorCatalog.IsNamed(name, options) ? fault : fault with { Level = FaultLevel.Note };
         }
 
         var missing = CollectorCatalog.NamesOf(options).Where(name => !CollectorCatalog.IsBuilt(name)).ToList();
-        if (missing.Count > 0)
-        {
-            return (HealthState.Degraded, $"these collectors are not supported: {string.Join(", ", missing)}; "
-                + "the other collectors are running");
-        }
-
-        return (HealthState.Healthy,
-            failures.Count == 0 ? "" : $"default collectors that cannot run here: {string.Join(", ", failures.Keys)}");
+        if (missing.Count > 0) yield return ExporterFaults.CollectorUnsupported.Create(string.Join(", ", missing));
     }
 }
 

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Polling;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -22,6 +23,8 @@ public abstract class RemoteComponent<TOptions>(IComponentHost host) : PolledCom
     /// <summary>The server has answered. Never called twice at once.</summary>
     /// <exception cref="ComponentException">The answer cannot be used; nothing changed.</exception>
     protected abstract void Take(TOptions options, string answer);
+
+    private protected override FaultKind FailureKind => DiscoveryFaults.RequestFailed;
 
     /// <inheritdoc/>
     protected sealed override TimeSpan PeriodOf(TOptions options) => RequestOf(options).PollFrequency;

@@ -4,6 +4,7 @@ using Weir.Node.Metrics.Exporters.Containers;
 using Weir.Node.Tests.Configuration;
 using Weir.Node.Tests.Docker;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Exporters.Containers;
@@ -14,7 +15,7 @@ public sealed class ContainerExporterTests : IDisposable
     private const string Labels = "id=\"/docker/" + Id + "\"";
 
     private readonly ProcTree _proc = new();
-    private readonly List<string> _reports = [];
+    private readonly List<IReadOnlyList<Fault>> _reports = [];
 
     public void Dispose() => _proc.Dispose();
 
@@ -112,7 +113,7 @@ public sealed class ContainerExporterTests : IDisposable
         AssertHas(few, [$"container_health_state{{{Shared},container_label_tier=\"front\"}} 1"]);
         Assert.DoesNotContain("interface=\"lo\"", all, StringComparison.Ordinal);
         Assert.Contains("dockerVersion=\"27.1\"", all, StringComparison.Ordinal);
-        Assert.Equal(["", ""], _reports);
+        Assert.Equal([0, 0], _reports.Select(faults => faults.Count));
         Assert.Equal(2, engine.Requests.Count(path => path.StartsWith("/containers/json", StringComparison.Ordinal)));
     }
 
@@ -149,6 +150,7 @@ public sealed class ContainerExporterTests : IDisposable
     }
 
     [Fact]
+    [Provokes("exporter.engine_unavailable")]
     public async Task An_engine_that_does_not_answer_is_said_and_cgroups_are_still_counted()
     {
         WriteVersion2("/docker/" + Id);
@@ -157,7 +159,7 @@ public sealed class ContainerExporterTests : IDisposable
 
         Assert.Contains($"container_last_seen{{{Labels}}}", page, StringComparison.Ordinal);
         Assert.Contains("container_scrape_error 0\n", page, StringComparison.Ordinal);
-        Assert.Contains("/nowhere/docker.sock does not exist", Assert.Single(_reports), StringComparison.Ordinal);
+        Assert.Equal("exporter.engine_unavailable", Assert.Single(_reports[^1]).Code);
     }
 
     [Fact]
@@ -175,7 +177,7 @@ public sealed class ContainerExporterTests : IDisposable
 
         AssertHas(before, [$"container_health_state{{{Labels},name=\"shop-1\",image=\"shop:2\"}} 1"]);
         AssertHas(page, [$"container_health_state{{{Labels}}} -1", "container_scrape_error 1"]);
-        Assert.Contains("scripted failure", _reports[^1], StringComparison.Ordinal);
+        Assert.Contains("scripted failure", _reports[^1][0]["error"], StringComparison.Ordinal);
     }
 
     [Theory]

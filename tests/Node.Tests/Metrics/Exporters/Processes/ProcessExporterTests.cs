@@ -257,6 +257,7 @@ public sealed class ProcessExporterTests : IDisposable
     }
 
     [Fact]
+    [Provokes("exporter.procfs_missing")]
     public async Task A_missing_proc_is_said()
     {
         var host = new RecordingHost("prometheus.exporter.process.all");
@@ -264,8 +265,7 @@ public sealed class ProcessExporterTests : IDisposable
 
         await component.ApplyAsync((object)new ProcessExporterOptions { ProcPath = "/nowhere" }, default);
 
-        await host.ReportedAsync(
-            HealthState.Unhealthy, "procfs_path: /nowhere does not exist; mount the host's /proc there");
+        await host.FaultAsync("exporter.procfs_missing", "/nowhere");
     }
 
     private long AllocatedByScan(int processes)

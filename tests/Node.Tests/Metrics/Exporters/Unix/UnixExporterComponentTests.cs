@@ -40,6 +40,7 @@ public sealed class UnixExporterComponentTests : IDisposable
     }
 
     [Fact]
+    [Provokes("exporter.collector_unsupported")]
     public async Task A_collector_that_does_not_exist_degrades_it_and_the_others_run()
     {
         var host = new RecordingHost("prometheus.exporter.unix.host");
@@ -49,10 +50,11 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         await component.ApplyAsync((object)_host.Options("loadavg", "perf"), CancellationToken.None);
 
-        await host.ReportedAsync(HealthState.Degraded, "these collectors are not supported: perf");
+        await host.FaultAsync("exporter.collector_unsupported", "perf");
     }
 
     [Fact]
+    [Provokes("exporter.procfs_missing")]
     public async Task A_missing_proc_is_said()
     {
         var host = new RecordingHost("prometheus.exporter.unix.host");
@@ -60,8 +62,7 @@ public sealed class UnixExporterComponentTests : IDisposable
 
         await component.ApplyAsync((object)new UnixOptions { ProcfsPath = "/nowhere" }, CancellationToken.None);
 
-        await host.ReportedAsync(
-            HealthState.Unhealthy, "procfs_path: /nowhere does not exist; mount the host's /proc there");
+        await host.FaultAsync("exporter.procfs_missing", "/nowhere");
     }
 
     [Fact]

@@ -1,0 +1,56 @@
+using System.Net.Sockets;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Sources.Syslog;
+
+/// <summary>Measures the bytes of a connection that wait for the pipeline: its batch and its socket's buffer.</summary>
+internal sealed class ConnectionBacklog : IDisposable
+{
+    private readonly Socket _socket;
+    private readonly ListenerProgress _progress;
+    private readonly IDisposable _tracked;
+    private readonly string _sender;
+    private volatile int _sending;
+    private long _sent;
+    private long _reported;
+
+    public ConnectionBacklog(Socket socket, ListenerProgress progress)
+    {
+        (_socket, _progress, _sender) = (socket, progress, $"{socket.RemoteEndPoint}");
+        _tracked = progress.Track(Measure);
+    }
+
+    public void BeginSend(int bytes)
+    {
+        _sending = bytes;
+        _progress.Accept();
+    }
+
+    public void EndSend()
+    {
+        Interlocked.Add(ref _sent, _sending);
+        _sending = 0;
+    }
+
+    public void Dispose() => _tracked.Dispose();
+
+    private UnreadData? Measure()
+    {
+        var unread = _sending is > 0 and var sending ? sending + CountBuffered() : 0;
+        // While the sender is throttled, the buffer's fill varies with the TCP window. So only a fall by half counts.
+        if (unread > _reported || unread <= _reported / 2) _reported = unread;
+        return unread == 0 ? null : new UnreadData(_sender, Interlocked.Read(ref _sent), _reported, UnreadUnit.Bytes);
+    }
+
+    private long CountBuffered()
+    {
+        try
+        {
+            return _socket.Available;
+        }
+        catch (Exception closed) when (closed is ObjectDisposedException or SocketException)
+        {
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Threading.Channels;
+using Weir.Node.Metrics.Exporters;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Prometheus;
+using Weir.Routing.Pipeline.Components;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Metrics.Scraping;
+
+/// <summary>Scrapes that are stuck in an exporter or in the pipeline.</summary>
+public sealed class ScrapeProgressTests
+{
+    private readonly Gate _gate = new();
+
+    [Fact]
+    [Provokes("scrape.hung")]
+    public async Task An_exporter_that_ignores_the_timeout_is_reported_until_it_returns()
+    {
+        await using var rig = await ScrapeRig.StartAsync(
+            "", options => options with { Targets = [ExporterPages.TargetOf("x", "x")] });
+        using var page = rig.Exporters.Add("x", _gate);
+        await rig.TurnAsync();
+        var call = await _gate.TakeAsync();
+        var early = rig.Progress.Faults;
+
+        rig.Time.Advance(TimeSpan.FromMinutes(1));
+        var late = rig.Progress.Faults;
+        page.Dispose();
+        call.SetResult();
+        await rig.IdleAsync();
+
+        Assert.Empty(early);
+        Assert.Equal("scrape.hung", Assert.Single(late).Code);
+        Assert.Empty(rig.Progress.Faults);
+    }
+
+    [Fact]
+    public async Task A_pipeline_that_stays_slower_than_the_interval_is_reported_between_sends_too()
+    {
+        await using var rig = await ScrapeRig.StartAsync("a 1\n", options => options with { ForwardTo = [_gate] });
+        List<string> afterSends = [];
+
+        foreach (var isLate in new[] { true, true, false })
+        {
+            await rig.TurnAsync();
+            var call = await _gate.TakeAsync();
+            if (isLate)
+            {
+                await rig.TurnAsync();
+                await rig.Host.UntilCodesAsync("scrape.blocked");
+            }
+
+            await rig.Time.ArmedAsync();
+            call.SetResult();
+            await rig.IdleAsync();
+            afterSends.Add(string.Concat(rig.Host.Codes));
+        }
+
+        Assert.Equal(["", "scrape.blocked", ""], afterSends);
+    }
+
+    /// <summary>Holds each call until the test completes it.</summary>
+    private sealed class Gate : IMetricsExporter, ISamplesReceiver
+    {
+        private readonly Channel<TaskCompletionSource> _calls = Channel.CreateBounded<TaskCompletionSource>(1);
+
+        public Task<TaskCompletionSource> TakeAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Signals.Patience);
+
+        public ValueTask WriteAsync(ExpositionWriter page, CancellationToken cancel) => WaitAsync();
+
+        public ISamplesInlet Open() => new Inlet(this);
+
+        private async ValueTask WaitAsync()
+        {
+            var call = new TaskCompletionSource();
+            await _calls.Writer.WriteAsync(call);
+            await call.Task.WaitAsync(Signals.Patience);
+        }
+
+        private sealed class Inlet(Gate gate) : ISamplesInlet
+        {
+            public ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
+            {
+                batch.Dispose();
+                return gate.WaitAsync();
+            }
+
+            public void Dispose()
+            {
+            }
+        }
+    }
+}
