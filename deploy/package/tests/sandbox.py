@@ -13,7 +13,7 @@ import urllib.request
 
 import standins
 from standins import ADDRESS, DOCKER, arrived
-from trial import check, end, problems, run, wait, write
+from trial import check, end, run, wait, write
 
 # Components and blocks that only transform data, and so need nothing of the host. A service has no standard input.
 EXEMPT = re.compile(
@@ -30,7 +30,9 @@ TARGET = f'[{{__address__ = "{ADDRESS}"}}]'
 # text: its configuration, in which NAME is the name and ID a label. feed: sends it data.
 # drop_in: what it needs under the unit. fault: the code of the problem that names the drop-in.
 # varies: its metric names depend on what has happened so far.
-Row = collections.namedtuple("Row", "name text feed drop_in fault varies", defaults=(None, None, None, False))
+# may_work: whether it needs the drop-in depends on the machine.
+Row = collections.namedtuple(
+    "Row", "name text feed drop_in fault varies may_work", defaults=(None, None, None, False, False))
 
 
 def block(name, body):
@@ -169,11 +171,15 @@ TABLE = [
 
     source("loki.source.file", 'targets = [{__path__ = "/var/log/rows/file.log"}]', lambda: log("file")),
     source("loki.source.file/tmp", 'targets = [{__path__ = "/tmp/file.log"}]', lambda: log("file", "/tmp"),
-           drop_in="host-tmp"),
+           drop_in="host-tmp", fault="file.hidden"),
     source("loki.source.journal", 'matches = "SYSLOG_IDENTIFIER=row"', lambda: run("systemd-cat", "-t", "row", "echo", "x")),
     source("loki.source.syslog/tcp", 'listener { address = "127.0.0.1:4002" }', send(socket.SOCK_STREAM, 4002, SYSLOG)),
     source("loki.source.syslog/udp", 'listener {\naddress = "127.0.0.1:4002"\nprotocol = "udp"\n}',
            send(socket.SOCK_DGRAM, 4002, SYSLOG)),
+    source("loki.source.syslog/514", 'listener { address = "127.0.0.1:514" }', send(socket.SOCK_STREAM, 514, SYSLOG),
+           drop_in="low-ports", fault="listener.port_denied"),
+    source("loki.source.api/80", listen(80), post(80, "/loki/api/v1/raw", b"a line\n"),
+           drop_in="low-ports", fault="listener.port_denied"),
     source("loki.source.gelf", 'listen_address = "127.0.0.1:4003"',
            send(socket.SOCK_DGRAM, 4003, b'{"version": "1.1", "host": "h", "short_message": "a line"}')),
     source("loki.source.api", listen(4004), lambda: post(4004, "/loki/api/v1/raw", b"a line\n")()),
@@ -195,14 +201,20 @@ TABLE = [
         + scrape(TARGET).replace("remote_write.t", "remote_write.ID")),
     *(operator(f"prometheus.operator.{kind}") for kind in ["podmonitors", "servicemonitors", "probes", "scrapeconfigs"]),
     scraped("prometheus.exporter.unix", 'enable_collectors = ["processes", "systemd"]'),
-    # The sizes of file systems whose mount point only root can open.
-    scraped("prometheus.exporter.cadvisor", "", drop_in="read-all"),
+    # The sizes of file systems whose mount points only root can open.
+    scraped("prometheus.exporter.cadvisor", "", drop_in="read-all", fault="exporter.collector_denied", may_work=True),
+    scraped("prometheus.exporter.cadvisor/process", 'enabled_metrics = ["process"]',
+            drop_in="processes", fault="exporter.processes_denied"),
+    scraped("prometheus.exporter.unix/textfile",
+            'set_collectors = ["textfile"]\ntextfile { directory = "/etc/rows/private" }',
+            drop_in="read-all", fault="exporter.collector_denied"),
     scraped("prometheus.exporter.self", "", varies=True),
     scraped("prometheus.exporter.static", 'text = "stand_in 1\\n"'),
-    scraped("prometheus.exporter.process", 'matcher { comm = ["kcat"] }', drop_in="processes"),
+    scraped("prometheus.exporter.process", 'matcher { comm = ["kcat"] }',
+            drop_in="processes", fault="exporter.processes_denied"),
     probe("http", f"http://{ADDRESS}/metrics"),
     probe("tcp", ADDRESS),
-    probe("icmp", "127.0.0.1", drop_in="icmp"),
+    probe("icmp", "127.0.0.1", drop_in="icmp", fault="exporter.icmp_denied"),
 
     scraped("discovery.dns", f'names = ["web.test."]\ntype = "A"\nport = {standins.PORT}'),
     scraped("discovery.docker", f'host = "unix://{DOCKER}"\nport = {standins.PORT}'),
@@ -213,7 +225,7 @@ TABLE = [
         targets = discovery.process.ID.targets
         rule {{\nsource_labels = ["__meta_process_exe"]\nregex = ".*/kcat"\naction = "keep"\n}}
         rule {{\ntarget_label = "__address__"\nreplacement = "{ADDRESS}"\n}}
-    }}\n""" + scrape("discovery.relabel.kcat.output"), drop_in="processes"),
+    }}\n""" + scrape("discovery.relabel.kcat.output"), drop_in="processes", fault="exporter.processes_denied"),
     value("local.file", 'filename = "/etc/rows/name"', "@.content"),
     value("remote.http", f'url = "http://{ADDRESS}/text"', "@.content"),
     value("remote.kubernetes.configmap", f'namespace = "default"\nname = "row"\n{KUBERNETES}', '@.data["name"]'),
@@ -249,8 +261,14 @@ def observe(is_complete):
     return snapshot()
 
 
-def find_problem(row):
-    return next((one for one in problems() if one.get("code") == row.fault and label_of(row) in json.dumps(one)), None)
+def status():
+    return subprocess.run(["weir", "status"], capture_output=True, text=True).stdout
+
+
+def find_remedy(row):
+    """The command that `weir status` prints below the row's component and code."""
+    printed = re.search(rf"\.{label_of(row)}\b.* \[{re.escape(row.fault)}\]\n.*\n  → .*`(sudo [^`]+)`", status())
+    return printed and printed[1]
 
 
 run("dpkg", "-i", "/root/weir.deb")
@@ -263,6 +281,8 @@ standins.start()
 os.makedirs("/var/log/rows")
 write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
 write("/etc/rows/name", "local.file")
+write("/etc/rows/private/a.prom", "private 1\n")
+os.chmod("/etc/rows/private", 0o700)
 write("/etc/rows/targets.json", json.dumps(standins.PAGES["/targets"]))
 write("/etc/rows/module.alloy", standins.PAGES["/module"].replace("import.http", "import.file"))
 # kcat hosts the mock broker of librdkafka, and ignores the address that it is given.
@@ -293,24 +313,32 @@ write("/etc/weir/environment", f"WEIR_OPTIONS={OPTIONS}\nRUN=inside\n")
 arrived.clear()
 run("systemctl", "start", "weir")
 found = observe(lambda found: all(expected[row.name] <= found[row.name] for row in TABLE if not row.drop_in))
+remedies = collections.defaultdict(list)
 for row in TABLE:
-    lacking = " ".join(sorted(expected[row.name] - found[row.name]))
     if not row.drop_in:
+        lacking = " ".join(sorted(expected[row.name] - found[row.name]))
         check(row.name, not lacking, lacking)
-    elif row.fault:
-        is_named = wait(lambda: DROP_IN % row.drop_in in json.dumps(find_problem(row)), every=0.5) is not None
-        check(f"{row.name}: {row.fault} names the drop-in", is_named, "" if is_named else json.dumps(problems()))
+        continue
+    wait(lambda: find_remedy(row) or (row.may_work and expected[row.name] <= arrived[row.name]), every=0.5)
+    if remedy := find_remedy(row):
+        check(f"{row.name}: {row.fault} names {row.drop_in}.conf", DROP_IN % row.drop_in in remedy)
+        remedies[remedy].append(row)
+    else:
+        works = row.may_work and expected[row.name] <= arrived[row.name]
+        check(row.name, works, "" if works else f"{row.fault} is not in:\n{status()}")
+untried = set(glob.glob(DROP_IN % "*")) - {DROP_IN % row.drop_in for rows in remedies.values() for row in rows}
+check("a remedy names each drop-in", not untried, " ".join(untried))
 
-limited = [row for row in TABLE if row.drop_in]
-for row in limited:
-    run("install", "-Dm644", "-t", "/etc/systemd/system/weir.service.d", DROP_IN % row.drop_in)
-run("systemctl", "daemon-reload")
-run("systemctl", "restart", "weir")
-found = observe(lambda found: all(expected[row.name] <= found[row.name] for row in limited))
-for row in limited:
-    lacking = " ".join(sorted(expected[row.name] - found[row.name]))
-    check(f"{row.name}: works with {row.drop_in}.conf",
-          not lacking and (not row.fault or wait(lambda: not find_problem(row)) is not None), lacking)
+# Each remedy must work alone. The trial runs as root, and has no sudo.
+for remedy, rows in remedies.items():
+    run("rm", "-rf", "/etc/systemd/system/weir.service.d")
+    run("sh", "-c", f'sudo() {{ "$@"; }}; {remedy}')
+    arrived.clear()
+    found = observe(lambda found: all(expected[row.name] <= found[row.name] for row in rows))
+    for row in rows:
+        lacking = " ".join(sorted(expected[row.name] - found[row.name]))
+        check(f"{row.name}: works after the remedy", not lacking, lacking)
+        check(f"{row.name}: {row.fault} is gone", wait(lambda: status() and not find_remedy(row), every=0.5) is not None)
 
 kafka.terminate()
 run("rm", "-rf", "/etc/systemd/system/weir.service.d")
