@@ -132,10 +132,6 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
 
     private void Report()
     {
-        lock (_reporting)
-        {
-            if (_fault is { } own) Host.Report([own]);
-            else Host.Report(_signals.Health.State, _signals.Health.Message);
-        }
+        lock (_reporting) Host.Report(_fault is { } own ? [own, .. _signals.Faults] : _signals.Faults, "delivering");
     }
 }

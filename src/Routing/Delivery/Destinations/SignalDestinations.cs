@@ -31,10 +31,6 @@ internal sealed class SignalDestinations : IAsyncDisposable
     /// <summary>The faults of all signals.</summary>
     public IReadOnlyList<Fault> Faults => [.. _hosts.SelectMany(one => one.Faults).Distinct()];
 
-    public (HealthState State, string Message) Health =>
-        Pipeline.Components.Health.Create(Faults, "delivering", default) is var health
-            ? (health.State, health.Message) : default;
-
     public SignalDestination this[OtlpSignal signal] => _destinations[(int)signal];
 
     public IInlet<TelemetryBatch> Open() => new Inlet(this);

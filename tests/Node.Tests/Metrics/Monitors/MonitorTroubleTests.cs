@@ -125,7 +125,7 @@ public sealed class MonitorTroubleTests
         await rig.SeeAsync("Bearer second");
         rig.Cluster.StatusOf = _ => 503;
         rig.Cluster.Break();
-        await rig.SeeAsync("/secrets/s");
+        await rig.UntilAsync("the Secret and the targets to fail", () => rig.Status.Resources[0].Problems.Count == 2);
         await rig.ApplyAsync("informer_sync_timeout = `2m`"); // all watches begin anew
         await rig.ScrapesAsync(5);
         rig.Cluster.StatusOf = _ => 0;
