@@ -25,7 +25,7 @@ public sealed class ActionTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await Button(problem, "Retry now").ClickAsync();
         await Expect(Notice).ToContainTextAsync("retrying now");
         await Button(problem, "Pause").ClickAsync();
-        await Expect(problem).ToContainTextAsync("An operator paused this lane");
+        await Expect(problem.Locator(".code")).ToHaveTextAsync("lane.paused");
         await Button(problem, "Resume").ClickAsync();
 
         await Expect(Notice).ToContainTextAsync("The lane is resumed");

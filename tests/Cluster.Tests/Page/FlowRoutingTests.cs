@@ -46,7 +46,7 @@ public sealed class FlowRoutingTests : SinkTrial
 
         foreach (var text in (string[])["main: eushop", "copy: eushop", "usshop", "Unroutedstray"])
             await Assertions.Expect(page.Locator(".river")).ToContainTextAsync(text);
-        await Assertions.Expect(page.Locator(".problems li")).ToContainTextAsync("skips this tenant");
+        await Assertions.Expect(page.Locator(".problems .code")).ToHaveTextAsync("lane.unrouted");
     }
 
     [Fact]

@@ -40,7 +40,8 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
         await OpenAsync("flow");
 
         var problems = _page.Locator(".problems li");
-        await Expect(problems.Filter(new() { HasText = trial.DeadEndpoint })).ToHaveCountAsync(1);
+        await Expect(problems.Filter(new() { HasText = trial.DeadEndpoint }).Locator(".code"))
+            .ToHaveTextAsync("endpoint.connection_refused");
         await Expect(_page.Locator(".river")).ToContainTextAsync("shop");
         await problems.Filter(new() { HasText = trial.DeadEndpoint }).GetByRole(AriaRole.Link).ClickAsync();
 

@@ -49,7 +49,7 @@ public sealed class StructuredLineTests : SinkTrial
 
         await _page.GotoAsync($"{_address}#/flow");
         var web = _page.Locator("tbody", new() { HasText = "web" });
-        await Expect(web.Locator("[data-name^=Restarts]")).ToContainTextAsync("1exited with code 137");
+        await Expect(web.Locator("[data-name=Restarts]")).ToContainTextAsync("1exited with code 137");
         await Expect(web.Locator("[data-name='Latest line']")).ToContainTextAsync("cart saved");
     }
 
@@ -58,7 +58,7 @@ public sealed class StructuredLineTests : SinkTrial
         await SearchAsync("cart");
 
         await Expect(Messages).ToHaveTextAsync([
-            @"cart saved file=a\u202egnp.exe", "Container web exited with code 137",
+            @"cart saved file=a\u202egnp.exe", "Container web restarted", "Container web exited with code 137",
             $$"""cart lost user={"name":"A \"B\""} trace_id={{Trace}}""",
         ]);
         await Messages.Nth(1).ClickAsync();
@@ -138,6 +138,7 @@ public sealed class StructuredLineTests : SinkTrial
         [
             Entry(new { app = "web" }, $$"""{"user":{"name":"A \"B\""},"trace_id":"{{Trace}}","event":"cart lost"}"""),
             Entry(new { app = "web", weir_event = "container" }, "event=die container=web exit_code=137"),
+            Entry(new { app = "web", weir_event = "container" }, "event=restart container=web"),
             Entry(new { app = "db", weir_event = "container" }, "event=oom container=db"),
             Entry(new { app = "web" }, "level=info file=a\u202egnp.exe msg=\"cart saved\""),
             Entry(new { app = "api" }, "only in the metadata", new { trace_id = Trace }),

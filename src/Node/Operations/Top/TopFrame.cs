@@ -81,9 +81,18 @@ internal sealed class TopFrame(TopState state, (int Width, int Height) size, boo
 
         var (overview, rates) = (data.Overview, data.Overview.Rates);
         WriteWrapped(screen, overview.Sentence, ProblemText.ToneOf(overview.Level));
-        screen.WriteLine(TextTable.Shorten(string.Create(CultureInfo.InvariantCulture,
-            $"read {rates.ReadLines:#,0} lines/s  delivered {rates.DeliveredLines:#,0} lines/s  ")
-            + Describe(overview.Waiting), size.Width));
+        // A node of 0.3.0 adds all signals together.
+        var signals = overview.Signals ?? [new("lines", rates.ReadLines, rates.DeliveredLines, overview.Waiting.Lines)];
+        foreach (var (signal, read, delivered, waiting) in signals)
+        {
+            var backlog = signals.Count == 1 ? Describe(overview.Waiting)
+                : waiting > 0 ? $"backlog {Amount.Of(waiting.Value, signal[..^1])}" : "";
+            screen.WriteLine(TextTable.Shorten(string.Create(CultureInfo.InvariantCulture,
+                $"read {read:#,0} {signal}/s  delivered {delivered:#,0} {signal}/s  {backlog}").TrimEnd(), size.Width));
+        }
+
+        if (signals.Count > 1)
+            screen.WriteLine(TextTable.Shorten(Describe(overview.Waiting with { Lines = null }), size.Width));
         screen.WriteLine();
     }
 

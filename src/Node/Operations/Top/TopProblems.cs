@@ -19,7 +19,7 @@ internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now
         [
             .. data.Overview.Problems.Where(problem => new[]
             {
-                problem.Node, problem.Subject, problem.Cause, problem.Remedy,
+                problem.Node, problem.Subject, problem.Cause, problem.Remedy, problem.Code ?? "",
             }.Any(text => text.Contains(state.Filter, StringComparison.OrdinalIgnoreCase))),
         ], data.Overview.Time);
 
@@ -27,6 +27,7 @@ internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now
     {
         var problem = all[place];
         yield return ("problem", problem.Subject);
+        if (problem.Code is { Length: > 0 } code) yield return ("code", code);
         yield return ("node", problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node);
         yield return ("since", problem.Since is { } since ? TopRows.TimeOf(since) : "-");
         yield return ("cause", problem.Cause);

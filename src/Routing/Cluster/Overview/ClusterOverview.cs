@@ -22,6 +22,9 @@ public sealed record ClusterOverview(
     /// </summary>
     public IReadOnlyList<Problem> Notes { get; init; } = [];
 
+    /// <summary>Rates and backlog by signal. Null from a node of 0.3.0.</summary>
+    public IReadOnlyList<SignalTraffic>? Signals { get; init; }
+
     // Of two problems of one level, the kind that stands first is shown first.
     private static readonly IProblemKind[] Kinds =
     [
@@ -56,7 +59,9 @@ public sealed record ClusterOverview(
                 ? Judge(worst.Describe(facts, its), problems.Count - its.Count) : Praise(facts, waiting),
             Present(problems), RatesOf(facts), waiting)
         {
-            Lines = lines is null ? null : new CountedLines(lines.Since, lines.Until, lines.AddUp()),
+            Lines = lines is null ? null
+                : new CountedLines(lines.Since, lines.Until, lines.AddUp()) { Signals = lines.Signals },
+            Signals = SignalTraffic.Sum(facts, waiting),
             Notes = Present([.. ComponentProblems.FindNotes(facts)]),
         };
 
@@ -100,9 +105,13 @@ public sealed record ClusterOverview(
 }
 
 /// <summary>What became of the lines of a time, on all nodes.</summary>
-public sealed record CountedLines(DateTimeOffset Since, DateTimeOffset Until, LedgerBalance Total);
+public sealed record CountedLines(DateTimeOffset Since, DateTimeOffset Until, LedgerBalance Total)
+{
+    /// <summary>Null from a node of 0.3.0.</summary>
+    public IReadOnlyList<SignalBalance>? Signals { get; init; }
+}
 
-/// <summary>Of the whole cluster, a second.</summary>
+/// <summary>Of the whole cluster, a second. Lines include samples and spans.</summary>
 /// <param name="ReadBytes">As sources read them.</param>
 /// <param name="DeliveredBytes">Compressed.</param>
 public sealed record TrafficRates(double ReadLines, double ReadBytes, double DeliveredLines, double DeliveredBytes);

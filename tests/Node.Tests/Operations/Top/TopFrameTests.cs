@@ -90,6 +90,27 @@ public sealed class TopFrameTests
             "waiting for the node to respond", new TopFrame(_state, (80, 24), hasColour: false).Render(null, ""));
     }
 
+    [Fact]
+    public void Each_signal_has_its_own_rates_and_a_problem_is_found_by_its_code()
+    {
+        var overview = Data().Overview;
+        overview = overview with
+        {
+            Signals = [new("lines", 5, 0, 70), new("samples", 104, 104, 0)],
+            Problems = [.. overview.Problems, overview.Problems[0] with { Code = "lane.paused" }],
+        };
+        var frame = new TopFrame(_state, (80, 24), hasColour: false);
+
+        Press("/lane.paused\r");
+        var lines = frame.Render(Data() with { Overview = overview }, "");
+        Press("\r");
+
+        Assert.Contains("read 5 lines/s  delivered 0 lines/s  backlog 70 lines", lines);
+        Assert.Contains("read 104 samples/s  delivered 104 samples/s", lines);
+        Assert.Contains(lines, line => line.Contains("[lane.paused]", StringComparison.Ordinal));
+        Assert.Contains("code          lane.paused", frame.Render(Data() with { Overview = overview }, ""));
+    }
+
     private void Press(string keys)
     {
         foreach (var key in keys)

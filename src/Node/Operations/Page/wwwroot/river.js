@@ -3,6 +3,7 @@ import { html, useLayoutEffect, useRef, useState } from './preact.js';
 
 const gap = 10;
 const placeMin = 46; // two lines of text
+const lineHeight = 16;
 const placeMax = 190;
 const flowHeightMax = 140; // of the widest column, without gaps
 const bandMin = 1.5;
@@ -127,8 +128,8 @@ function layOut(columns, links, width) {
       const place = places.get(id);
       place.x = last === 0 ? 0 : index * (width - placeWidth) / last;
       place.y = top;
-      place.height = Math.max(
-        place.isSlot ? 0 : placeMin, sum(place.in, link => link.width), sum(place.out, link => link.width));
+      const textHeight = place.isSlot ? 0 : placeMin + lineHeight * (place.note.split('\n').length - 1);
+      place.height = Math.max(textHeight, sum(place.in, link => link.width), sum(place.out, link => link.width));
       place.width = placeWidth;
       top += place.height + gap;
     }

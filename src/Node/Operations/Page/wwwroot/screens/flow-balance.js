@@ -13,8 +13,8 @@ import { componentOf } from './flow-signals.js';
 
 const hour = 3_600_000; // milliseconds
 
-// The ledger counts these as dropped, but no rule selected the lines.
-const losses = ['backlog_full', 'queue_is_full', 'no_endpoint', 'no_labels', 'tenant_refused'];
+// The ledger counts these as dropped, but no rule selected the lines. The same as in Losses.cs.
+const losses = ['backlog_full', 'queue_is_full', 'no_endpoint', 'no_labels', 'too_old', 'stream_limited'];
 
 const defaults = ['', ';', '0s', '0B', false, null];
 

@@ -124,7 +124,7 @@ export function Services({ last, tallies, recent }) {
     ['Errors', service => html`
       <${Errors} service=${service} since=${data.since} counts=${counts} seen=${tallies.get(service.name)} />`,
       'number'],
-    eventful.size > 0 && ['Restarts and exits', service => html`
+    eventful.size > 0 && ['Restarts', service => html`
       <${Restarts} name=${service.name} events=${events}
         link=${linkOf(service, data.since, ' weir_event=container')} />`, 'number'],
     ['Latest line', ({ name }) => (latest.has(name) ? html`<${Message} line=${latest.get(name)} />`

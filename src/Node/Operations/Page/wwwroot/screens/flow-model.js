@@ -236,8 +236,9 @@ export function riverOf(cluster, details, rates) {
     mood: ['wrong', 'late'].find(mood => instancesOf(id).some(one => healthMoods[one.health.state] === mood)) ?? 'well',
   });
   const kind = id => names.get(id).name.replace(/^(loki|prometheus|otelcol)\.(source\.|receiver\.|processor\.)?/, '');
-  const noteOf = (id, origins) =>
-    [kind(id), describeRates(origins) || countFiles(instancesOf(id), origins.length)].filter(Boolean).join(' · ');
+  const noteOf = (id, origins) => [
+    [kind(id), countFiles(instancesOf(id), origins.length)].filter(Boolean).join(' · '), describeRates(origins),
+  ].join('\n').trim();
   const all = [...links.values()];
   const depthOf = lengthsOf(all.filter(link => pipelines.has(link.from)), 'to', 'from');
   const stages = [];

@@ -56,14 +56,14 @@ export function useLatest(services, since, sampled) {
 }
 
 /**
- * Counts exits: Docker sends `die` for every restart of a running container, but `restart` only for a manual one.
+ * The number of restarts, and the last exit.
  * @param {{ name: string, events: import('./logs-model.js').Lines, link: string }} props
  */
 export function Restarts({ name, events, link }) {
-  const exits = events.lines.filter(line => serviceOf(line) === name && eventOf(line)?.kind === 'die');
-  if (exits.length === 0) return '–';
-  const { text, mood } = eventOf(exits[0]);
-  return html`
-    <a class=${mood} href=${link}>${count(exits.length)}${events.has_more && '+'}</a>
-    <small>${text}, ${ago(nanoseconds(exits[0].timestamp))}</small>`;
+  const own = events.lines.filter(line => serviceOf(line) === name).map(line => ({ ...line, ...eventOf(line) }));
+  const restarts = own.filter(({ kind }) => kind === 'restart').length;
+  const exit = own.find(({ kind }) => kind === 'die');
+  return restarts === 0 && !exit ? '–' : html`
+    <a class=${exit?.mood} href=${link}>${count(restarts)}${events.has_more && '+'}</a>
+    ${exit && html`<small>${exit.text}, ${ago(nanoseconds(exit.timestamp))}</small>`}`;
 }

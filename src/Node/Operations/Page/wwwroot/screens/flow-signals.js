@@ -38,7 +38,7 @@ export const formatRate = value => (value >= 0.05 && value < 0.95 ? value.toFixe
 export const describeRates = origins => signals.flatMap(signal => {
   const sum = origins.reduce((all, one) => all + (one.signal === signal && one.isMeasured ? one.value : 0), 0);
   return sum >= 0.05 ? `${formatRate(sum)} ${signal}/s` : [];
-}).join(' · ');
+}).join('\n');
 
 /**
  * Rates from the growth of the ledger. In the first minute, a source that has not grown gets its long-term mean.
