@@ -40,7 +40,7 @@ public sealed class FileDowntimeTests : SinkTrial
         await status.ExitedAsync();
         await using var ledger = WeirProcess.Run("ledger", address);
         await ledger.ExitedAsync();
-        Assert.Contains("1 file could not be read to the end", status.Log, StringComparison.Ordinal);
+        Assert.Contains("[loss.file_removed]", status.Log, StringComparison.Ordinal);
         Assert.Contains("file_removed", ledger.Log, StringComparison.Ordinal);
     }
 

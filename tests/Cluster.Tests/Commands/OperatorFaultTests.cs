@@ -15,6 +15,7 @@ public sealed class OperatorFaultTests : SinkTrial
 
     [Fact]
     [Needs(Need.Faketime)]
+    [Trait("Kind", "Wording")]
     public async Task A_node_names_all_that_is_wrong_with_it_at_once()
     {
         Sink.Refusals = new Dictionary<string, (int, string)>
@@ -56,6 +57,7 @@ public sealed class OperatorFaultTests : SinkTrial
 
     [Fact]
     [Needs(Need.Root, Need.RabbitMq)]
+    [Trait("Kind", "Wording")]
     public async Task A_node_of_a_cluster_names_what_is_wrong_around_it()
     {
         using var disk = new TinyDisk(mebibytes: 48);

@@ -25,6 +25,7 @@ public sealed class BacklogMoveTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public Task A_host_of_another_cluster_delivers_after_a_move() => TrialFleet.TryAsync(output, async fleet =>
     {
         var (writer, host) = await StartStuckAsync(fleet);

@@ -12,6 +12,7 @@ namespace Weir.Cluster.Tests.Writers;
 public sealed class RejoinTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Kind", "Wording")]
     public Task Join_applies_new_tenants_and_addresses_unless_revoked() => TrialFleet.TryAsync(output, async fleet =>
     {
         await fleet.StartAsync(writers: 1, hosts: 0);
@@ -80,6 +81,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public Task A_token_file_follows_a_reinstalled_cluster_without_the_backlog() => TrialFleet.TryAsync(
         output, async fleet =>
     {

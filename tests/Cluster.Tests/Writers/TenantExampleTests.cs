@@ -18,6 +18,7 @@ public sealed class TenantExampleTests(ITestOutputHelper output)
     private readonly List<(string Team, string Line)> _written = [];
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task Each_tenant_gets_exactly_its_data_through_a_rotation_a_new_tenant_and_a_killed_writer()
     {
         await using var example = new TenantExample();

@@ -175,7 +175,7 @@ public sealed class LokiPushClientTests
 
         var answer = await client.PushAsync(Body, "", default);
 
-        Assert.Equal(new PushAnswer(PushOutcome.Unknown, 0, default, "no answer within 3 s"), answer);
+        Assert.Equal((PushOutcome.Unknown, "endpoint.timeout"), (answer.Outcome, answer.Failure?.Code));
     }
 
     [Fact]

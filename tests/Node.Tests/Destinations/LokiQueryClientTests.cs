@@ -102,7 +102,7 @@ public sealed class LokiQueryClientTests
 
         var answer = await client.QueryAsync(Query, "", default);
 
-        Assert.Equal(new QueryAnswer(QueryOutcome.Failed, 0, "no answer within 1 s", default), answer);
+        Assert.Equal((QueryOutcome.Failed, "endpoint.timeout"), (answer.Outcome, answer.Failure?.Code));
     }
 
     private static string UrlOf(LoopbackServer server) => $"http://localhost:{server.Port}/loki/api/v1/query_range";

@@ -69,7 +69,11 @@ internal static class LedgerCommand
         if (answer.Departed is { Count: > 0 } departed)
             screen.WriteLine($"Includes the last reported totals of {Amount.Of(departed.Count, "departed host")}.");
         foreach (var (reason, lines) in answer.Total.Dropped)
-            screen.WriteLine($"dropped by rules, {reason}: {Readable.Count(lines)}");
+        {
+            var how = Losses.IsLoss(reason) ? "before delivery" : "by rules";
+            screen.WriteLine($"dropped {how}, {reason}: {Readable.Count(lines)}");
+        }
+
         foreach (var (reason, lines) in MissedIn(answer))
         {
             var meaning = reason == Losses.FileRemoved

@@ -65,7 +65,7 @@ internal static class LossFaults
     public static readonly FaultKind BacklogDropped = new("loss.backlog_dropped", FaultLevel.Warning)
     {
         Meaning = "A backlog was full, and its `when_full` is `\"drop_oldest\"`.",
-        Cause = "drop_oldest deleted {count:entry|entries} from a full backlog",
+        Cause = "{count:entry was|entries were} deleted from a full backlog by drop_oldest",
         Remedy = "to keep more during an outage, raise max_bytes in the endpoint's backlog block or "
             + "--spool.max-bytes, or set when_full = \"block\"",
         Runbook = Section,

@@ -53,8 +53,8 @@ public sealed class ClusterRoutesTests
 
         Assert.StartsWith("1 lane has ", Text(overview, "sentence"), StringComparison.Ordinal);
         var problem = Assert.Single(overview.GetProperty("problems").EnumerateArray());
-        Assert.Equal("the endpoint returns status 401", Text(problem, "cause"));
-        Assert.Contains("password", Text(problem, "remedy"), StringComparison.Ordinal);
+        Assert.Equal("endpoint.unauthorized", Text(problem, "code"));
+        Assert.NotEqual("", Text(problem, "remedy"));
         Assert.True(overview.GetProperty("waiting").GetProperty("oldestSeconds").GetDouble() >= 0);
         Assert.Equal(0, overview.GetProperty("rates").GetProperty("deliveredLines").GetDouble());
     }

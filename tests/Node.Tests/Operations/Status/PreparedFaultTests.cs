@@ -44,6 +44,7 @@ public sealed partial class PreparedFaultTests : OperatorTrial
 
     [Theory]
     [MemberData(nameof(Faults))]
+    [Trait("Kind", "Wording")]
     public async Task Cause_and_remedy_are_named_everywhere(string fault, string cause, string remedy)
     {
         var time = new WallClock();

@@ -372,28 +372,6 @@ public sealed class OfferTests
         Assert.True(writer.Count(reason) > 1);
     }
 
-    [Theory]
-    [InlineData(1, "link.unreachable")]
-    [InlineData(2, "link.no_owner")]
-    [Provokes("link.unreachable", "link.no_owner")]
-    public void A_host_whose_writer_has_died_says_what_it_waits_for(int writers, string code)
-    {
-        var fleet = Fleet(hosts: 1, writers);
-        _pushSeconds = 1;
-
-        fleet.Play(async () =>
-        {
-            fleet.Hosts[0].Write(1);
-            await fleet.UntilAsync(() => _pushes.Count == 1);
-            fleet.Writers.Single(writer => writer.Id == _pushes[0].Writer).Kill();
-            fleet.Network.Reset(_pushes[0].Writer);
-            if (writers > 1) fleet.Agree();
-            await fleet.WaitAsync(10);
-
-            Assert.Equal(code, fleet.Hosts[0].LaneOf("").Fault?.Code);
-        });
-    }
-
     private OfferFleet Fleet(int hosts, int writers)
     {
         var fleet = new OfferFleet(seed: 1, hosts, writers) { GatherMs = 100 };

@@ -99,6 +99,7 @@ public sealed class ClusterOverviewTests
     [InlineData("loki.source.gelf.a", "udp_queue_full", "reduce the senders' bursts")]
     [InlineData("loki.source.gelf.a", "malformed", "fix the sender")]
     [InlineData("loki.source.journal.a", "journal_removed", "SystemMaxUse=")]
+    [Trait("Kind", "Wording")]
     public void Lines_that_a_source_could_not_keep_are_named_with_reason_and_remedy(
         string source, string reason, string remedy)
     {
@@ -170,6 +171,7 @@ public sealed class ClusterOverviewTests
     [InlineData("status 503: ingester is down", "retrying", "server's log")]
     [InlineData("status 404: no queries here, when asked for the last push", "retrying",
         "without checking for duplicates")]
+    [Trait("Kind", "Wording")]
     public void A_lane_says_what_the_endpoint_answered_and_what_helps(string error, string state, string remedy)
     {
         var node = NodeNamed("a");
@@ -218,6 +220,7 @@ public sealed class ClusterOverviewTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_full_spool_stands_before_all_else()
     {
         var node = NodeNamed("a");
@@ -269,6 +272,7 @@ public sealed class ClusterOverviewTests
 
     /// <summary>It becomes the broker's problem when it lasts.</summary>
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_node_that_has_just_lost_its_broker_does_not_judge_shards_and_says_what_helps()
     {
         var agent = NodeNamed("a");

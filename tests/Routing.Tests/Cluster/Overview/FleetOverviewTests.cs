@@ -43,6 +43,7 @@ public sealed class FleetOverviewTests
     [Theory]
     [InlineData("status 404; `weir status` on a writer says more", "`weir reload` (on each writer): ")]
     [InlineData("status 404", "`weir reload` (on b): ")]
+    [Trait("Kind", "Wording")]
     public void A_wrong_url_is_corrected_on_the_node_that_pushes(string error, string remedy)
     {
         var host = Node("b");
@@ -68,6 +69,7 @@ public sealed class FleetOverviewTests
     [Theory]
     [InlineData("retrying")]
     [InlineData("misconfigured")]
+    [Trait("Kind", "Wording")]
     public void A_host_that_reaches_no_writer_has_its_own_remedy(string state)
     {
         var host = Node("a");

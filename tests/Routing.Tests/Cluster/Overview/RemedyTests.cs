@@ -19,14 +19,14 @@ public sealed class RemedyTests
     }
 
     [Theory]
-    [InlineData("retrying", "password_file: Access to the path '/etc/weir/shop' is denied.", "user can read it")]
-    [InlineData("misconfigured", "status 401: unauthorized", "restart Weir if they come from the environment")]
-    public void A_credential_failure_names_the_local_fix(string state, string error, string remedy)
+    [InlineData("retrying", "password_file: Access to the path '/etc/weir/shop' is denied.", "no_credentials")]
+    [InlineData("misconfigured", "status 401: unauthorized", "unauthorized")]
+    public void A_credential_failure_names_the_local_fix(string state, string error, string code)
     {
         var node = NodeNamed("a");
         node.Lanes.Add(Lane(state, error, 500, TimeSpan.FromSeconds(2)));
 
-        Assert.Contains(remedy, Assert.Single(Of(node).Problems).Remedy, StringComparison.Ordinal);
+        Assert.Equal($"endpoint.{code}", Assert.Single(Of(node).Problems).Code);
     }
 
     [Theory]
@@ -40,9 +40,9 @@ public sealed class RemedyTests
         node.Lanes.Add(aside);
         if (isLaneFailing) node.Lanes.Add(Lane("retrying", "status 503", 500, TimeSpan.FromMinutes(2)));
 
-        var remedy = Assert.Single(Of(node).Problems).Remedy;
+        var code = Assert.Single(Of(node).Problems).Code;
 
-        Assert.Equal(!isLaneFailing, remedy.Contains("--set-aside`", StringComparison.Ordinal));
+        Assert.Equal(isLaneFailing ? "endpoint.server_error" : "endpoint.stream_set_aside", code);
     }
 
     [Theory]
@@ -52,6 +52,7 @@ public sealed class RemedyTests
     [InlineData("status 400: max entry size 262144 bytes exceeded", "`weir deadletters resend --all`")]
     [InlineData("status 400: per-user series limit of 2600 exceeded", "raise the tenant's series limit")]
     [InlineData("status 400: tenant ID 'a b' contains unsupported character ' '", "change the tenant id")]
+    [Trait("Kind", "Wording")]
     public void Refused_entries_say_what_helps(string error, string remedy)
     {
         var node = NodeNamed("a");

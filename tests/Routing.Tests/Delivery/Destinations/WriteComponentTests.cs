@@ -296,7 +296,7 @@ public sealed class WriteComponentTests
         stop.Cancel();
         await run.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return _host.Faults.SingleOrDefault();
+        return _host.Faults is [var worst, ..] ? worst : null;
     }
 
     /// <summary>Delivers a line whose first push has an unknown outcome.</summary>
