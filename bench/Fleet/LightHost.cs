@@ -26,6 +26,8 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private FleetDirectory _directory = new();
     private Task _linked = Task.CompletedTask;
 
+    public LightCounts Counts { get; } = new();
+
     public long Reports { get; private set; }
 
     /// <summary>A node alone would make a push of each.</summary>
@@ -85,6 +87,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         if (!await link.MoveNext()) throw new InvalidDataException($"the writer has ended the link of {_name}");
         if (link.Current.Refusal is { } refusal) throw new InvalidDataException(refusal.Text);
         _directory = link.Current.Directory ?? _directory;
+        if (link.Current.Envelope is { } envelope) Counts.Follow(NodeMessage.Parser.ParseFrom(envelope.Message));
     }
 
     /// <summary>The rates of a host with lines always change, so it reports as often as it may.</summary>
@@ -98,7 +101,14 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             };
             await link.WriteAsync(new LinkMessage { Envelope = new Envelope { Message = message.ToByteString() } });
             var reported = Stopwatch.GetTimestamp();
-            do await Task.Delay(MembershipLimits.PublishUnheardEvery, _stop.Token);
+            do
+            {
+                await Task.Delay(MembershipLimits.PublishUnheardEvery, _stop.Token);
+                if (!Counts.IsDue) continue;
+                message.AlertCounts = Counts.CreateReport(_directory.Endpoints[0].Destination);
+                var envelope = new Envelope { To = Counts.Evaluator, Message = message.ToByteString() };
+                await link.WriteAsync(new LinkMessage { Envelope = envelope });
+            }
             while (Stopwatch.GetElapsedTime(reported).TotalMilliseconds < _directory.ReportGapMs);
         }
     }
@@ -112,6 +122,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             Sequence = sequence, Name = _name, Version = "0.2.0", Roles = { NodeSelf.Agent }, Components = 2,
             UptimeMs = (long)(now - _startedAt).TotalMilliseconds, ClockMs = now.ToUnixTimeMilliseconds(),
             Address = "127.0.0.1:12345", Spool = new SpoolState { BytesMax = 1 << 30, IsHealthy = true },
+            Alerting = new AlertingState { Evaluator = Counts.Evaluator },
             Traffic = new TrafficState { ReadLines = rate, ReadBytes = rate * FedFile.LineBytes },
             Ledger = ByteString.CopyFrom(new byte[LedgerSummary.BytesMax]), // a writer decodes it only at a departure
             Destinations = { new DestinationState { Id = endpoint.Destination } },

@@ -23,6 +23,9 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
     /// <summary>Of the first writer.</summary>
     public string AdminAddress => _adminAddresses[0];
 
+    /// <summary>The configuration of the first writer.</summary>
+    public string WriterFile => Path.Combine(_folder, "writer-0.alloy");
+
     public string HostTokenFile => Path.Combine(_folder, "tokens", "hosts", "token");
 
     /// <summary>Returns when they are one cluster.</summary>

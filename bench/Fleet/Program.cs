@@ -10,6 +10,7 @@ var scenarios = new Dictionary<string, Func<Setup, Task>>
     ["tenant"] = TenantScenario.RunAsync,
     ["credentials"] = CredentialsScenario.RunAsync,
     ["crowd"] = CrowdScenario.RunAsync,
+    ["alerts"] = AlertScenario.RunAsync,
     ["idle"] = IdleScenario.RunAsync,
     ["refused"] = RefusedScenario.RunAsync,
 };

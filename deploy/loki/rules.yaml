@@ -29,3 +29,15 @@ groups:
         annotations:
           summary: 'Somebody logged in to {{ $labels.service }} as a superuser'
           runbook: docs/runbook.md#superuserlogin
+
+      # Needs `events = true` in loki.source.docker. Exit code 143 is an ordinary `docker stop`.
+      - alert: ContainerCrashLoop
+        expr: |
+          sum by (host, project, service, crashed) (count_over_time(
+            {weir_event="container"} |= `event=die` !~ `exit_code=(0|143)\b` | logfmt crashed="container" [10m]
+          )) >= 3
+        labels: {severity: critical}
+        annotations:
+          summary: 'The container {{ $labels.crashed }} has crashed {{ $value }} times in 10 minutes'
+          remedy: 'Read its last lines with `docker logs {{ $labels.crashed }}`. Exit code 137 often means too little memory'
+          runbook: docs/runbook.md#containercrashloop

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Weir.Node.Alerting;
 using Weir.Node.Checking.Doctor;
 using Weir.Node.Checking.Planning;
 using Weir.Node.Checking.XRay;
@@ -58,6 +59,8 @@ namespace Weir.Node;
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]
+[JsonSerializable(typeof(AlertsAnswer))]
+[JsonSerializable(typeof(List<ReceiverTest>))]
 [JsonSerializable(typeof(AuditAnswer))]
 [JsonSerializable(typeof(CardinalityAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]

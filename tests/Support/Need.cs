@@ -4,6 +4,7 @@ namespace Weir.Support;
 public enum Need
 {
     Root,
+    Alertmanager,
     Chromium,
     Docker,
     Faketime,

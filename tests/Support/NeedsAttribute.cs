@@ -27,6 +27,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
     private static string? FindLacking(Need need) => need switch
     {
         Need.Root => Environment.IsPrivilegedProcess ? null : "root",
+        Need.Alertmanager => Package("prometheus-alertmanager", "prometheus-alertmanager"),
         Need.Chromium => Package("chromium", "/usr/bin/chromium"),
         Need.Docker => FindLacking(Need.Root) ?? Package("docker.io", "dockerd") ?? Package("busybox-static", "busybox")
             ?? Package("curl", "curl"),

@@ -40,6 +40,7 @@ class ChartTests(unittest.TestCase):
         for value, name in [
             ('loki.url=', 'loki.url'), ('loki.url=loki:3100', 'url'), ('writers.replica=2', 'replica'),
             ('writers.replicas=-1', 'replicas'), ('loki.tenants.shop.username=shop', 'secretName'),
+            ('writers.alerting.type=slack', 'writers.replicas'),
             ('fleet.existingSecrets.writers=key', 'hosts'), ('agents.dockerRoot=docker', 'dockerRoot'),
             ('loki.tenants.shop.secretName=a,loki.tenants.shop.secretKey=b', 'loki.tenantLabel'),
         ]:
@@ -50,6 +51,19 @@ class ChartTests(unittest.TestCase):
         for text in 'weir-writer-tokens', 'weir-credentials', 'http://loki':
             names = {name for (_, name), one in objects.items() if text in str(one)}
             self.assertEqual({'weir-writer'}, names - {'weir-tokens'})
+
+    def test_only_writers_get_the_alerting_settings_and_weir_loads_their_rules(self):
+        objects = render(f"""{FLEET} --set-json 'writers.alerting={{"urlSecret": {{"name": "chat", "key": "url"}},
+            "extraConfig": "example_lines = false",
+            "ruleGroups": [{{"name": "a", "rules": [{{"alert": "Broken", "expr": "sum("}}]}}]}}'""")
+        self.assertIn({'name': 'WEIR_NOTIFY_URL', 'valueFrom': {'secretKeyRef': {'name': 'chat', 'key': 'url'}}},
+                      pod_of(objects, 'StatefulSet')['containers'][0]['env'])
+        self.assertNotIn('WEIR_NOTIFY', str(pod_of(objects, 'DaemonSet')))
+        [files] = [one['data'] for one in objects.values() if 'example_lines' in str(one)]
+        with tempfile.TemporaryDirectory() as folder:
+            for name, text in files.items():
+                Path(folder, name).write_text(text.replace('/etc/weir', folder))
+            self.assertIn('rule Broken', run(f"'{WEIR}' validate '{folder}/config.alloy'", fails=True))
 
     def test_existing_secrets_need_no_hook(self):
         self.assertIn('helm.sh/hook', str(render(FLEET)))

@@ -78,6 +78,16 @@ writers:
     repository: weir-writer
   # How long your cluster caches DNS answers. A new writer pod waits this long before it starts.
   dnsCacheSeconds: 30
+  # Notifications of problems and of matching lines: docs/alerts.md.
+  alerting:
+    # A Secret with the receiver's URL. Example: {name: slack, key: url}
+    urlSecret: {}
+    # alertmanager, webhook, slack, discord or ntfy. The public addresses of the last three need none.
+    type: ""
+    # Rule groups in the format of Loki's ruler.
+    ruleGroups: []
+    # More of the alerting block, such as external_url, rules and receivers.
+    extraConfig: ""
   persistence:
     size: 2Gi
     storageClass: ""

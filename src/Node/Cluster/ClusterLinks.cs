@@ -57,6 +57,12 @@ internal sealed record ClusterLinks(
     /// <summary>Whether no live writer has endpoints for a destination; null: the node is alone.</summary>
     public Func<string, bool>? IsUndefined { get; init; }
 
+    /// <summary>Whether this writer has the singleton of alerting; null on other nodes.</summary>
+    public Func<bool>? HasSingleton { get; init; }
+
+    /// <summary>Whether this host reaches no writer; null on other nodes.</summary>
+    public Func<bool>? IsCutOff { get; init; }
+
     /// <summary>What runs for the fleet, for the tree of actors.</summary>
     public IReadOnlyList<Supervisor> Supervisors { get; init; } = [];
 

@@ -61,6 +61,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         {
             Id = _member.Id, Name = _settings.NodeName, Roles = [NodeSelf.Agent], IsLinked = true,
             Supervisors = [_loops.Supervisor], Routes = [this], Troubles = FindTroubles,
+            IsCutOff = () => _link.Trouble is not null,
             IsUndefined = destination => _link.Trouble is null && _told is { } told
                 && _side.Route.Match(destination, told.Endpoints).Count == 0,
             Amend = state =>

@@ -125,6 +125,7 @@ internal sealed class WriterFleet : IFleet
             Troubles = FindTroubles, ReadMembership = _cluster.ReadMembership,
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             FindCurrentRevision = _revisions.FindCurrent,
+            HasSingleton = AlertSingleton.Register(_cluster, _sync.Ready),
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
             Front = (context, next) => proxy.HandleAsync(context, local => _access.CheckLocalAsync(local, next)),

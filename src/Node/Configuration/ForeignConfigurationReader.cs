@@ -20,6 +20,12 @@ internal sealed class ForeignConfigurationReader
     {
         var diagnostics = new DiagnosticBag();
         var loaded = _loader.Load([Parser.Parse(file)], diagnostics, _ => null, out _);
+        if (loaded?.Settings.FirstOrDefault(block => block.Name == "alerting") is { } alerting)
+        {
+            diagnostics.Error(alerting.Place, "a revision cannot have an alerting block",
+                "put it in the writers' configuration, or in the host's local file");
+        }
+
         return (loaded?.Components ?? [], ReadConfiguration.Of(null, diagnostics.Sorted()).Errors);
     }
 }

@@ -1,3 +1,4 @@
+using Weir.Node.Alerting.Rules;
 using Weir.Node.Configuration;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Settings;
@@ -61,6 +62,8 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
         node.Delivery.WatchDeadLetters(trial.NoteDeadLetter);
         node.Cluster.Service.Extensions[Request.WhatOneofCase.RunRevision] = host;
         configuration.Reloading += host.Retry;
+        configuration.Reloading += () => KeepLocalAlerting(node);
+        KeepLocalAlerting(node);
         node.Cluster.DescribeManaged = host.Describe;
         var ports = new ManagedNode(
             cancel => configuration.LoadAsync(null, cancel),
@@ -73,5 +76,13 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
             node.Graph.Components, metrics.Sum("weir_spool_committed_bytes_total"),
             node.Delivery.Lanes.Where(lane => lane.State != LaneState.Orphaned)
                 .Select(lane => lane.OldestAge).DefaultIfEmpty().Max());
+    }
+
+    /// <summary>The components of the local file do not run under a revision, so the block cannot use them.</summary>
+    private void KeepLocalAlerting(BuiltNode node)
+    {
+        if (settings.Configuration is not { } path || reader.ReadPath(path).Plans is not { } plans) return;
+        var block = plans.FirstOrDefault(plan => plan.Name == AlertingOptions.BlockName)?.Preview();
+        node.Alerts?.Configure(block as AlertingOptions, pins: true);
     }
 }

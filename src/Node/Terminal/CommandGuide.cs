@@ -33,6 +33,10 @@ internal static class CommandGuide
         [
             "weir status",
             "weir status --check error",
+            "weir alerts",
+            "weir alerts test",
+            "weir alerts silence node=web-3 --for 2h",
+            "weir alerts unsilence 5c1f0e9a",
             "weir top",
             "weir doctor",
             "weir ledger --since 24h --by tenant",

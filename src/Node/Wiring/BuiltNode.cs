@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Weir.Node.Alerting;
 using Weir.Node.Cluster;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Delivery;
@@ -23,8 +24,12 @@ internal sealed record BuiltNode(
 
     public required OrphanedLines Orphans { get; init; }
 
+    /// <summary>Null in a trial.</summary>
+    public AlertService? Alerts { get; init; }
+
     /// <summary>Runs the components and the node's own log until the stop.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(
+        WatchAsync("alerts", Alerts?.RunAsync(Host, stop) ?? Task.CompletedTask),
         WatchAsync("components", Graph.Supervisor.RunAsync(Graph.RunAsync, RestartPolicy.Forever, stop)),
         WatchAsync("held lines", Host.CreateChild("held lines", "loop")
             .RunAsync(Orphans.RunAsync, RestartPolicy.Forever, stop)),

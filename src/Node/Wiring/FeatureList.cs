@@ -1,3 +1,4 @@
+using Weir.Node.Alerting;
 using Weir.Node.Configuration;
 using Weir.Node.Destinations;
 using Weir.Node.Discovery;
@@ -63,6 +64,7 @@ internal static class FeatureList
         new DestinationsFeature(),
 
         new StatusFeature(),
+        new AlertingFeature(ties.GetAlerts),
         new NodesFeature(),
         new TenantsFeature(),
         new LedgerFeature(),

@@ -1,3 +1,4 @@
+using Weir.Node.Alerting;
 using Weir.Node.Cluster;
 using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
@@ -79,10 +80,14 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
+        AlertService? alerts = null;
+        var ties = Ties with { GetAlerts = () => alerts };
         var cluster = new ClusterPart(
-            identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(Ties),
+            identity, links, running, delivery, spool, Events, time, Address, Drain, FeatureList.Create(ties),
             searches) { Exits = new UncleanExits(Spool.Directory, Log, time) };
-        var ties = ServedPath is null ? Ties : Ties with
+        await using var alerting = alerts = Ties.IsTrial ? null : new AlertService(
+            new(cluster.Participation, delivery, Spool.Directory, Events, time, links.HasSingleton, links.IsCutOff));
+        ties = ServedPath is null ? ties : ties with
         {
             Links = links,
             Sharing = cluster.Participation.Members,
@@ -104,9 +109,10 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         host.Adopt(cluster.Participation.Supervisor);
         var node = new BuiltNode(Log, fleet, links, delivery, cluster, own, factory, graph, host, running)
         {
+            Alerts = alerts,
             Orphans = new OrphanedLines(graph, delivery.Positions, Labels, Events, time),
         };
-        shown.Add(() => node.FailedTasks);
+        shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? []);
         return await cluster.Exits.WatchAsync(() => use(node));
     }
 

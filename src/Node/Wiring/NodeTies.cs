@@ -1,3 +1,4 @@
+using Weir.Node.Alerting;
 using Weir.Node.Cluster;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
@@ -28,6 +29,9 @@ internal sealed record NodeTies
 
     /// <summary>Who does the work of clustered components; null: this node does it all.</summary>
     public IWorkSharing? Sharing { get; init; }
+
+    /// <summary>Returns null in a trial, and until the node is built.</summary>
+    public Func<AlertService?> GetAlerts { get; init; } = () => null;
 
     /// <summary>What a server of configurations is told.</summary>
     public NodeFacts Facts { get; init; } = NodeFacts.None;

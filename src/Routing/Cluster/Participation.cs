@@ -69,6 +69,14 @@ public sealed class Participation
 
     public LanePauses Pauses => _parts.Pauses;
 
+    /// <summary>Gets the messages of alerting; must not wait.</summary>
+    internal Action<NodeMessage>? ReceiveAlerts { get; set; }
+
+    internal Func<AlertingState>? DescribeAlerts { get; set; }
+
+    /// <returns>False when the message surely does not arrive.</returns>
+    internal ValueTask<bool> SendAsync(string node, NodeMessage message) => _link.SendAsync(node, message, default);
+
     /// <summary>Takes part until cancelled, and says goodbye.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -105,6 +113,7 @@ public sealed class Participation
     private NodeState Describe()
     {
         var state = _parts.Describe();
+        state.Alerting = DescribeAlerts?.Invoke();
         foreach (var pause in Pauses.All)
         {
             state.Pauses.Add(new Protocol.Cluster.LanePause
@@ -145,6 +154,9 @@ public sealed class Participation
                 break;
             case NodeMessage.BodyOneofCase.TailLines:
                 Tails.Take(message.From, message.TailLines, bytes);
+                break;
+            case NodeMessage.BodyOneofCase.AlertCounts or NodeMessage.BodyOneofCase.AlertControl:
+                if (message.HasAlertCounts || MayAsk(message.From)) ReceiveAlerts?.Invoke(message);
                 break;
             default:
                 _membershipEvents.NodeMessageSkipped("unknown", $"from {message.From}, which may run a newer version");

@@ -6,7 +6,24 @@ metadata:
   {{- include "weir.metadata" (dict "root" .root "component" .component "name" (include "weir.configMapName" .)) | nindent 2 }}
 data:
   config.alloy: |
-    {{- list .sources (include "weir.destination" .) .values.extraConfig | compact | join "\n\n" | nindent 4 }}
+    {{- list .sources (include "weir.destination" .) (include "weir.alerting" .values.alerting) .values.extraConfig | compact | join "\n\n" | nindent 4 }}
+  {{- with (.values.alerting).ruleGroups }}
+  rules.yaml: |
+    {{- dict "groups" . | toYaml | nindent 4 }}
+  {{- end }}
+{{- end }}
+
+{{- define "weir.alerting" -}}
+{{- with . }}{{ if or .ruleGroups .extraConfig -}}
+alerting {
+  {{- if .ruleGroups }}
+  rule_files = ["/etc/weir/*.yaml"]
+  {{- end }}
+  {{- with .extraConfig }}
+  {{- . | nindent 2 }}
+  {{- end }}
+}
+{{- end }}{{ end }}
 {{- end }}
 
 {{- define "weir.podLogSources" -}}

@@ -73,6 +73,11 @@ spec:
         - name: WEIR_TOKEN
           valueFrom: {secretKeyRef: {name: {{ include "weir.writerSecret" .root | quote }}, key: operator-token}}
         {{- end }}
+        {{- if (.values.alerting).urlSecret }}
+        - name: WEIR_NOTIFY_URL
+          valueFrom: {secretKeyRef: {{ toJson .values.alerting.urlSecret }}}
+        - {name: WEIR_NOTIFY_TYPE, value: {{ .values.alerting.type | default "" | quote }}}
+        {{- end }}
         {{- with .values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -1,3 +1,6 @@
+{{- if and (not .Values.writers.replicas) (.Values.writers.alerting | default dict | values | compact) -}}
+{{- fail "writers.alerting needs writers: set writers.replicas" -}}
+{{- end -}}
 {{- if .Values.writers.replicas -}}
 {{- $values := .Values.writers -}}
 {{- $writer := dict "root" . "component" "writer" "values" $values "rules" $values.extraRules -}}

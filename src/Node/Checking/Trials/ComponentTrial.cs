@@ -28,7 +28,7 @@ internal static class ComponentTrial
     /// <returns>The same, with what a node would refuse.</returns>
     public static async Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel)
     {
-        read = await TenantsFileTrial.RunAsync(read, cancel);
+        read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read, cancel));
         // What an unset variable goes into is empty here, and need not be where it runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
         var builder = NodeBuilder.Bare(new ProcessLog(TextWriter.Null, TimeProvider.System));

@@ -113,7 +113,8 @@ internal sealed record ClusterSettings(
           enable-ssl = on
         }
         akka.cluster.roles = [
-          {{Quote(IdRole + Id)}}, {{Quote(AddressRole + Address.Advertised)}}, {{Quote(RolloutSingleton.Role)}}
+          {{Quote(IdRole + Id)}}, {{Quote(AddressRole + Address.Advertised)}}, {{Quote(RolloutSingleton.Role)}},
+          {{Quote(AlertSingleton.Role)}}
         ]
         akka.cluster.distributed-data.durable.store-actor-class = "{{ActorSystems.NameOf<DecisionGossip>()}}"
         akka.persistence {

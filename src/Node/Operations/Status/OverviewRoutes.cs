@@ -26,20 +26,25 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     private long _askedAt;
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
+        await AdminServer.JsonAsync(
+            context, await ReadAsync(LinesKeptFor).WaitAsync(context.RequestAborted), JsonText.PageAnswers));
+
+    /// <param name="linesKeptFor">How old the nodes' ledgers may be.</param>
+    public async Task<ClusterOverview> ReadAsync(TimeSpan linesKeptFor)
     {
-        var lines = await ReadLinesAsync().WaitAsync(context.RequestAborted);
+        var lines = await ReadLinesAsync(linesKeptFor);
         var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
         {
             Ledger = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],
         };
-        await AdminServer.JsonAsync(context, ClusterOverview.Of(cluster.Self.Id, facts), JsonText.PageAnswers);
-    });
+        return ClusterOverview.Of(cluster.Self.Id, facts);
+    }
 
-    private Task<RecentLines?> ReadLinesAsync()
+    private Task<RecentLines?> ReadLinesAsync(TimeSpan keptFor)
     {
         lock (_gate)
         {
-            if (_askedAt != 0 && time.GetElapsedTime(_askedAt) < LinesKeptFor) return _lines;
+            if (_askedAt != 0 && time.GetElapsedTime(_askedAt) < keptFor) return _lines;
             _askedAt = time.GetTimestamp();
             return _lines = AskAsync();
         }

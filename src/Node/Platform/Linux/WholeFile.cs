@@ -14,7 +14,11 @@ internal static class WholeFile
     /// <param name="mode">Who may read it.</param>
     /// <exception cref="IOException">It cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not write it.</exception>
-    public static void Replace(string path, string text, UnixFileMode mode)
+    public static void Replace(string path, string text, UnixFileMode mode) =>
+        ReplaceBytes(path, Encoding.UTF8.GetBytes(text), mode);
+
+    /// <inheritdoc cref="Replace" path="/exception"/>
+    public static void ReplaceBytes(string path, ReadOnlySpan<byte> content, UnixFileMode mode)
     {
         if (new FileInfo(path).LinkTarget is not null) // a link stays a link
             path = File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName;
@@ -28,7 +32,7 @@ internal static class WholeFile
             {
                 // The mode of a file that a crash left behind may be wider.
                 File.SetUnixFileMode(stream.SafeFileHandle, mode);
-                stream.Write(Encoding.UTF8.GetBytes(text));
+                stream.Write(content);
                 stream.Flush(flushToDisk: true);
             }
 

@@ -25,6 +25,9 @@ public sealed record ClusterOverview(
     /// <summary>Rates and backlog by signal. Null from a node of 0.3.0.</summary>
     public IReadOnlyList<SignalTraffic>? Signals { get; init; }
 
+    /// <summary>Before identical problems are merged and the list is cut.</summary>
+    internal IReadOnlyList<Problem> AllProblems { get; init; } = [];
+
     // Of two problems of one level, the kind that stands first is shown first.
     private static readonly IProblemKind[] Kinds =
     [
@@ -62,6 +65,7 @@ public sealed record ClusterOverview(
             Lines = lines is null ? null
                 : new CountedLines(lines.Since, lines.Until, lines.AddUp()) { Signals = lines.Signals },
             Signals = SignalTraffic.Sum(facts, waiting),
+            AllProblems = problems,
             Notes = Present([.. ComponentProblems.FindNotes(facts)]),
         };
 

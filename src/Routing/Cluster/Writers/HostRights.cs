@@ -24,6 +24,7 @@ internal static class HostRights
         switch (message.BodyCase)
         {
             case NodeMessage.BodyOneofCase.Answer or NodeMessage.BodyOneofCase.TailLines when isAddressed:
+            case NodeMessage.BodyOneofCase.AlertCounts when isAddressed:
             case NodeMessage.BodyOneofCase.Goodbye when !isAddressed:
                 return null;
             case NodeMessage.BodyOneofCase.State when !isAddressed:
@@ -42,6 +43,8 @@ internal static class HostRights
         if (state.KeyFingerprint.Length > MembershipLimits.IdLengthMax) state.KeyFingerprint = ""; // writers store it
         state.Roles.Clear();
         state.Roles.Add(NodeSelf.Agent);
+        state.GrantedTenants.Clear();
+        state.GrantedTenants.Add(host.Tenants);
         state.Pauses.Clear();
         state.Shards.Clear();
         foreach (var destination in state.Destinations)

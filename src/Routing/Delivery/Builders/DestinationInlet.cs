@@ -56,6 +56,12 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             if (destination.Taps.Open is { } taps)
                 LineTaps.Show(
                     taps, batch, destination.Id, _targetOf, i => destination.Settings.TenantOf(_targets[i].Tenant));
+            if (destination.Taps.Counting is { IsActive: true } counting)
+            {
+                string[] tenants = [.. _targets.Select(target => destination.Settings.TenantOf(target.Tenant))];
+                counting.Count(batch, destination.Id, _targetOf, tenants);
+            }
+
             if (_targets.Count == 0) batch.Dispose();
             else if (_targets.Count == 1)
             {

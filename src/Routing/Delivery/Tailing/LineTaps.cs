@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Foundation.Actors;
@@ -21,6 +22,9 @@ public sealed class LineTaps(TimeProvider time)
 
     /// <summary>Null while nobody tails: all that a batch costs then is this read.</summary>
     internal LineTap[]? Open => Volatile.Read(ref _open);
+
+    /// <summary>Sees the same lines as the tails, for alert rules.</summary>
+    internal LineCounting Counting { get; } = new(time);
 
     /// <summary>Takes or renews an order; a refusal is sent to its asker.</summary>
     public void Take(string asker, TailOrder order)

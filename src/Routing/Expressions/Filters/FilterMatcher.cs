@@ -28,6 +28,9 @@ internal sealed class FilterMatcher(LogFilter filter)
     /// <summary>The labels of the line that matched, with what stages made of them; null without such stages.</summary>
     public IReadOnlyDictionary<string, string>? Labels => _pipeline?.Labels;
 
+    /// <inheritdoc cref="LogPipeline.Number"/>
+    public double Number => _pipeline?.Number ?? double.NaN;
+
     /// <inheritdoc cref="LogPipeline.Timestamp"/>
     public long Timestamp { get; set; }
 

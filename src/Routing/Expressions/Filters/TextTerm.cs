@@ -7,6 +7,9 @@ internal sealed class TextTerm(TextPattern[] alternatives, bool isNegated)
     /// <summary>The pattern that every matching line contains; null when there is no single one.</summary>
     public TextPattern? Required => !isNegated && alternatives is [var only] ? only : null;
 
+    /// <summary>Every matching line contains one of these; empty for a negated term.</summary>
+    public IReadOnlyList<TextPattern> AnyOf => isNegated ? [] : alternatives;
+
     /// <summary>Splits <c>error|fatal</c>. With an empty alternative, as in <c>a||b</c>, the bars are text.</summary>
     public static string[] SplitAlternatives(string word) =>
         word.Split('|') is var parts && parts.Contains("") ? [word] : parts;

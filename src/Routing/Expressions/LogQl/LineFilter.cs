@@ -20,6 +20,10 @@ public sealed class LineFilter
 
     public bool IsNegated { get; }
 
+    internal IReadOnlyList<byte[]> Texts => _texts;
+
+    internal IReadOnlyList<GoRegex> Patterns => _patterns;
+
     internal AddressRange[] Addresses { get; init; } = [];
 
     internal PatternFilter[] PatternFilters { get; init; } = [];

@@ -42,6 +42,12 @@ public sealed class RealLoki : IDisposable
         return await client.PushAsync([body], tenant, default);
     }
 
+    public async Task<HttpClient> ConnectAsync()
+    {
+        if (_process is null) await StartAsync();
+        return _http;
+    }
+
     /// <summary>All lines of a tenant.</summary>
     public async Task<IEnumerable<string>> QueryAsync(string tenant)
     {

@@ -12,3 +12,8 @@ weir_manages_config: true
 weir_writers: "{{ groups['weir_writers'] | default([]) }}"
 weir_advertise_address: ""
 weir_tenants: []
+# Alerts. In a fleet, only the writers get these settings.
+weir_notify_url: ""
+weir_notify_type: ""
+weir_alert_rule_files: []
+weir_evaluates_alerts: "{{ weir_writers | length == 0 or inventory_hostname in weir_writers }}"

@@ -32,6 +32,16 @@
       ansible.builtin.apt:
         deb: "/var/cache/{{ weir_writer_package | basename }}"
 
+- name: Copy the alert rules
+  ansible.builtin.copy:
+    src: "{{ item }}"
+    dest: /etc/weir/rules/
+    group: weir
+    mode: "0640"
+    directory_mode: "0750"
+  loop: "{{ weir_alert_rule_files }}"
+  when: weir_evaluates_alerts | bool
+
 - name: Write the configuration, if it has no mistake
   ansible.builtin.template:
     src: "{{ lookup('ansible.builtin.first_found', [weir_configs ~ '/' ~ inventory_hostname ~ '.alloy.j2', weir_configs ~ '/' ~ ('writers' if inventory_hostname in weir_writers else 'default') ~ '.alloy.j2', weir_configs ~ '/default.alloy.j2']) }}"

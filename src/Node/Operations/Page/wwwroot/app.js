@@ -2,6 +2,7 @@
 import { hasClusterToken, hasToken, keepToken, setReaderTenant, useAnswer } from './api.js';
 import { Failure, href } from './parts.js';
 import { html, render, useEffect, useState } from './preact.js';
+import { Alerts } from './screens/alerts.js';
 import { Cluster } from './screens/cluster.js';
 import { Components } from './screens/components.js';
 import { Configuration } from './screens/configuration.js';
@@ -19,6 +20,7 @@ const screens = [
   ['flow', 'Flow', Flow],
   ['logs', 'Logs', LogsOrPatterns],
   ['tail', 'Tail', Tail],
+  ['alerts', 'Alerts', Alerts],
   ['xray', 'X-ray', XRay],
   ['components', 'Components', Components],
   ['lanes', 'Lanes', Lanes],
@@ -32,7 +34,7 @@ const screens = [
 
 // A reader token does not open the routes of a single node, and one with tenants opens only their logs.
 const nodeScreens = ['xray', 'components', 'labels', 'configuration', 'rollouts'];
-const tenantScreens = ['logs', 'tail'];
+const tenantScreens = ['logs', 'tail', 'alerts'];
 
 const icon = new URL('icon.svg', import.meta.url).href;
 

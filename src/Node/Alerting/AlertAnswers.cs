@@ -1,0 +1,31 @@
+namespace Weir.Node.Alerting;
+
+/// <param name="Role"><c>standalone</c>, <c>writer</c> or <c>host</c>.</param>
+/// <param name="Evaluator">The name of the node that evaluates; "" while there is none.</param>
+/// <param name="History">Resolved alerts, the newest first.</param>
+/// <param name="MissingNodes">Nodes whose counts are missing.</param>
+internal sealed record AlertsAnswer(
+    bool IsConfigured, string Role, string Evaluator, int Rules, IReadOnlyList<string> Receivers,
+    IReadOnlyList<AlertView> Alerts, IReadOnlyList<AlertView> History, IReadOnlyList<SilenceView> Silences,
+    IReadOnlyList<UncountedNode> MissingNodes)
+{
+    /// <summary>The caller may not silence alerts or send tests.</summary>
+    public bool IsReadOnly { get; init; }
+}
+
+/// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c> or <c>resolved</c>.</param>
+/// <param name="Value">Null for a problem, and if it is not finite.</param>
+/// <param name="Search">The fragment of the web UI's address that searches for its lines.</param>
+internal sealed record AlertView(
+    string Id, string Name, string State, Dictionary<string, string> Labels, Dictionary<string, string> Annotations,
+    double? Value, string Example, string Search, DateTimeOffset Since, DateTimeOffset? ResolvedAt);
+
+internal sealed record SilenceView(
+    string Id, Dictionary<string, string> Matchers, DateTimeOffset StartsAt, DateTimeOffset EndsAt, string Author,
+    string Comment);
+
+/// <param name="Reason"><c>connecting</c>, <c>unreachable</c> or <c>outdated</c>.</param>
+internal sealed record UncountedNode(string Name, string Reason);
+
+/// <param name="Error">"" if the receiver has accepted the message.</param>
+internal sealed record ReceiverTest(string Receiver, string Error);

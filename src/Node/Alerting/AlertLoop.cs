@@ -1,0 +1,198 @@
+using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Notifying;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
+using Weir.Node.Operations.Status;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Metrics;
+
+namespace Weir.Node.Alerting;
+
+/// <summary>What alerting needs of its node. A standalone node, and one that uses RabbitMQ, covers only itself.
+/// </summary>
+/// <param name="Folder">For the state files.</param>
+/// <param name="HasSingleton">Null unless the node is a writer of a fleet.</param>
+/// <param name="IsCutOff">Null unless the node is a host of a fleet.</param>
+internal sealed record AlertContext(
+    Participation Cluster, NodeDelivery Delivery, string Folder, NodeEvents Events, TimeProvider Time,
+    Func<bool>? HasSingleton, Func<bool>? IsCutOff)
+{
+    public bool IsWriter => HasSingleton is not null;
+
+    public bool IsHost => IsCutOff is not null;
+
+    public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
+}
+
+/// <summary>Evaluates, saves, replicates and notifies, in this order. A writer without the singleton only saves and
+/// replicates.</summary>
+internal sealed class AlertLoop(
+    AlertContext node, AlertState state, StateFile file, Replication replication, Func<AlertSettings> getSettings)
+{
+    /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
+    private const int InboxBytesMax = 64 << 20;
+
+    /// <summary>A new evaluator waits this long for a newer state from the other writers.</summary>
+    private const long HandoverMs = 2000;
+
+    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10), RestMin = TimeSpan.FromSeconds(1);
+
+    private readonly OverviewRoutes _overview = new(node.Cluster, node.Time);
+    private readonly Lock _inboxGate = new();
+    private Dictionary<string, ByteString> _inbox = [];
+    private Task<ClusterOverview>? _reading;
+    private Evaluator? _evaluator;
+    private Notifier? _notifier;
+    private long _inboxBytes, _problemsReadAt, _electedAt;
+
+    public bool IsEvaluating => _evaluator is not null;
+
+    public void Receive(string sender, ByteString report)
+    {
+        lock (_inboxGate)
+            if (_inboxBytes < InboxBytesMax && _inbox.TryAdd(sender, report)) _inboxBytes += report.Length;
+        state.Wake.Set();
+    }
+
+    /// <returns>The faults of the evaluation and of the receivers.</returns>
+    public async Task<List<Fault>> RunRoundAsync()
+    {
+        var (settings, faults) = (getSettings(), new List<Fault>());
+        await FollowRoleAsync(settings);
+        var reports = TakeReports();
+        if (_evaluator is { } evaluator)
+        {
+            var problems = await PollProblemsAsync(settings);
+            var round = new EvaluationRound(settings, ListDestinations(), node.Now);
+            // Reading the members describes this node, which must not happen under the gate.
+            var members = node.Cluster.Members;
+            IReadOnlyList<Member> ListMembers() => node.IsWriter ? members.All
+                : !node.IsHost && members.Find(node.Cluster.Self.Id) is { } self ? [self] : [];
+            lock (state.Gate) faults = evaluator.Run(round, reports, problems, ListMembers, members.Inventory);
+        }
+
+        await SaveAsync();
+        foreach (var (id, order) in _evaluator?.Nodes.TakeOrders() ?? [])
+            await node.Cluster.SendAsync(
+                id, new() { AlertControl = new AlertControl { Order = order }.ToByteString() });
+        if (_notifier is not null) await _notifier.DispatchAsync();
+        return [.. faults, .. _notifier?.Faults ?? [], .. CompareWriters(settings)];
+    }
+
+    /// <returns>How long the loop may sleep if nothing wakes it.</returns>
+    public TimeSpan GetRest()
+    {
+        var settings = getSettings();
+        if (node.IsWriter) return settings.IsConfigured ? RestMin : RestMax;
+        if (_evaluator is null) return Timeout.InfiniteTimeSpan;
+        lock (state.Gate)
+        {
+            var hasResults = !state.Counts.IsEmpty || state.Snapshot.Active.Count > 0;
+            var rest = settings.Rules.Where(rule => hasResults || rule.Expression.DetectsAbsence)
+                .Select(rule => TimeSpan.FromMilliseconds(RuleEvaluator.GetIntervalMs(rule)))
+                .Append(GetProblemInterval(settings)).Min();
+            return state.HasChanges || !_evaluator.Nodes.Missing.IsEmpty ? RestMin : CommonPeriod.Rest(rest, node.Time);
+        }
+    }
+
+    /// <summary>Ends this node's term, and hands its last state to the other writers.</summary>
+    public async Task StopAsync()
+    {
+        if (_notifier is not null) await _notifier.DisposeAsync();
+        _notifier = null;
+        lock (state.Gate)
+            if (state.HasChanges || state.Snapshot.Counters.Count > 0) state.NoteChange(isUrgent: true);
+        await SaveAsync();
+        lock (state.Gate) _evaluator = null;
+    }
+
+    private static TimeSpan GetProblemInterval(AlertSettings settings) =>
+        new(Math.Clamp(settings.Options.ProblemsFor.Ticks / 4, RestMin.Ticks, RestMax.Ticks));
+
+    /// <summary>The singleton evaluates even without settings, to withdraw earlier rules from the hosts.</summary>
+    private async Task FollowRoleAsync(AlertSettings settings)
+    {
+        var isElected = node.HasSingleton?.Invoke()
+            ?? (node.IsHost ? settings.Options.WhenCutOff : settings.IsConfigured);
+        _electedAt = !isElected ? 0 : _electedAt == 0 ? node.Now : _electedAt;
+        if (!isElected && IsEvaluating) await StopAsync();
+        if (!isElected || IsEvaluating || (node.IsWriter && Math.Abs(node.Now - _electedAt) < HandoverMs)) return;
+        lock (state.Gate) _evaluator = new Evaluator(state, node.Cluster.Self.Id, node.Now);
+        _notifier = new Notifier(state, getSettings, node.Events.Metrics, node.Time);
+    }
+
+    private List<(Member, CountReport)> TakeReports()
+    {
+        Dictionary<string, ByteString> inbox;
+        lock (_inboxGate) (inbox, _inbox, _inboxBytes) = (_inbox, [], 0);
+        var (reports, members) = (new List<(Member, CountReport)>(), inbox.Count > 0 ? node.Cluster.Members : null);
+        foreach (var (id, bytes) in inbox)
+        {
+            try
+            {
+                if (members!.Find(id) is { } sender) reports.Add((sender, CountReport.Parser.ParseFrom(bytes)));
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                new MembershipEvents(node.Events).NodeMessageSkipped("malformed", $"alert counts from {id}");
+            }
+        }
+
+        return reports;
+    }
+
+    /// <summary>The overview can wait for a slow node, and the rules must not wait with it.</summary>
+    /// <returns>Null if there is no new overview.</returns>
+    private async Task<IEnumerable<Problem>?> PollProblemsAsync(AlertSettings settings)
+    {
+        if (!settings.IsConfigured || settings.Options.Problems == AlertedProblems.None
+            || node.IsCutOff?.Invoke() == false)
+            return [];
+        var interval = GetProblemInterval(settings);
+        if (_reading is null && Math.Abs(node.Now - _problemsReadAt) >= 0.9 * interval.TotalMilliseconds)
+        {
+            (_reading, _problemsReadAt) = (_overview.ReadAsync(linesKeptFor: 3 * interval), node.Now);
+            if (!_reading.IsCompleted) _ = _reading.ContinueWith(_ => state.Wake.Set(), TaskScheduler.Default);
+        }
+
+        if (_reading is not { IsCompleted: true } read) return null;
+        _reading = null;
+        var overview = await read;
+        // With RabbitMQ, the overview has the other nodes too.
+        return node.IsWriter ? overview.AllProblems : overview.AllProblems
+            .Where(problem => problem.Nodes?.Contains(overview.Node)
+                ?? (problem.Node == overview.Node || (problem.Node.Length == 0 && !node.Delivery.UsesBroker)))
+            .Select(problem => problem with { Node = overview.Node, Nodes = null });
+    }
+
+    private LogDestinations ListDestinations() => new(node.Delivery.Destinations
+        .Where(one => FragmentKinds.Of(one.Id) == FragmentKind.LokiPush)
+        .ToDictionary(one => one.Id, one => one.Settings.TenantOf("")));
+
+    private async Task SaveAsync()
+    {
+        byte[]? changed;
+        lock (state.Gate)
+        {
+            if (file.HasFailed) state.NoteChange(isUrgent: false);
+            changed = state.TakeChanges(node.Now, IsEvaluating);
+        }
+
+        if (changed is not null) file.Write(changed);
+        if (node.IsWriter) await replication.SendAsync(changed, IsEvaluating, node.Now);
+    }
+
+    private IEnumerable<Fault> CompareWriters(AlertSettings settings) =>
+        from id in node.IsWriter && IsEvaluating ? node.Cluster.Members.Writers : []
+        let writer = node.Cluster.Members.Find(id)?.State
+        where id != node.Cluster.Self.Id && writer?.Alerting is { } other && other.SettingsDigest != settings.Digest
+        select AlertFaults.WritersDiffer.Create(writer.Name).With("evaluator", node.Cluster.Self.Name);
+}

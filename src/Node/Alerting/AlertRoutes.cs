@@ -1,0 +1,158 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Notifying;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Alerting;
+
+/// <summary><c>/api/v1/alerts</c>. Each writer answers from its own replica of the state.</summary>
+internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
+{
+    public const string Path = "/api/v1/alerts";
+
+    public const string HostHint = "this node is a host, and the writers evaluate the alerts: use a writer, or set an "
+        + "operator token in " + AdminToken.Variable;
+
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromDays(366);
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(Path, context => ServeAsync(context, ListAsync));
+        routes.MapPost($"{Path}/test", context => ServeAsync(context, TestAsync));
+        routes.MapPost($"{Path}/silence", context => ServeAsync(context, SilenceAsync));
+        routes.MapPost($"{Path}/unsilence", context => ServeAsync(context, UnsilenceAsync));
+    }
+
+    private Task ServeAsync(HttpContext context, Func<HttpContext, AlertService, Task> serve) => getService() switch
+    {
+        null => AdminServer.TextAsync(context, StatusCodes.Status409Conflict, "this node runs without alerts"),
+        { Context.IsHost: true, Settings.Options.WhenCutOff: false } when HttpMethods.IsPost(context.Request.Method) =>
+            AdminServer.TextAsync(context, StatusCodes.Status409Conflict, HostHint),
+        var service => serve(context, service),
+    };
+
+    private static Task ListAsync(HttpContext context, AlertService service)
+    {
+        var (node, state, settings, now) = (service.Context, service.State, service.Settings, service.Context.Now);
+        var tenants = context.Features.Get<TenantScope>()?.Tenants;
+        var evaluator = (node.IsWriter ? node.Cluster.Members.Writers : [node.Cluster.Self.Id])
+            .Select(id => node.Cluster.Members.Find(id)?.State)
+            .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
+        AlertsAnswer answer;
+        lock (state.Gate)
+        {
+            var snapshot = settings.IsConfigured || node.IsWriter ? state.Snapshot : new AlertSnapshot();
+            answer = new AlertsAnswer(
+                settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
+                evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
+                [.. Show(snapshot.Active.Values).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
+                [.. Show(snapshot.Resolved.Reverse()).Take(AlertLimits.HistoryMax)],
+                [.. state.Snapshot.Silences.Where(one => one.Value.EndsAt > now)
+                    .Select(it => Describe(it.Key, it.Value))],
+                [.. snapshot.Nodes.Values.Where(one => node.IsWriter && one.Status != CountStatus.Current)
+                    .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
+            {
+                IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
+            };
+        }
+
+        return AdminServer.JsonAsync(context, tenants is null ? answer
+            : answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] });
+
+        IEnumerable<AlertView> Show(IEnumerable<AlertRecord> alerts) => alerts
+            .Where(alert => tenants is null || (alert.Tenant.Length > 0 && tenants.Contains(alert.Tenant)))
+            .Select(alert => Describe(alert, state.IsSilenced(alert, now)));
+    }
+
+    private static async Task TestAsync(HttpContext context, AlertService service)
+    {
+        var (node, settings) = (service.Context, service.Settings);
+        var alert = new AlertRecord
+        {
+            Name = "WeirTest", ActiveAt = node.Now, FiredAt = node.Now,
+            Labels = { [AlertTracker.NameLabel] = "WeirTest", ["node"] = node.Cluster.Self.Name },
+            Annotations = { ["summary"] = "This is a test message from Weir." },
+        };
+        var message = new Notification([alert], settings.Options.ExternalUrl, node.Now);
+        var results = await Task.WhenAll(settings.Receivers.Select(async receiver =>
+        {
+            using var client = new ReceiverClient(node.Time);
+            var outcome = await client.SendAsync(receiver, message, context.RequestAborted);
+            return new ReceiverTest(receiver.Name, outcome.Failure?.Cause ?? "");
+        }));
+        await AdminServer.JsonAsync(context, results
+            .Concat(settings.InvalidReceivers.Select(fault => new ReceiverTest(fault.Subject, fault.Message)))
+            .ToList());
+    }
+
+    /// <summary>Takes query parameters, because the history of operator actions records those.</summary>
+    private static Task SilenceAsync(HttpContext context, AlertService service)
+    {
+        var (query, now) = (context.Request.Query, service.Context.Now);
+        if (!LogQlQuantity.TryDuration($"{query["for"]}", out var duration)
+            || duration.Ticks <= 0 || duration > SilenceMax)
+            return RejectAsync(context, $"expected a duration such as 2h, up to {SilenceMax.Days}d");
+        var endsAt = now + (long)duration.TotalMilliseconds;
+        var silence = new SilenceRecord
+        {
+            StartsAt = now, EndsAt = endsAt, KeptUntil = endsAt, Comment = $"{query["comment"]}",
+            Author = context.Features.Get<TokenRecord>()?.Name ?? "",
+        };
+        foreach (var matcher in query["match"].DefaultIfEmpty())
+        {
+            if (matcher?.Split('=', 2) is not [var name, [not '~', ..] value] || !LabelText.IsName(name)
+                || !silence.Matchers.TryAdd(name, value))
+                return RejectAsync(context, "expected LABEL=VALUE with each label once, such as node=web-3");
+        }
+
+        var id = RandomNumberGenerator.GetHexString(8, lowercase: true);
+        lock (service.State.Gate)
+        {
+            service.Replication.NoteSilence();
+            if (!service.State.TryAddSilence(id, silence))
+                return RejectAsync(context, $"there are {AlertLimits.SilencesMax} silences: end some first");
+        }
+
+        return AdminServer.JsonAsync(context, Describe(id, silence));
+    }
+
+    private static Task UnsilenceAsync(HttpContext context, AlertService service)
+    {
+        var id = $"{context.Request.Query["id"]}";
+        SilenceRecord? silence;
+        lock (service.State.Gate)
+        {
+            if (!service.State.Snapshot.Silences.TryGetValue(id, out silence))
+                return RejectAsync(context, "no silence has this id: `weir alerts` lists them");
+            silence.EndsAt = Math.Min(silence.EndsAt, service.Context.Now);
+            service.Replication.NoteSilence();
+            service.State.NoteChange(isUrgent: true);
+        }
+
+        return AdminServer.JsonAsync(context, Describe(id, silence));
+    }
+
+    private static Task RejectAsync(HttpContext context, string reason) =>
+        AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, reason);
+
+    private static AlertView Describe(AlertRecord alert, bool isSilenced) => new(
+        AlertRule.Hash($"{alert.Key} {alert.ActiveAt}"), alert.Name,
+        alert.ResolvedAt > 0 ? "resolved" : isSilenced ? "silenced" : alert.FiredAt > 0 ? "firing" : "pending",
+        alert.Labels.ToDictionary(), alert.Annotations.ToDictionary(),
+        alert.Tenant.Length > 0 && double.IsFinite(alert.Value) ? alert.Value : null, alert.Example,
+        Notification.CreateSearchLink(alert), ToTime(alert.ActiveAt),
+        alert.ResolvedAt > 0 ? ToTime(alert.ResolvedAt) : null);
+
+    private static SilenceView Describe(string id, SilenceRecord silence) => new(
+        id, silence.Matchers.ToDictionary(), ToTime(silence.StartsAt), ToTime(silence.EndsAt), silence.Author,
+        silence.Comment);
+
+    private static DateTimeOffset ToTime(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
+}

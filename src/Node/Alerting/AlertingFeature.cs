@@ -1,0 +1,37 @@
+using System.CommandLine;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Alerting;
+
+/// <summary>Notifications of problems and of matching lines.</summary>
+/// <param name="getService">Returns null in a trial, which notifies nobody.</param>
+internal sealed class AlertingFeature(Func<AlertService?> getService) : Feature
+{
+    public override IEnumerable<Command> CreateCommands() => [AlertsCommand.Create()];
+
+    public override ComponentMakers CreateMakers(ComponentContext node) =>
+        new() { [AlertingOptions.BlockName] = host => new AlertingSetting(host, getService()) };
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new AlertRoutes(getService)];
+
+    /// <summary>The block is part of the graph, so that a URL can come from another component.</summary>
+    private sealed class AlertingSetting(IComponentHost host, AlertService? service) : Component<AlertingOptions>(host)
+    {
+        public override void Reloaded() => service?.Reload();
+
+        public override ValueTask DisposeAsync()
+        {
+            service?.Configure(null);
+            return base.DisposeAsync();
+        }
+
+        protected override ValueTask ApplyAsync(AlertingOptions options, CancellationToken cancel)
+        {
+            service?.Configure(options);
+            return ValueTask.CompletedTask;
+        }
+    }
+}

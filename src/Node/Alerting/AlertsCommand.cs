@@ -1,0 +1,117 @@
+using System.CommandLine;
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Operations.Requests;
+using Weir.Node.Platform.Logging;
+using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Alerting;
+
+/// <summary><c>weir alerts</c> and its subcommands.</summary>
+internal static class AlertsCommand
+{
+    private const int NodesShownMax = 20;
+    private const string SetupHint = $"Set {AlertSettings.UrlVariable}, or add an alerting block with a receiver.";
+
+    public static Command Create()
+    {
+        var options = new AdminClient.Options();
+        var json = new Option<bool>("--json") { Description = "Print JSON, with the resolved alerts." };
+        var command = new Command("alerts", "List the firing, pending and silenced alerts.") { json };
+        options.AddTo(command, canBeWatched: true);
+        SetAction(command, async (parsed, client, cancel) =>
+        {
+            var answer = await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel);
+            if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
+            else Print(answer, client.Screen);
+            return ExitCodes.Done;
+        });
+        command.Add(SetAction(new("test", "Send a test message to each receiver."), TestAsync));
+
+        var matchers = new Argument<string[]>("labels")
+        {
+            Description = "Labels that an alert must have, such as node=web-3.", Arity = ArgumentArity.OneOrMore,
+        };
+        var duration = new Option<string>("--for") { Description = "How long.", DefaultValueFactory = _ => "2h" };
+        var comment = new Option<string?>("--comment") { Description = "The reason, for other operators." };
+        var silence = new Command("silence", "Mute the alerts that have these labels.") { matchers, duration, comment };
+        command.Add(SetAction(silence, async (parsed, client, cancel) =>
+        {
+            var query = string.Concat(parsed.GetValue(matchers)!.Select(matcher => $"match={Escape(matcher)}&"))
+                + $"for={Escape(parsed.GetValue(duration))}&comment={Escape(parsed.GetValue(comment))}";
+            var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}", null, cancel);
+            client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
+            return ExitCodes.Done;
+        }));
+
+        var id = new Argument<string>("id") { Description = "The id of the silence, from `weir alerts`." };
+        command.Add(SetAction(new("unsilence", "End a silence.") { id }, async (parsed, client, cancel) =>
+        {
+            var path = $"{AlertRoutes.Path}/unsilence?id={Escape(parsed.GetValue(id))}";
+            client.Screen.WriteLine(
+                $"Ended the silence {(await client.PostAsync<SilenceView>(path, null, cancel)).Id}.");
+            return ExitCodes.Done;
+        }));
+        return command;
+
+        Command SetAction(Command target, Func<ParseResult, AdminClient, CancellationToken, Task<int>> ask)
+        {
+            target.SetAction((parsed, cancel) =>
+                options.AskAsync(parsed, (client, token) => ask(parsed, client, token), cancel));
+            return target;
+        }
+    }
+
+    private static async Task<int> TestAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
+    {
+        var results = await client.PostAsync<List<ReceiverTest>>($"{AlertRoutes.Path}/test", null, cancel);
+        if (results.Count == 0) client.Screen.WriteLine($"There is no receiver. {SetupHint}");
+        foreach (var (name, error) in results)
+        {
+            if (error.Length == 0) client.Screen.WriteLine($"Sent to {name}.");
+            else client.Screen.WriteLine($"Failed: {error}.", Tone.Bad);
+        }
+
+        return results.Count > 0 && results.TrueForAll(one => one.Error.Length == 0)
+            ? ExitCodes.Done : ExitCodes.Failed;
+    }
+
+    private static void Print(AlertsAnswer answer, Screen screen)
+    {
+        if (answer.Role == "host") screen.WriteLine($"Note: {AlertRoutes.HostHint}.");
+        else if (!answer.IsConfigured) screen.WriteLine($"Alerting is not configured. {SetupHint}");
+        else if (answer.Evaluator.Length > 0)
+        {
+            screen.WriteLine($"{answer.Evaluator} evaluates {Amount.Of(answer.Rules, "rule")} and notifies "
+                + $"{Amount.Of(answer.Receivers.Count, "receiver")}.");
+        }
+        else if (answer is { Role: "writer", IsReadOnly: false })
+            screen.WriteLine("No writer is evaluating at the moment. This is the last known state.", Tone.Warning);
+
+        var alerts = new TextTable(
+            new Column("state") { IsWhole = true }, new Column("alert") { IsWhole = true },
+            new Column("since") { LeftOut = 1 }, "labels", new Column("summary") { Wanted = 40 });
+        foreach (var alert in answer.Alerts)
+        {
+            alerts.Add(
+                new Cell(alert.State, alert.State == "firing" ? Tone.Bad : Tone.Plain), alert.Name, $"{alert.Since:u}",
+                Format(alert.Labels.Where(label => label.Key != AlertTracker.NameLabel)),
+                alert.Annotations.GetValueOrDefault("summary", ""));
+        }
+
+        if (answer.Alerts.Count > 0) alerts.Print(screen);
+        else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
+        foreach (var one in answer.Silences)
+            screen.WriteLine($"Silence {one.Id}: {Format(one.Matchers)} until {one.EndsAt:u} {one.Comment}".TrimEnd());
+        if (answer.MissingNodes.Count == 0) return;
+        var names = answer.MissingNodes.Take(NodesShownMax).Select(node => $"{node.Name} ({node.Reason})");
+        screen.WriteLine($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
+            + $"{string.Join(", ", names)}. Their alerts do not resolve, and absence rules wait.", Tone.Warning);
+    }
+
+    private static string Escape(string? text) => Uri.EscapeDataString(text ?? "");
+
+    private static string Format(IEnumerable<KeyValuePair<string, string>> labels) =>
+        string.Join(' ', labels.Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal));
+}

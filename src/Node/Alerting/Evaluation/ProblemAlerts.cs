@@ -1,0 +1,50 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Overview;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Turns the problems of <c>weir status</c> into alerts: one for each code, subject and node, named after
+/// the code.</summary>
+internal static class ProblemAlerts
+{
+    /// <summary>Hosts can report codes that this release does not know. Further ones are left out.</summary>
+    private const int CodesMax = 100;
+
+    /// <param name="startedAt">When this node began to evaluate. After a restart, faults take time to show again.
+    /// </param>
+    public static void Update(
+        AlertState state, AlertTracker tracker, EvaluationRound round, IEnumerable<Problem> problems, long startedAt)
+    {
+        var options = round.Settings.Options;
+        var least = options.Problems == AlertedProblems.Error ? ProblemLevel.Error : ProblemLevel.Warning;
+        var byCode = problems.Where(problem => problem.Level >= least)
+            .ToLookup(problem => problem.Code.Length > 0 ? problem.Code : ComponentFaults.Unclassified.Code);
+        var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
+            .Union(state.Snapshot.Active.Values.Where(alert => alert.Tenant.Length == 0).Select(alert => alert.Rule));
+        var isStarting = Math.Abs(round.Now - startedAt) < options.ProblemsFor.TotalMilliseconds;
+        foreach (var code in codes.ToList())
+        {
+            var policy = new AlertPolicy(code, code, "", options.ProblemsFor, options.ProblemsFor / 2, ["severity"])
+            {
+                FiresTogether = true,
+                IsHeld = alert => isStarting && alert.FiredAt > 0,
+            };
+            tracker.Update(policy,
+                from problem in byCode[code]
+                from node in problem.Nodes ?? [problem.Node]
+                select new Condition($"{node}/{problem.Subject}", alert => Describe(alert, problem, node)));
+        }
+    }
+
+    private static void Describe(AlertRecord alert, Problem problem, string node)
+    {
+        alert.Labels["severity"] = problem.Level == ProblemLevel.Error ? "critical" : "warning";
+        (alert.Labels["node"], alert.Labels["subject"]) = (node, FaultText.Cut(problem.Subject, Fault.FactLengthMax));
+        alert.Annotations["summary"] = FaultText.Cut(problem.Cause, AlertLimits.TextLengthMax);
+        var remedy = RemedyCommands.Complete(problem with { Node = node, MoreNodes = 0 }, self: "").Remedy;
+        alert.Annotations["remedy"] = FaultText.Cut(remedy, AlertLimits.TextLengthMax);
+    }
+}

@@ -1,0 +1,68 @@
+using System.Text;
+using Weir.Node.Store;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Alerting.Notifying;
+
+/// <summary>Writes a notification as plain text for people.</summary>
+internal static class ChatText
+{
+    private const int AlertsShownMax = 5, LineLengthMax = 600;
+
+    /// <summary>Contains nothing from a log line.</summary>
+    public static string CreateTitle(Notification message) =>
+        $"[{(message.IsFiring ? "FIRING" : "RESOLVED")}] {Flatten(FaultText.Cut(message.Name, 150))}";
+
+    public static string CreateBody(Notification message)
+    {
+        var (lines, shown) = (new List<string>(), new HashSet<string>());
+        var alerts = message.Alerts.Where(alert => !alert.IsExcess).ToList();
+        var total = message.Alerts.Sum(alert => alert.IsExcess ? (long)alert.Value : 1);
+        if (message.Tenant is not ("" or StoreRoutes.DefaultTenant)) lines.Add($"Tenant: {message.Tenant}");
+        if (total > 1) lines.Add(Amount.Of(total, "alert"));
+        foreach (var alert in alerts.Take(AlertsShownMax))
+        {
+            if (lines.Count > 0) lines.Add("");
+            lines.AddRange(Describe(alert, shown));
+        }
+
+        if (total - Math.Min(alerts.Count, AlertsShownMax) is > 0 and var more)
+            lines.AddRange("", $"and {Amount.Of(more, "more", "more")}: see weir alerts");
+        return string.Join('\n', lines.Select(line => Flatten(FaultText.Cut(line, LineLengthMax))));
+    }
+
+    /// <summary>Cuts a text to a number of UTF-8 bytes, at a character boundary.</summary>
+    public static string Fit(string text, int bytesMax)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        return bytes.Length <= bytesMax ? text
+            : Encoding.UTF8.GetString(bytes, 0, bytesMax - "…"u8.Length).TrimEnd('\ufffd') + "…";
+    }
+
+    /// <param name="shown">The annotations of earlier alerts, which are not repeated.</param>
+    private static IEnumerable<string> Describe(AlertRecord alert, HashSet<string> shown)
+    {
+        if (alert.Annotations.TryGetValue("summary", out var summary)) yield return summary;
+        var labels = alert.Labels.Where(label => label.Key is not ("alertname" or "tenant"))
+            .Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal).ToList();
+        if (labels.Count > 0) yield return $"Labels: {string.Join(", ", labels)}";
+        if (alert.Node.Length > 0) yield return $"Last seen on: {alert.Node}";
+        yield return $"Since: {Notification.FormatTime(alert.ActiveAt)}"
+            + (alert.Filter.Length > 0 ? $", value {GoNumber.Shortest(Math.Round(alert.Value, 4))}" : "")
+            + (alert.ResolvedAt > 0
+                ? $", resolved after {Amount.Time(TimeSpan.FromMilliseconds(alert.ResolvedAt - alert.ActiveAt))}" : "");
+        foreach (var (name, text) in alert.Annotations)
+        {
+            if (name != "summary" && (name != "remedy" || alert.ResolvedAt == 0) && shown.Add(text))
+                yield return $"{char.ToUpperInvariant(name[0])}{name[1..]}: {text}";
+        }
+
+        if (alert.Example.Length > 0) yield return $"Example: {alert.Example}";
+    }
+
+    /// <summary>A log line must not start a line of the message.</summary>
+    private static string Flatten(string text) => string.Concat(
+        text.Select(letter => char.IsControl(letter) || letter is '\u2028' or '\u2029' ? ' ' : letter)).Trim();
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+using Weir.Node.Store;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Alerting.Notifying;
+
+/// <summary>One message: alerts with the same name and tenant, the news first.</summary>
+/// <param name="Alerts">Copies, without the example lines that the receiver may not see.</param>
+internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string ExternalUrl, long Now)
+{
+    public string Name => Alerts[0].Name;
+
+    public string Tenant => Alerts[0].Tenant;
+
+    public bool IsFiring => Alerts.Any(alert => alert.ResolvedAt == 0);
+
+    public static string FormatTime(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
+        .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    /// <returns>The fragment of the web UI's address that searches for an alert's lines; "" if it has none.</returns>
+    public static string CreateSearchLink(AlertRecord alert) => alert.Filter.Length == 0 ? ""
+        : $"#/logs?filter={Uri.EscapeDataString(alert.Filter)}&since={FormatTime(alert.ActiveAt - alert.WindowMs)}"
+            + (alert.Tenant == StoreRoutes.DefaultTenant ? "" : $"&tenant={Uri.EscapeDataString(alert.Tenant)}")
+            + "&whole";
+
+    /// <returns>"" without an external URL.</returns>
+    public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
+        : $"{ExternalUrl.TrimEnd('/')}/{(alert.Filter.Length > 0 ? CreateSearchLink(alert) : "#/alerts")}";
+}

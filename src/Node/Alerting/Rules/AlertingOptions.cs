@@ -1,0 +1,147 @@
+using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.Patterns;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>The lowest level of the problems that become alerts.</summary>
+public enum AlertedProblems : byte { Warning, Error, None }
+
+/// <summary><c>alerting</c> notifies receivers of the problems in <c>weir status</c>, and of log lines that match
+/// rules.</summary>
+[ConfigurationBlock(BlockName)]
+public sealed record AlertingOptions : IValidated
+{
+    public const string BlockName = "alerting";
+
+    /// <summary>Problems from this level on become alerts.</summary>
+    [Argument("problems")]
+    public AlertedProblems Problems { get; init; }
+
+    /// <summary>How long a problem must last before it fires. It resolves after half of this time.</summary>
+    [Argument("problems_for"), Range(Min = "0s", Max = "24h")]
+    public TimeSpan ProblemsFor { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Paths or globs of files in the format of Loki's ruler. They are read again every 10 seconds.</summary>
+    [Argument("rule_files")]
+    public IReadOnlyList<string> RuleFiles { get; init; } = [];
+
+    /// <summary>The tenants of the rules that name none. Empty: each tenant.</summary>
+    [Argument("tenants")]
+    public IReadOnlyList<string> Tenants { get; init; } = [];
+
+    /// <summary>The component whose lines the rules count, such as <c>"loki.write.default"</c>. Needed only if there
+    /// are several.</summary>
+    [Argument("destination")]
+    public string Destination { get; init; } = "";
+
+    /// <summary>Whether a log alert includes one matching line.</summary>
+    [Argument("example_lines")]
+    public bool ExampleLines { get; init; } = true;
+
+    /// <summary>The address of the web UI, for links in messages.</summary>
+    [Argument("external_url")]
+    public string ExternalUrl { get; init; } = "";
+
+    /// <summary>Lets a host of a fleet report its own problems while it reaches no writer.</summary>
+    [Argument("when_cut_off")]
+    public bool WhenCutOff { get; init; }
+
+    /// <summary>A rule in the short form.</summary>
+    [Block("rule")]
+    public IReadOnlyList<AlertRuleOptions> Rules { get; init; } = [];
+
+    /// <summary>Where notifications go.</summary>
+    [Block("receiver")]
+    public IReadOnlyList<AlertReceiverOptions> Receivers { get; init; } = [];
+
+    public void Validate(OptionProblems problems)
+    {
+        if (ExternalUrl.Length > 0 && !HttpAddress.TryParse(ExternalUrl, out _, out var problem))
+            problems.Add("external_url", problem);
+    }
+}
+
+/// <summary>Fires when enough lines match a search filter.</summary>
+public sealed record AlertRuleOptions : IValidated
+{
+    /// <summary>The name of the alert.</summary>
+    [Argument("name", Required = true)]
+    public string Name { get; init; } = "";
+
+    /// <summary>A filter as in <c>weir logs</c>.</summary>
+    [Argument("filter", Required = true)]
+    public string Filter { get; init; } = "";
+
+    /// <summary>The alert fires at this many lines within the window.</summary>
+    [Argument("count"), Range(Min = "1")]
+    public int Count { get; init; } = 1;
+
+    /// <summary>How long a line counts after it was read.</summary>
+    [Argument("window"), Range(Min = "1s", Max = "744h")]
+    public TimeSpan Window { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Labels of the alert, such as <c>severity</c>.</summary>
+    [Argument("labels")]
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Overrides <c>tenants</c> of the enclosing block.</summary>
+    [Argument("tenants")]
+    public IReadOnlyList<string> Tenants { get; init; } = [];
+
+    /// <summary>Overrides <c>destination</c> of the enclosing block.</summary>
+    [Argument("destination")]
+    public string Destination { get; init; } = "";
+
+    public void Validate(OptionProblems problems)
+    {
+        if (Name.Length == 0) problems.Add("name", "must not be empty");
+        foreach (var name in Labels.Keys.Where(name => !LabelText.IsName(name)))
+            problems.Add("labels", $"\"{name}\" is not a valid label name", "use letters, digits and underscores");
+    }
+}
+
+/// <summary>A service that gets notifications.</summary>
+public sealed record AlertReceiverOptions : IValidated
+{
+    /// <summary>A unique name.</summary>
+    [Argument("name", Required = true)]
+    public string Name { get; init; } = "";
+
+    /// <summary><c>alertmanager</c>, <c>webhook</c>, <c>slack</c>, <c>discord</c> or <c>ntfy</c>. The public addresses
+    /// of the last three need no type.</summary>
+    [Argument("type")]
+    public string Type { get; init; } = "";
+
+    /// <summary>The webhook, the ntfy topic, or the base URL of Alertmanager.</summary>
+    [Argument("url", Required = true)]
+    public Secret Url { get; init; } = new("");
+
+    /// <summary>Only alerts with these labels. Each value is a regular expression for the whole label.</summary>
+    [Argument("match")]
+    public IReadOnlyDictionary<string, string> Match { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Only the log alerts of these tenants, and no problems.</summary>
+    [Argument("tenants")]
+    public IReadOnlyList<string> Tenants { get; init; } = [];
+
+    /// <summary>After a message, further alerts with the same name and tenant are collected for this long.</summary>
+    [Argument("group_interval"), Range(Min = "1s", Max = "24h")]
+    public TimeSpan GroupInterval { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>How often firing alerts are sent again. Alertmanager gets them every minute.</summary>
+    [Argument("repeat_interval"), Range(Min = "1s")]
+    public TimeSpan RepeatInterval { get; init; } = TimeSpan.FromHours(4);
+
+    /// <summary>Authentication, TLS and proxy.</summary>
+    [Inline]
+    public HttpClientOptions Http { get; init; } = new();
+
+    public void Validate(OptionProblems problems)
+    {
+        foreach (var (name, pattern) in Match)
+            if (!GoRegex.TryCompileAnchored(pattern, out _, out var error)) problems.Add("match", $"{name}: {error}");
+    }
+}

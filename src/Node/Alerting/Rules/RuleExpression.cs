@@ -1,0 +1,147 @@
+using Google.Protobuf;
+using Weir.Node.Store;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>The lines that a rule covers.</summary>
+/// <param name="Tenants">Empty for each tenant.</param>
+/// <param name="Destination">"" for the only one.</param>
+internal sealed record RuleScope(IReadOnlyList<string> Tenants, string Destination, bool KeepsExample)
+{
+    public RuleScope Override(IReadOnlyList<string> tenants, string destination) => new(
+        tenants.Count > 0 ? tenants : Tenants, destination.Length > 0 ? destination : Destination, KeepsExample);
+}
+
+/// <summary>The value of one group of a counter.</summary>
+internal sealed record GroupValue(CountSeries Series, Dictionary<string, string> Labels, double Value);
+
+/// <summary>Splits an expression into counters, which the hosts run, and an outer query over their results, which the
+/// store's engine evaluates.</summary>
+internal sealed class RuleExpression
+{
+    private readonly List<LineCounter> _counters = [];
+    private readonly LogQlQuery _outer;
+    private int _position;
+
+    /// <exception cref="LogQlException">It is invalid, or cannot be counted on separate hosts.</exception>
+    public RuleExpression(string text, RuleScope scope)
+    {
+        (Text, Scope) = (text, scope);
+        _outer = Split(LogQlParser.Parse(text), null);
+    }
+
+    /// <summary>The short form.</summary>
+    /// <exception cref="LogQlException">The filter is invalid.</exception>
+    public RuleExpression(AlertRuleOptions rule, RuleScope scope)
+    {
+        (Text, Scope, SearchFilter) = ($"{rule.Filter} >= {rule.Count}", scope, rule.Filter);
+        var spec = new CounterSpec { Text = rule.Filter, WindowMs = (long)rule.Window.TotalMilliseconds };
+        _outer = new BinaryQuery(">=", AddCounter(spec, new([])), new NumberQuery(rule.Count), IsBool: false);
+    }
+
+    public string Text { get; }
+
+    public RuleScope Scope { get; }
+
+    public IReadOnlyList<LineCounter> Counters => _counters;
+
+    /// <summary>Finds the lines of the first counter; "" without counters.</summary>
+    public string SearchFilter { get; private set; } = "";
+
+    /// <summary>Missing counts could make it fire, as with <c>absent_over_time</c>, <c>unless</c> or <c>&lt;</c>.
+    /// </summary>
+    public bool DetectsAbsence { get; private set; }
+
+    /// <param name="groups">By counter id.</param>
+    /// <exception cref="StoreLimitException">There are too many series, or a vector match is ambiguous.</exception>
+    public IReadOnlyList<StoreSeries> Evaluate(ILookup<string, GroupValue> groups) =>
+        new MetricEvaluation((query, found) =>
+        {
+            foreach (var group in groups[((UnwrapStage)query.Lines.Stages[0]).Label])
+                found(new FoundEntry(group.Labels, query.To - 1, "") { Number = group.Value });
+        }).Evaluate(_outer, [0]);
+
+    private LogQlQuery Split(LogQlQuery query, AggregateQuery? parent)
+    {
+        DetectsAbsence |= query is RangeQuery { Function: "absent_over_time" }
+            or BinaryQuery { Operator: "unless" or "==" }
+            or BinaryQuery { Operator: "!=", Right: not NumberQuery { Value: 0 } }
+            or BinaryQuery { Operator: "<" or "<=" or "-", Left: not NumberQuery }
+            or BinaryQuery { Operator: ">" or ">=" or "-", Right: not NumberQuery }
+            or BinaryQuery { Operator: "or", Right: VectorQuery { Value: not 0 } };
+        return query switch
+        {
+            RangeQuery range => SplitRange(range, parent),
+            AggregateQuery aggregate => aggregate with { Inner = Split(aggregate.Inner, aggregate) },
+            LabelReplaceQuery replace => replace with { Inner = Split(replace.Inner, null) },
+            BinaryQuery binary => binary with { Left = Split(binary.Left, null), Right = Split(binary.Right, null) },
+            NumberQuery or VectorQuery => query,
+            _ => throw new LogQlException(Text, 0, "a rule needs a metric query: wrap it in count_over_time or rate"),
+        };
+    }
+
+    private RangeQuery SplitRange(RangeQuery range, AggregateQuery? parent)
+    {
+        var (start, text) = ReadText(range.Function);
+        if (!LineCounter.IsCombinable(range.Function))
+        {
+            throw new LogQlException(Text, start,
+                $"{range.Function} cannot be combined across hosts: use a count, sum, average, minimum or maximum");
+        }
+
+        if (range.Offset < TimeSpan.Zero || range.Offset / CountLimits.BucketsPerOffset > range.Range)
+            throw new LogQlException(Text, start, $"an offset must be 0 to {CountLimits.BucketsPerOffset} windows");
+
+        // Hosts drop the labels that the enclosing aggregation would drop, if that does not change its result.
+        (IReadOnlyList<string>? By, bool IsWithout) grouping = (parent?.Function, range.Function) switch
+        {
+            (_, "absent_over_time") => (null, false),
+            _ when range.By is not null => (range.By, range.IsWithout),
+            ("sum", not ("avg_over_time" or "min_over_time" or "max_over_time")) or ("min", "min_over_time")
+                or ("max", "max_over_time") => (parent!.By, parent.IsWithout),
+            _ => (null, true),
+        };
+        var by = (grouping.By ?? []).Distinct().Order(StringComparer.Ordinal);
+        var leaf = AddCounter(new() { Text = text, By = { by }, IsWithout = grouping.IsWithout }, range.Lines.Selector);
+        return range.Function == "absent_over_time" ? leaf with { Function = range.Function } : leaf;
+    }
+
+    /// <returns>A query that reads one number for each group. Its unwrapped label is the counter's id.</returns>
+    private RangeQuery AddCounter(CounterSpec spec, StreamSelector selector)
+    {
+        spec.Tenants.Add(Scope.Tenants);
+        (spec.Destination, spec.KeepsExample) = (Scope.Destination, Scope.KeepsExample);
+        spec.Id = AlertRule.Hash(spec.ToByteString().ToBase64());
+        if (!_counters.Exists(counter => counter.Id == spec.Id)) _counters.Add(new LineCounter(spec));
+        var lines = new LogQuery(selector, [new UnwrapStage(spec.Id, NumberUnit.None)]);
+        return new RangeQuery("sum_over_time", lines, TimeSpan.FromSeconds(1), TimeSpan.Zero);
+    }
+
+    /// <summary>Finds the text of the next range expression. The syntax tree has no positions, but the same order.
+    /// </summary>
+    private (int Start, string Text) ReadText(string function)
+    {
+        var tokens = LogQlLexer.Scan(Text).SkipWhile(token => token.Position < _position).ToList();
+        var first = Enumerable.Range(0, tokens.Count - 1).First(i =>
+            tokens[i].Text.Equals(function, StringComparison.OrdinalIgnoreCase) && tokens[i + 1].Is("("));
+        _position = tokens[FindClosing(tokens, first + 2)].Position + 1;
+        if (SearchFilter.Length == 0)
+        {
+            var selector = tokens.FindIndex(first, token => token.Is("{"));
+            var end = tokens.FindIndex(selector, token => token.Is("[") || token.IsName("unwrap"));
+            end = Math.Min(tokens[end - 1].Is("|") ? end - 1 : end, FindClosing(tokens, selector));
+            SearchFilter = Text[tokens[selector].Position..tokens[end].Position].Trim();
+        }
+
+        return (tokens[first].Position, Text[tokens[first].Position.._position]);
+    }
+
+    private static int FindClosing(List<LogQlToken> tokens, int start)
+    {
+        var depth = 1;
+        return tokens.FindIndex(start, token => (depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0) == 0);
+    }
+}

@@ -1,0 +1,31 @@
+using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
+
+namespace Weir.Node.Cluster.Writers;
+
+/// <summary>The cluster singleton of alerting. The writer on which it lives evaluates the rules and notifies.</summary>
+internal sealed class AlertSingleton(Action<int> count) : UntypedActor
+{
+    /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
+    public const string Role = "alerts";
+
+    /// <param name="ready">Completes when the writer knows its inventory of hosts.</param>
+    /// <returns>Tells whether this writer has the singleton.</returns>
+    public static Func<bool> Register(WriterCluster cluster, Task ready)
+    {
+        var instances = 0; // the actor of a system that was replaced can stop late
+        Action<int> add = change => Interlocked.Add(ref instances, change);
+        cluster.Starting += system => system.ActorOf(
+            ClusterSingletonManager.Props(
+                Props.Create(() => new AlertSingleton(add)), PoisonPill.Instance,
+                ClusterSingletonManagerSettings.Create(system).WithRole(Role)),
+            Role);
+        return () => ready.IsCompleted && Volatile.Read(ref instances) > 0;
+    }
+
+    protected override void PreStart() => count(1);
+
+    protected override void OnReceive(object message) => Unhandled(message);
+
+    protected override void PostStop() => count(-1);
+}

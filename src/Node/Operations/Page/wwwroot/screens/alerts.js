@@ -1,0 +1,111 @@
+// Firing and pending alerts, silences, and the alerts that have resolved.
+import { showControls } from '../ansi.js';
+import { post, useAnswer } from '../api.js';
+import { ago, duration, many, moment } from '../format.js';
+import { Act, Empty, Failure, Labels, Search, State, Table, Title, Waiting } from '../parts.js';
+import { html, useState } from '../preact.js';
+
+/**
+ * @typedef {{ id: string, name: string, state: string, labels: Record<string, string>,
+ *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string }} Alert
+ * @typedef {{ id: string, matchers: Record<string, string>, ends_at: string, author: string, comment: string }} Silence
+ */
+
+const path = '/api/v1/alerts';
+const rowsMax = 100;
+const nodesMax = 20;
+
+/** @type {Record<string, [string, string]>} the text and mood of each state */
+const states = {
+  firing: ['Firing', 'wrong'], pending: ['Pending', 'late'], silenced: ['Silenced', 'paused'],
+  resolved: ['Resolved', 'well'],
+};
+
+/** @param {Alert} alert */
+const showDetails = alert => html`
+  ${Object.entries(alert.annotations).map(([name, text]) => html`
+    <p key=${name} class="why">${name !== 'summary' && html`<b>${name}: </b>`}${showControls(text)}</p>`)}
+  ${alert.example && html`<p class="why"><code>${showControls(alert.example)}</code></p>`}`;
+
+/** @param {Alert} alert */
+const showDuration = alert => duration((Date.parse(alert.resolved_at) - Date.parse(alert.since)) / 1000);
+
+/** @param {{ label: string, alerts: Alert[], columns: unknown[] }} props */
+const AlertTable = ({ label, alerts, columns }) => html`
+  <${Table} label=${label} rows=${alerts.slice(0, rowsMax)} keyOf=${(/** @type {Alert} */ alert) => alert.id}
+    below=${showDetails} columns=${[
+    ['Alert', alert => (alert.search ? html`<a href=${alert.search}>${alert.name}</a>` : html`<b>${alert.name}</b>`)],
+    ['State', ({ state }) => html`<${State} mood=${states[state][1]}>${states[state][0]}<//>`],
+    ['Labels', ({ labels }) => html`
+      <${Labels} labels=${Object.fromEntries(Object.entries(labels).filter(([name]) => name !== 'alertname'))} />`],
+    ['Since', alert => html`<span title=${moment(alert.since)}>${ago(alert.since)}</span>`],
+    ...columns,
+  ]} />
+  ${alerts.length > rowsMax && html`<p>Showing ${rowsMax} of ${many(alerts.length, 'alert')}.</p>`}`;
+
+/** @param {{ silences: Silence[], columns: unknown[] }} props */
+const Silences = ({ silences, columns }) => html`
+  <section><h2>Silences</h2>
+    <${Table} label="Silences" rows=${silences} keyOf=${(/** @type {Silence} */ one) => one.id} columns=${[
+      ['Labels', one => html`<${Labels} labels=${one.matchers} />`],
+      ['Until', one => moment(one.ends_at)],
+      ['Author', one => one.author || '–'],
+      ['Comment', one => one.comment || '–', 'wide'],
+      ...columns,
+    ]} /></section>`;
+
+/** @param {{ nodes: { name: string, reason: string }[] }} props */
+const MissingNodes = ({ nodes }) => nodes.length > 0 && html`
+  <p class="why">${`Counts are missing from ${many(nodes.length, 'node')}: `}
+    ${nodes.slice(0, nodesMax).map(node => `${node.name} (${node.reason})`).join(', ')}.
+    Their alerts do not resolve, and absence rules wait.</p>`;
+
+async function sendTest() {
+  /** @type {{ error: string }[]} */
+  const results = await (await post(`${path}/test`)).json();
+  const errors = results.map(result => result.error).filter(Boolean);
+  if (errors.length > 0) throw new Error(`The test failed: ${errors.join('; ')}.`);
+  return `Sent a test message to ${many(results.length, 'receiver')}.`;
+}
+
+export function Alerts() {
+  const { data, failure, refresh } = useAnswer(path);
+  const [search, setSearch] = useState('');
+  const [length, setLength] = useState('2h');
+  if (!data) return html`<${Waiting} failure=${failure} />`;
+  const title = html`<${Title} note=${data.evaluator && data.is_configured
+    ? `${data.evaluator} evaluates ${many(data.rules, 'rule')}` : 'Problems and matching lines'}>Alerts<//>`;
+  if (data.role === 'host' && !data.evaluator) {
+    return html`${title}<${Empty} title="The writers evaluate the alerts">Open the web UI of a writer.<//>`;
+  }
+  if (!data.is_configured) {
+    return html`${title}<${Empty} title="Alerting is not configured">
+      Start Weir with <code>WEIR_NOTIFY_URL</code>, or add an <code>alerting</code> block.<//>`;
+  }
+  /** @type {(text: string, action: string, parameters: (row: any) => string[][]) => unknown[]} */
+  const actionColumn = (text, action, parameters) => (data.is_read_only ? [] : [['Action', row => html`
+    <${Act} run=${async () => {
+      await post(`${path}/${action}?${new URLSearchParams(parameters(row))}`);
+      refresh();
+    }}>${text}<//>`]]);
+  const matches = (/** @type {Alert} */ alert) =>
+    Object.values(alert.labels).join(' ').toLowerCase().includes(search.toLowerCase());
+  const [alerts, history] = [data.alerts.filter(matches), data.history.filter(matches)];
+  return html`
+    ${title}
+    <${Failure} failure=${failure} />
+    <${MissingNodes} nodes=${data.missing_nodes} />
+    <div class="tools"><${Search} value=${search} set=${setSearch} label="Name or label" />
+      ${!data.is_read_only && html`
+        <select aria-label="Length of a silence" value=${length} onChange=${event => setLength(event.target.value)}>
+          ${['30m', '2h', '1d', '7d'].map(one => html`<option key=${one} value=${one}>Silence for ${one}</option>`)}
+        </select>
+        <${Act} run=${sendTest} busy="Sending…">Send a test<//>`}</div>
+    ${alerts.length === 0 ? html`<${Empty} title="No alerts found">Firing and pending alerts appear here.<//>` : html`
+      <${AlertTable} label="Active alerts" alerts=${alerts} columns=${actionColumn('Silence', 'silence', alert =>
+        [['for', length], ...Object.entries(alert.labels).map(label => ['match', label.join('=')])])} />`}
+    ${data.silences.length > 0 && html`<${Silences} silences=${data.silences}
+      columns=${actionColumn('End silence', 'unsilence', one => [['id', one.id]])} />`}
+    ${history.length > 0 && html`<section><h2>History</h2>
+      <${AlertTable} label="History" alerts=${history} columns=${[['Duration', showDuration]]} /></section>`}`;
+}

@@ -1,0 +1,161 @@
+using System.Text;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Loki;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The lines of one batch that share a counter, tenant, group and bucket.</summary>
+internal sealed class BucketTally(LineCounter counter, string tenant, string group, long bucket, string example)
+{
+    public LineCounter Counter => counter;
+
+    public string Tenant => tenant;
+
+    public string Group => group;
+
+    public long Bucket => bucket;
+
+    public string Example => example;
+
+    public long Lines { get; private set; }
+
+    public double Value { get; private set; }
+
+    public void Add(double value) => Value = Lines++ == 0 ? value : counter.Combine(Value, value);
+}
+
+/// <summary>Matches the lines of a batch against all counters. For one thread at a time.</summary>
+/// <remarks>A line allocates only if it reaches a parser of LogQL, or is grouped by its metadata.</remarks>
+internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords, KeywordIndex index)
+{
+    /// <summary>Remembered pairs of a stream and a counter.</summary>
+    private const int SelectionsMax = 200_000;
+
+    private readonly FilterMatcher[] _matchers = [.. counters.Select(counter => new FilterMatcher(counter.Filter))];
+    private readonly BucketTally?[] _latest = new BucketTally?[counters.Length];
+    private readonly Dictionary<(int Counter, string Tenant, string Group, long Bucket), BucketTally> _tallies = [];
+    private readonly LabelSetCache<StreamPlan> _plans = new(Math.Clamp(SelectionsMax / counters.Length, 100, 10_000));
+    private readonly List<int> _found = [];
+
+    /// <summary>When a counter has to test a line of a stream.</summary>
+    private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
+
+    /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
+    /// <param name="tenants">The tenant of each target.</param>
+    /// <returns>Valid until the next call.</returns>
+    public IReadOnlyCollection<BucketTally> Count(LogBatch batch, ReadOnlySpan<int> targetOf, string[] tenants)
+    {
+        _tallies.Clear();
+        Array.Clear(_latest);
+        var hasLookalikes = Keywords.HasLookalikes(batch.Bytes);
+        for (var i = 0; i < batch.Count; i++)
+        {
+            if (targetOf[i] < 0) continue;
+            ref var entry = ref batch[i];
+            var plan = _plans.Find(entry.Labels) ?? _plans.Add(entry.Labels, CreatePlan(entry.Labels));
+            var tenant = tenants[targetOf[i]];
+            foreach (var counter in hasLookalikes ? plan.Selected : plan.Always)
+                Test(counter, plan, batch, entry, tenant);
+            if (hasLookalikes || plan.Always.Length == plan.Selected.Length) continue;
+
+            _found.Clear();
+            if (plan.OnEscape.Length > 0 && PlainText.MayDiffer(batch.Line(entry))) _found.AddRange(plan.OnEscape);
+            index.Find(batch.Line(entry), _found);
+            if (plan.OnEscape.Length > 0) index.Find(batch.Metadata(entry), _found);
+            foreach (var counter in _found)
+                if (plan.Triggers[counter] >= Trigger.Keyword) Test(counter, plan, batch, entry, tenant);
+        }
+
+        return _tallies.Values;
+    }
+
+    private void Test(int number, StreamPlan plan, LogBatch batch, in Entry entry, string tenant)
+    {
+        var (counter, matcher) = (counters[number], _matchers[number]);
+        // On a host, the writers decide the tenant of a line that has none.
+        if (counter.Spec.Tenants.Count > 0 && tenant.Length > 0 && !counter.Spec.Tenants.Contains(tenant)) return;
+        var line = batch.Line(entry);
+        matcher.Timestamp = entry.Timestamp;
+        if (!matcher.IsMatch(entry.Labels, batch.Metadata(entry), line)) return;
+        var value = counter.IsUnwrapped ? matcher.Number : counter.CountsBytes ? matcher.TextOf(line).Length : 1;
+        if (!double.IsFinite(value)) return;
+
+        var group = GetGroup(number, plan, batch, entry);
+        var bucket = counter.IsByArrival ? 0 : counter.GetBucket(entry.Timestamp / UnixNanoseconds.PerMillisecond);
+        ref var tally = ref _latest[number];
+        if ((tally?.Bucket != bucket || tally.Group != group || tally.Tenant != tenant)
+            && !_tallies.TryGetValue((number, tenant, group, bucket), out tally))
+        {
+            var example = counter.Spec.KeepsExample ? CreateExample(matcher.TextOf(line)) : "";
+            _tallies[(number, tenant, group, bucket)] = tally = new(counter, tenant, group, bucket, example);
+        }
+
+        tally.Add(value);
+    }
+
+    private string GetGroup(int number, StreamPlan plan, LogBatch batch, in Entry entry)
+    {
+        var (counter, matcher) = (counters[number], _matchers[number]);
+        if (counter.Spec is { IsWithout: false, By.Count: 0 }) return "";
+        if (matcher.Labels is { } extracted) return GroupKey.Create(extracted, counter.Spec);
+        if (!counter.Filter.DetectsLevel && !IsGroupedBy(batch.Metadata(entry), counter.Spec))
+            return plan.Groups[number] ??= GroupKey.Create(CollectLabels(entry.Labels, []), counter.Spec);
+        var labels = CollectLabels(entry.Labels, batch.Metadata(entry));
+        if (counter.Filter.DetectsLevel)
+            labels[LineLevels.Detected] = LineLevels.NameOf(matcher.LevelOf(batch.Metadata(entry), batch.Line(entry)));
+        return GroupKey.Create(labels, counter.Spec);
+    }
+
+    /// <summary>Compares only the length and the first letter, because <c>trace.id</c> becomes <c>trace_id</c>.
+    /// </summary>
+    private static bool IsGroupedBy(ReadOnlySpan<byte> metadata, CounterSpec spec)
+    {
+        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+        {
+            if (spec.IsWithout) return true;
+            for (var i = 0; i < spec.By.Count; i++)
+                if (spec.By[i].Length == pairs.Name.Length && spec.By[i][0] == pairs.Name[0]) return true;
+        }
+
+        return false;
+    }
+
+    private static Dictionary<string, string> CollectLabels(LabelSet stream, ReadOnlySpan<byte> metadata)
+    {
+        var labels = new Dictionary<string, string> { [ServiceName.Name] = ServiceName.Of(stream) };
+        foreach (var (name, value) in stream.Labels) labels[name] = value;
+        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+            labels.TryAdd(LineFields.NameOf(Encoding.UTF8.GetString(pairs.Name)), Encoding.UTF8.GetString(pairs.Value));
+        return labels;
+    }
+
+    private static string CreateExample(ReadOnlySpan<byte> line)
+    {
+        using var plain = PlainText.StripColours(line[..Math.Min(line.Length, CountLimits.ExampleBytesMax)]);
+        return Encoding.UTF8.GetString(plain.Bytes);
+    }
+
+    private StreamPlan CreatePlan(LabelSet stream) => new([.. counters.Select((counter, number) =>
+        !counter.Filter.Selects(stream) ? Trigger.Never
+        : keywords[number] is not { } words || !words.AppliesTo(stream) ? Trigger.Always
+        : words.MayBeEscaped ? Trigger.KeywordOrEscape : Trigger.Keyword)]);
+
+    /// <summary>The results that depend only on a stream's labels.</summary>
+    private sealed record StreamPlan(Trigger[] Triggers)
+    {
+        public int[] Selected { get; } = List(Triggers, trigger => trigger != Trigger.Never);
+
+        public int[] Always { get; } = List(Triggers, trigger => trigger == Trigger.Always);
+
+        public int[] OnEscape { get; } = List(Triggers, trigger => trigger == Trigger.KeywordOrEscape);
+
+        public string?[] Groups { get; } = new string?[Triggers.Length];
+
+        private static int[] List(Trigger[] triggers, Func<Trigger, bool> isWanted) =>
+            [.. Enumerable.Range(0, triggers.Length).Where(number => isWanted(triggers[number]))];
+    }
+}
