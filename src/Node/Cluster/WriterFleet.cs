@@ -78,7 +78,7 @@ internal sealed class WriterFleet : IFleet
             new KnownWriter
             {
                 Id = member.Id, Name = _name, Address = _address.Advertised, SupportsTokens = true,
-                SupportsRevisions = true, IsExpected = true,
+                SupportsRevisions = true, SupportsRolloutControls = true, IsExpected = true,
             },
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
@@ -270,7 +270,7 @@ internal sealed class WriterFleet : IFleet
         foreach (var (id, fault) in faults)
             if (fault is not null) yield return ComponentState.Create(id, fault, _time.GetUtcNow());
         if (_revisions.FindProblem() is { } rollout)
-            yield return new ComponentState("cluster.rollout", "cluster.rollout", rollout, [], null, null, null);
+            yield return ComponentState.Create("cluster.rollout", rollout, rollout.Since!.Value);
     }
 
     /// <summary>What needs the node's delivery path.</summary>

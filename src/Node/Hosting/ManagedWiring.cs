@@ -1,16 +1,17 @@
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Checking.Planning;
 using Weir.Node.Configuration;
 using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.Settings;
 using Weir.Node.Wiring;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Fragments;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
-using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Node.Hosting;
 
@@ -20,9 +21,11 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
     public const string HostsOnly = "--cluster.managed is only for hosts of a fleet; remove the flag, or join a "
         + "cluster with a host token";
 
+    private long _spooledEntries, _spooledLines;
+
     /// <summary>Shown beside the components while something is wrong.</summary>
     public IEnumerable<ComponentState> Shown => host.FindProblem((settings.Path ?? settings.HostFolder) is not null)
-        is { } health ? [new(ManagedHost.Id, ManagedHost.Id, health, [], null, null, null)] : [];
+        is { } fault ? [ComponentState.Create(ManagedHost.Id, fault, fault.Since!.Value)] : [];
 
     /// <returns>Null unless the node has opted in.</returns>
     /// <exception cref="IOException">The flags conflict.</exception>
@@ -55,11 +58,12 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
 
     /// <summary>Call it before the node reports to its cluster.</summary>
     public Task RunAsync(
-        BuiltNode node, LiveConfiguration configuration, MetricRegistry metrics,
-        Func<ReadConfiguration, CancellationToken, Task<bool>> predictsStop, CancellationToken stop)
+        BuiltNode node, LiveConfiguration configuration, LedgerNotes ledger, HostPlanner planner,
+        CancellationToken stop)
     {
         var trial = new RevisionTrial(ReadVitals, TimeProvider.System);
         node.Delivery.WatchDeadLetters(trial.NoteDeadLetter);
+        node.Delivery.Stored += Count;
         node.Cluster.Service.Extensions[Request.WhatOneofCase.RunRevision] = host;
         configuration.Reloading += host.Retry;
         configuration.Reloading += () => KeepLocalAlerting(node);
@@ -67,15 +71,21 @@ internal sealed class ManagedWiring(ManagedHost host, NodeSettings settings, Con
         node.Cluster.DescribeManaged = host.Describe;
         var ports = new ManagedNode(
             cancel => configuration.LoadAsync(null, cancel),
-            async (file, cancel) => reader.Read([file]) is { Plans: not null } read && await predictsStop(read, cancel),
+            (order, cancel) => planner.ForecastAsync(reader.Read([new(order.File, order.Text)]), order, cancel),
             trial, node.Cluster.Participation.Presence.Changed);
         return node.Host.CreateChild("revisions", "loop")
             .RunAsync(cancel => host.RunAsync(ports, cancel), RestartPolicy.Forever, stop);
 
-        HostVitals ReadVitals() => new(
-            node.Graph.Components, metrics.Sum("weir_spool_committed_bytes_total"),
-            node.Delivery.Lanes.Where(lane => lane.State != LaneState.Orphaned)
-                .Select(lane => lane.OldestAge).DefaultIfEmpty().Max());
+        HostVitals ReadVitals() => new(node.Graph.Components, node.Delivery.Lanes, new HostTraffic(
+            Volatile.Read(ref _spooledEntries) + ledger.Drops.Lines + ledger.Drops.Others,
+            Volatile.Read(ref _spooledLines), ledger.Drops.Lines));
+    }
+
+    private void Count(Fragment fragment)
+    {
+        Interlocked.Add(ref _spooledEntries, fragment.Facts.Entries);
+        if (FragmentKinds.Of(fragment.Key.Destination) is FragmentKind.LokiPush or FragmentKind.OtlpLogs)
+            Interlocked.Add(ref _spooledLines, fragment.Facts.Entries);
     }
 
     /// <summary>The components of the local file do not run under a revision, so the block cannot use them.</summary>

@@ -167,7 +167,10 @@ internal sealed class NodeProcess(
         MetricAliases.Register(_metrics, reader.IsPromtail);
         NodeGauges.Register(_metrics, configuration.ListAll);
 
-        var planner = new HostPlanner(events, state, node.Running);
+        var planner = new HostPlanner(events, state, node.Running)
+        {
+            FindRoutes = destination => node.Fleet.Route?.GetRoutes(destination) ?? [],
+        };
         var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);
         await server.StartAsync([.. CreateRoutes(node, configuration, state, store), plans], node.Links.Front, stop);
         await node.Delivery.StartAsync(stop);
@@ -187,8 +190,7 @@ internal sealed class NodeProcess(
                 node.WatchAsync("announcements", announcements.FollowAsync(events, stop)),
                 node.RunAsync(stop),
                 node.WatchAsync("revisions",
-                    managed?.RunAsync(node, configuration, _metrics, planner.PredictsStopAsync, stop)
-                        ?? Task.CompletedTask),
+                    managed?.RunAsync(node, configuration, events.Ledger, planner, stop) ?? Task.CompletedTask),
                 node.WatchAsync("cluster", node.Cluster.Participation.RunAsync(stop)),
                 node.WatchAsync("watchdog", _manager.KeepAliveAsync(stop)),
                 node.WatchAsync("server", remote?.FollowAsync(configuration.ReloadAsync, stop) ?? Task.CompletedTask),

@@ -4,9 +4,16 @@ using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Platform.Polling;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig;
+
+/// <summary>A call to the configuration server has failed. The fault contains no credentials.</summary>
+internal sealed class CollectorException(FaultKind kind, string server, string error) : Exception(error)
+{
+    public Fault Fault { get; } = kind.Create(server).With("error", error);
+}
 
 /// <summary>Speaks with a server of remote configurations, by the Connect protocol: each call is one POST.</summary>
 internal sealed class CollectorClient(TimeProvider time) : IDisposable
@@ -20,18 +27,19 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
 
     private readonly KeptHttpClient _client = new(time);
 
-    /// <exception cref="ComponentException">It was not taken; says why, without credentials.</exception>
+    /// <exception cref="CollectorException">It was not taken; says why, without credentials.</exception>
     public async Task RegisterAsync(
         RemotecfgOptions options, CollectorRegistration registration, CancellationToken cancel) =>
         await CallAsync(options, "RegisterCollector", CollectorMessages.Write(registration), cancel);
 
-    /// <exception cref="ComponentException">There is no answer; says why, without credentials.</exception>
+    /// <exception cref="CollectorException">There is no answer; says why, without credentials.</exception>
     public async Task<CollectorAnswer> AskAsync(
         RemotecfgOptions options, CollectorRequest request, CancellationToken cancel)
     {
         var bytes = await CallAsync(options, "GetConfig", CollectorMessages.Write(request), cancel);
         return CollectorMessages.TryRead(bytes, out CollectorAnswer answer) ? answer
-            : throw new ComponentException($"{Shown(options)} responded with an unexpected protocol");
+            : throw new CollectorException(
+                RolloutFaults.ServerFails, Shown(options), "responded with an unexpected protocol");
     }
 
     public void Dispose() => _client.Dispose();
@@ -61,37 +69,47 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
             var bytes = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
             if (answer.StatusCode == HttpStatusCode.OK && answer.Content.Headers.ContentType?.MediaType == MediaType)
                 return bytes;
-            throw new ComponentException($"{shown} returned {(int)answer.StatusCode} {ReasonOf(answer, bytes)}");
+            var (reason, hasNoFile) = ReadError(answer, bytes);
+            throw new CollectorException(hasNoFile ? RolloutFaults.NoRemoteFile : RolloutFaults.ServerFails, shown,
+                $"returned {(int)answer.StatusCode} {reason}");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
         {
-            throw new ComponentException($"{shown} is unreachable: {FailureText.Of(fault)}"
-                + (fault is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
-                    ? "; check tls_config (ca_file, server_name)" : ""));
+            var isTls = fault is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
+            throw new CollectorException(isTls ? RolloutFaults.ServerUntrusted : RolloutFaults.ServerFails, shown,
+                $"is unreachable: {FailureText.Of(fault)}");
+        }
+        catch (ComponentException unusable)
+        {
+            throw new CollectorException(RolloutFaults.ServerFails, shown, $"cannot be used: {unusable.Message}");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new ComponentException($"{shown}: no response within {AnswerTimeout.TotalSeconds} s");
+            throw new CollectorException(
+                RolloutFaults.ServerFails, shown, $"gave no response within {AnswerTimeout.TotalSeconds} s");
         }
     }
 
     /// <summary>What the server says itself, where it speaks the protocol.</summary>
-    private static string ReasonOf(HttpResponseMessage answer, byte[] body)
+    private static (string Reason, bool HasNoFile) ReadError(HttpResponseMessage answer, byte[] body)
     {
-        if (answer.StatusCode == HttpStatusCode.OK) return "with an unexpected protocol";
+        if (answer.StatusCode == HttpStatusCode.OK) return ("with an unexpected protocol", false);
         try
         {
             using var error = JsonDocument.Parse(body);
             if (error.RootElement.ValueKind == JsonValueKind.Object
                 && error.RootElement.TryGetProperty("message", out var message)
                 && message.ToString() is { Length: > 0 } text)
-                return text.Length <= ReasonMax ? text : text[..ReasonMax];
+            {
+                return error.RootElement.TryGetProperty("code", out var code) && code.ToString() == "not_found"
+                    ? ("and has no valid file for this node", true) : (FaultText.Cut(text, ReasonMax), false);
+            }
         }
         catch (JsonException)
         {
             // Something between node and server has answered.
         }
 
-        return answer.ReasonPhrase ?? "";
+        return (answer.ReasonPhrase ?? "", false);
     }
 }

@@ -3,6 +3,7 @@ using Weir.Node.Platform.Logging;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -67,7 +68,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         if (ReferenceEquals(_node, NodeFacts.None))
         {
-            Host.Report(HealthState.Degraded, "a trial run does not fetch or test the remote configuration");
+            Host.Report([RolloutFaults.RemoteNotTested.Create()], "");
             await base.RunAsync(cancel);
         }
 
@@ -118,17 +119,13 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
             if (await AskAsync(options, id, cancel) is { } answer) await TakeAsync(answer, copy, cancel);
             ReportOutcome();
         }
-        catch (ComponentException away)
+        catch (CollectorException failed)
         {
             _isRegistered = false; // it may have lost what it knew
             _metrics.Failed();
             _metrics.Settled(false);
-            // A server that answers may say itself what to do.
-            var (cause, remedy) = away.Message.Split("; ", 2) is [var first, var rest]
-                ? (first, rest) : (away.Message, "check that the server is running and allows this node access");
-            Host.Report(_inForce is null ? HealthState.Unhealthy : HealthState.Degraded, cause
-                + (_inForce is null ? ": there is no configuration yet" : ": using the last good configuration")
-                + $"; {remedy}");
+            var fault = failed.Fault.With(_inForce is null ? "idle" : "cached", true);
+            Host.Report([_inForce is null ? fault : fault with { Level = FaultLevel.Warning }], "");
         }
 
         _status = new RemotecfgStatus(server, _hash, _metrics.TakenAt, _error);
@@ -237,10 +234,8 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     {
         var isInForce = _outcome != ConfigurationOutcome.Failed;
         _metrics.Settled(isInForce);
-        if (isInForce) Host.Report(HealthState.Healthy, "the latest remote configuration is running");
-        else
-            Host.Report(HealthState.Unhealthy, "the latest remote configuration was not loaded"
-                + (_inForce is null ? "" : ", the last good one is still running")
-                + $": {_error.Split('\n')[0]}; correct it on the server");
+        var rejection = RolloutFaults.RemoteNotLoaded.Create()
+            .With("cached", _inForce is not null).With("error", _error.Split('\n')[0]);
+        Host.Report(isInForce ? [] : [rejection], "the latest remote configuration is running");
     }
 }

@@ -126,7 +126,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <param name="name">Of the folder, after <c>weir-</c>.</param>
     public async Task<T> TryOutAsync<T>(string name, Func<BuiltNode, Task<T>> use)
     {
-        var folder = Directory.CreateTempSubdirectory($"weir-{name}-");
+        var folder = CreateTemporaryFolder(name);
         try
         {
             var spool = Spool with { Directory = folder.FullName };
@@ -141,4 +141,18 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
     /// <summary>For a trial that runs no source.</summary>
     public static NodeBuilder Bare(ProcessLog log) =>
         new(log, new NodeEvents(log, new MetricRegistry()), new SpoolOptions { Directory = "" });
+
+    /// <summary>The framework's error does not name the path.</summary>
+    private static DirectoryInfo CreateTemporaryFolder(string name)
+    {
+        try
+        {
+            return Directory.CreateTempSubdirectory($"weir-{name}-");
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"cannot create a temporary folder in {Path.GetTempPath()} "
+                + $"({unusable.Message.TrimEnd('.')}): make it writable, or set TMPDIR", unusable);
+        }
+    }
 }

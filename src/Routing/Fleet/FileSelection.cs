@@ -26,7 +26,7 @@ public static class FileSelection
 
     private static string StemOf(string file) => file[..^Extension.Length];
 
-    private static bool IsMet(string pair, IReadOnlyDictionary<string, string> attributes) =>
+    internal static bool IsMet(string pair, IReadOnlyDictionary<string, string> attributes) =>
         pair.Split('=', 2) is [var name, var value] && attributes.TryGetValue(name.Trim(), out var has)
         && has == value.Trim();
 }

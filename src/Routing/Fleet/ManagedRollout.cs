@@ -1,10 +1,10 @@
 using Weir.Protocol.Cluster;
-using Weir.Protocol.Collectors;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>Drives a <see cref="Rollout"/> from the states that managed hosts report. A new coordinator can continue
+/// <summary>Advances a rollout from the states that managed hosts report. A new coordinator can continue
 /// from those states and the record alone. One caller.</summary>
 /// <param name="nextId">The revision that is rolled out.</param>
 /// <param name="previousId">The revision that hosts run until their wave, and after a rollback.</param>
@@ -13,16 +13,18 @@ namespace Weir.Routing.Fleet;
 internal sealed class ManagedRollout(
     string nextId, string previousId, Func<string, Revision?> find, Func<long, bool> isUnknown)
 {
-    /// <summary>5,000 hosts take seven waves.</summary>
-    public const int Growth = 5;
-
     /// <summary>Beyond its trial, the time for a host to restart or to find another writer.</summary>
     public static readonly TimeSpan ReportWithin = TimeSpan.FromMinutes(1);
 
     /// <summary>One host may vanish during its trial for so many that passed: large fleets lose hosts daily.</summary>
     private const int PassedPerLost = 100;
 
-    private const string New = "new", Old = "old";
+    /// <summary>How long a host waits for a line to plan with. Quiet hosts delay every wave by the shorter time.
+    /// </summary>
+    private const int QuietWaitMs = 8_000, BurstWaitMs = 20_000;
+
+    /// <summary>A record is stored on every writer, and its reason comes from a host.</summary>
+    private const int StoredCanariesMax = 100, ReasonLengthMax = 1000;
 
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];
     private Revision? _next = find(nextId), _previous = find(previousId);
@@ -44,37 +46,30 @@ internal sealed class ManagedRollout(
     public RolloutRecord Advance(RolloutRecord record, IReadOnlyList<Member> members, DateTimeOffset now)
     {
         foreach (var id in record.Canaries) _admittedAt.TryAdd(id, now);
-        // A canary without traffic would prove little.
-        var nodes = members.Where(host => IsAffected(host, record.Id))
-            .OrderByDescending(host => host.State.Traffic?.ReadLines >= 1)
+        // A canary without lines would prove little, and hosts of 0.3.0 check less.
+        var hosts = members.Where(host => Changes(host) || host.State.Managed?.Rollout == record.Id)
+            .OrderByDescending(host =>
+                (RolloutWaves.HasLines(host), host.State.Managed.HasHadLines, host.State.Traffic?.ReadLines >= 1))
             .ThenBy(host => host.State.Name, StringComparer.Ordinal)
-            .Select(host => Track(host, record.Id, now)).OfType<FleetNode>().ToList();
-        if (nodes.Find(node => node.Complaint is not null) is { } failed)
-            return RollBack(record, $"{failed.Name}: {failed.Error}");
+            .Select(host => Track(host, record, now)).OfType<RolloutHost>().ToList();
+        var advanced = record.Clone();
+        if (advanced.Controls is { } controls)
+            controls.FailuresMax = Math.Max(controls.FailuresMax, controls.FailuresPercent * hosts.Count / 100);
 
         // After a restart of all writers, a canary may not have reconnected yet.
-        var unheard = record.Canaries.Except(members.Select(host => host.Id))
-            .Select(id => new FleetNode(id) { Name = id }).ToList();
-        var overdue = now - TimeSpan.FromMilliseconds(record.TrialMs) - ReportWithin;
-        var lost = nodes.Concat(unheard).Where(node => _admittedAt.GetValueOrDefault(node.Id, now) < overdue).ToList();
-        var passed = nodes.Where(node => node.RunsSince is not null).ToLookup(node => node.File);
-        if (lost.GroupBy(node => node.File).FirstOrDefault(same =>
-            same.Count() * PassedPerLost > passed[same.Key].Count() || same.Any(unheard.Contains)) is { } silent)
-            return RollBack(record, $"{silent.First().Name}: stopped reporting during its trial, and may have crashed");
-        if (unheard.Count > 0) return record;
+        var unheard = record.Canaries.Except(members.Select(host => host.Id)).ToList();
+        var overdue = unheard.FindAll(id => IsOverdue(id, record, now));
+        var failed = ListFailures(hosts);
+        if (failed.Count + overdue.Count > (advanced.Controls?.FailuresMax ?? 0))
+            return failed is [var first, ..] ? RollBack(advanced, first) : RollBack(advanced, overdue[0], null);
+        if (unheard.Count > overdue.Count) return advanced;
 
-        nodes = [.. nodes.Except(lost)];
-        var engine = new Rollout(
-            new FleetState([.. nodes.Select(node => new FleetFile(node.File, New, Old)).Distinct()], nodes),
-            settles: TimeSpan.Zero, together: 1) { Growth = Growth };
-        foreach (var same in nodes.Where(node => node.Given == Old).GroupBy(node => node.File))
-            foreach (var node in same.Take(engine.CountFreePlaces(same.Key))) _admittedAt[node.Id] = now;
-
-        var advanced = record.Clone();
         advanced.Canaries.Clear();
-        advanced.Canaries.Add(nodes.Where(node => _admittedAt.ContainsKey(node.Id) && !passed.Contains(node.File))
-            .Select(node => node.Id).Order(StringComparer.Ordinal));
-        if (nodes.TrueForAll(node => node.RunsSince is not null)) advanced.State = RolloutState.Complete;
+        if (hosts.Exists(host => host.IsOpen)) Admit(advanced, hosts, now);
+        // A revision that no host has accepted must not become the one for hosts that join later.
+        else if (hosts.Count > 0 && !hosts.Exists(host => host.Phase == HostPhase.Passed))
+            return RollBack(advanced, hosts[0]);
+        else advanced.State = RolloutState.Complete;
         return advanced;
     }
 
@@ -97,41 +92,81 @@ internal sealed class ManagedRollout(
         {
             Rollout = id, Revision = revision.Id, File = file, Text = revision.Files.GetValueOrDefault(file, ""),
             TrialMs = isNewHost || state.Rollout > id ? 0 : record.TrialMs,
+            ConsentMs = isNewHost ? 0 : isNext ? record.ConsentMs : record.PreviousConsentMs,
+            LineWaitMs = RolloutWaves.HasLines(host)
+                && (record.State != RolloutState.Running || record.Canaries.Contains(host.Id))
+                ? BurstWaitMs : QuietWaitMs,
         };
     }
 
-    private bool IsAffected(Member host, long rollout) => host.State.Managed is { } state
-        && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout) || state.Rollout == rollout);
+    /// <summary>Whether the rollout gives a host another text.</summary>
+    public bool Changes(Member host) => host.State.Managed is { } state
+        && (FindText(_next, host) != FindText(_previous, host) || isUnknown(state.Rollout));
+
+    /// <summary>The chosen canaries go first, then a canary for each file that needs one, and then the waves.</summary>
+    private void Admit(RolloutRecord record, List<RolloutHost> hosts, DateTimeOffset now)
+    {
+        var files = hosts.GroupBy(host => host.File).Select(same => new RolloutWaves([.. same]))
+            .ToLookup(file => file.NeedsCanary);
+        var chosen = hosts.FindAll(host => host is { IsChosen: true, IsOpen: true });
+        var canaries = chosen.Count > 0 ? chosen
+            : [.. files[true].SelectMany(file => file.OnTrial.Concat(file.ChooseNext()))];
+        if (canaries.Count == 0 && record.Controls is { PausesAfterCanary: true })
+        {
+            record.Controls.PausesAfterCanary = false;
+            RolloutPolicy.AddPause(record, isPaused: true, author: "", now);
+        }
+
+        var next = RolloutPolicy.IsPaused(record) ? []
+            : chosen.Count > 0 || record.Controls is { PausesAfterCanary: true } ? canaries
+            : canaries.Concat(files[false].SelectMany(file => file.ChooseNext()));
+        foreach (var host in next) _admittedAt.TryAdd(host.Member.Id, now);
+        record.Canaries.Add(canaries.Select(host => host.Member.Id).Where(_admittedAt.ContainsKey)
+            .Order(StringComparer.Ordinal).Take(StoredCanariesMax));
+    }
+
+    private static List<RolloutHost> ListFailures(List<RolloutHost> hosts) =>
+    [
+        .. hosts.Where(host => host.Phase == HostPhase.Failed),
+        .. hosts.GroupBy(host => host.File).SelectMany(same => same.Where(host => host.Phase == HostPhase.Lost)
+            .Skip(same.Count(host => host.Phase == HostPhase.Passed) / PassedPerLost)),
+    ];
+
+    private bool IsOverdue(string host, RolloutRecord record, DateTimeOffset now) =>
+        now - _admittedAt.GetValueOrDefault(host, now)
+            > TimeSpan.FromMilliseconds(record.ConsentMs + record.TrialMs) + ReportWithin;
 
     /// <returns>Null for a host that the rollout does not wait for.</returns>
-    private FleetNode? Track(Member host, long rollout, DateTimeOffset now)
+    private RolloutHost? Track(Member host, RolloutRecord record, DateTimeOffset now)
     {
         var state = host.State.Managed;
-        var outcome = HasFailed(state, rollout) ? ConfigurationOutcome.Failed
-            : state.Rollout != rollout ? ConfigurationOutcome.Unset
-            : state.IsOnTrial ? ConfigurationOutcome.Applying : ConfigurationOutcome.Applied;
+        var phase = HasFailed(state, record.Id) ? (state.HasDeclined ? HostPhase.Declined : HostPhase.Failed)
+            : state.Rollout != record.Id ? HostPhase.Waiting
+            : state.IsOnTrial ? HostPhase.OnTrial : HostPhase.Passed;
         // A host reports its trial before it loads the file, so only one that vanished afterwards may have crashed.
-        var isOffline = outcome == ConfigurationOutcome.Unset ? !host.IsLive
-            : outcome == ConfigurationOutcome.Applying && host.Condition == MemberCondition.Left;
-        if (isOffline || outcome == ConfigurationOutcome.Applied) _admittedAt.Remove(host.Id);
-        else if (outcome == ConfigurationOutcome.Applying) _admittedAt.TryAdd(host.Id, now);
+        var isOffline = phase == HostPhase.Waiting ? !host.IsLive
+            : phase == HostPhase.OnTrial && host.Condition == MemberCondition.Left;
+        if (isOffline || phase is not (HostPhase.Waiting or HostPhase.OnTrial)) _admittedAt.Remove(host.Id);
+        else if (phase == HostPhase.OnTrial) _admittedAt.TryAdd(host.Id, now);
 
-        var has = outcome == ConfigurationOutcome.Unset ? Old : New;
-        return isOffline ? null : new FleetNode(host.Id)
-        {
-            Name = host.State.Name, File = _next?.FindFile(host) ?? "", Outcome = outcome, Error = state.Failure,
-            Has = has, Given = _admittedAt.ContainsKey(host.Id) ? New : has,
-            RunsSince = outcome == ConfigurationOutcome.Applied ? now : null, SeenAt = now,
-        };
+        if (_admittedAt.ContainsKey(host.Id))
+            phase = IsOverdue(host.Id, record, now) ? HostPhase.Lost : HostPhase.OnTrial;
+        var isChosen = record.Controls?.Canaries.Any(selector => RolloutPolicy.Selects(selector, host)) ?? false;
+        return isOffline ? null : new RolloutHost(host, _next?.FindFile(host) ?? "", phase, isChosen);
     }
 
     private static string? FindText(Revision? revision, Member host) =>
         revision?.FindFile(host) is { } file ? revision.Files[file] : null;
 
-    // The reason is stored on every writer, and its text comes from a host.
-    private static RolloutRecord RollBack(RolloutRecord record, string reason) => new(record)
+    private static RolloutRecord RollBack(RolloutRecord record, RolloutHost host) =>
+        RollBack(record, host.Member.State.Name, host.Phase == HostPhase.Lost ? null : HostFailure.Read(host.Member));
+
+    /// <param name="fault">Null if the host has vanished.</param>
+    private static RolloutRecord RollBack(RolloutRecord record, string host, Fault? fault) => new(record)
     {
         State = RolloutState.RolledBack,
-        Reason = reason[..Math.Min(reason.Length, 2 * MembershipLimits.ErrorLengthMax)],
+        Code = fault?.Code ?? RolloutFaults.Crashed.Code,
+        Reason = FaultText.Cut(
+            $"{host}: {fault?.Message ?? "stopped reporting during its trial, and may have crashed"}", ReasonLengthMax),
     };
 }

@@ -1,21 +1,23 @@
-using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Fleet;
 
-/// <summary>The signals by which a host judges a revision.</summary>
-/// <param name="SpooledBytes">Grows while the pipelines produce data, whether or not an endpoint accepts it.</param>
-/// <param name="BacklogAge">Of the oldest data that is being delivered.</param>
-internal sealed record HostVitals(IReadOnlyList<ComponentState> Components, double SpooledBytes, TimeSpan BacklogAge);
+/// <summary>Counters since the host started.</summary>
+/// <param name="Entries">Lines, samples and spans that were spooled, or dropped by a rule.</param>
+internal readonly record struct HostTraffic(long Entries, long SpooledLines, long DroppedLines);
 
-/// <summary>Loads a revision on a host, and watches for faults that the host did not have before. Faults of endpoints
-/// and writers do not count. One trial at a time.</summary>
+/// <summary>The signals by which a host judges a revision.</summary>
+internal sealed record HostVitals(
+    IReadOnlyList<ComponentState> Components, IReadOnlyList<LaneStatus> Lanes, HostTraffic Traffic);
+
+/// <summary>Loads a revision on a host, and watches for faults that the host did not have before. Outages of endpoints
+/// and writers do not count, and neither do lines that rules drop. One trial at a time.</summary>
 internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 {
-    private const int BaselinePeriods = 2, ConfirmationPeriods = 4;
+    private const int BaselinePeriods = 2, ConfirmationPeriods = 4, DetailLengthMax = 200;
 
     /// <summary>A busy host spools data in each such period: the default <c>batch_wait</c> is 1 s.</summary>
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(1.5);
@@ -28,65 +30,119 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>Data normally reaches its endpoint within this time.</summary>
     private static readonly TimeSpan DeliveryMax = TimeSpan.FromSeconds(10);
 
-    private volatile Rejection? _rejection;
+    /// <summary>How long the end of a trial waits for the responses to its last lines.</summary>
+    private static readonly TimeSpan ResponseMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>Lanes that failed revisions have left behind. They do not excuse the same mistake again.</summary>
+    private readonly HashSet<LaneKey> _blamedLanes = [];
+
+    private volatile Fault? _rejection;
     private DateTimeOffset _blamedUntil;
+
+    public HostTraffic ReadTraffic() => read().Traffic;
 
     /// <summary>Notes a new dead letter if its content caused it. Any thread.</summary>
     public void NoteDeadLetter(DeadLetter letter)
     {
-        if (letter.StatusCode is 400 or 413 or 422
-            || letter.Reason is DropReason.LineTooLong or DropReason.TenantRefused or DropReason.TenantTooLong)
-            _rejection = new Rejection(time.GetUtcNow(), letter.Lane.Destination, letter.Reason, letter.StatusCode);
+        if (letter.StatusCode is not (400 or 413 or 422)
+            && letter.Reason is not (DropReason.LineTooLong or DropReason.TenantRefused or DropReason.TenantTooLong))
+            return;
+        var fault = RolloutFaults.DeadLetters.Create(letter.Lane.Destination)
+            .With("detail", FaultText.Cut(letter.Detail, DetailLengthMax).Split('\n')[0]);
+        fault = letter.StatusCode > 0 ? fault.With("status", letter.StatusCode) : fault.With("reason", letter.Reason);
+        _rejection = fault with { Since = time.GetUtcNow() };
     }
 
-    /// <param name="loadNext">Loads the revision, and returns the error or null.</param>
+    /// <summary>Call it before a trial.</summary>
+    /// <returns>Whether the host reads data continuously.</returns>
+    public Task<bool> MeasureBusyAsync(CancellationToken cancel) => MeasureBusyAsync(BaselinePeriods, cancel);
+
+    /// <param name="loadNext">Loads the revision, and returns the fault or null.</param>
     /// <param name="loadPrevious">The same for the last good configuration.</param>
-    /// <param name="predictsStop">Whether the revision is meant to deliver none of the host's current data.</param>
+    /// <param name="expectsData">The host is busy, and the revision is not meant to end that.</param>
     /// <returns>The fault, after which the caller reverts; null if the revision has passed and is running.</returns>
-    public async Task<string?> RunAsync(
-        TimeSpan duration, Func<Task<string?>> loadNext, Func<Task<string?>> loadPrevious,
-        Func<Task<bool>> predictsStop, CancellationToken cancel)
+    public async Task<Fault?> RunAsync(
+        TimeSpan duration, Func<Task<Fault?>> loadNext, Func<Task<Fault?>> loadPrevious, bool expectsData,
+        CancellationToken cancel)
     {
-        var answers = await Task.WhenAll(MeasureBusyAsync(BaselinePeriods, cancel), predictsStop());
         var (before, began) = (read(), time.GetUtcNow());
+        _blamedLanes.IntersectWith(before.Lanes.Select(lane => lane.Lane));
         // The dead letters of a reverted revision do not excuse the next one.
-        var expectsLetters = before.BacklogAge > DeliveryMax
-            || (_rejection is { } earlier && earlier.At > _blamedUntil && began - earlier.At < LaneStatus.Lately);
+        var expectsLetters = before.Lanes.Any(IsLate)
+            || (_rejection?.Since is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately);
         if (await loadNext() is { } error) return error;
 
-        var (vitals, loadedAt, spooledAt) = (before, time.GetTimestamp(), time.GetTimestamp());
+        var (vitals, loadedAt, activeAt) = (before, time.GetTimestamp(), time.GetTimestamp());
         for (var isLast = false; !isLast;)
         {
             await Task.Delay(CheckEvery, time, cancel);
-            var spooled = vitals.SpooledBytes;
-            (vitals, isLast) = (read(), time.GetElapsedTime(loadedAt) >= duration);
-            if (vitals.SpooledBytes > spooled) spooledAt = time.GetTimestamp();
-            if (FindNewFault(before, vitals, isLast) is { } unhealthy) return unhealthy;
-            if (expectsLetters || _rejection is not { } rejection || rejection.At <= began) continue;
+            (var entries, vitals) = (vitals.Traffic.Entries, read());
+            var overtime = time.GetElapsedTime(loadedAt) - duration;
+            isLast = overtime >= ResponseMax || (overtime >= TimeSpan.Zero && !AwaitsResponse(vitals, overtime));
+            if (vitals.Traffic.Entries > entries) activeAt = time.GetTimestamp();
+            if ((BlameNewLanes(before, vitals) ?? FindUnhealthy(before, vitals, isLast)) is { } fault) return fault;
+            if (expectsLetters || _rejection is not { } rejection || rejection.Since <= began) continue;
             _blamedUntil = time.GetUtcNow() + DeliveryMax;
-            return $"{rejection.Destination} produced new dead letters "
-                + $"({(rejection.Status > 0 ? $"status {rejection.Status}" : rejection.Reason)}), "
-                + "which `weir deadletters` lists";
+            return rejection;
         }
 
-        var silence = time.GetElapsedTime(spooledAt);
-        if (answers is not [true, false] || silence < duration / 2 || silence < BaselinePeriods * BusyPeriod
+        var silence = time.GetElapsedTime(activeAt);
+        if (!expectsData || silence < duration / 2 || silence < BaselinePeriods * BusyPeriod
             || vitals.Components.Any(one => one.Health.State == HealthState.Blocked)) return null;
-        // The application may have gone quiet by itself. The revision is at fault only if the old one still delivers.
+        // The application may have gone quiet by itself. The revision is at fault only if the old one still reads.
         return await loadPrevious() is null && await MeasureBusyAsync(ConfirmationPeriods, cancel)
-            ? $"the host delivered nothing for {Amount.Time(silence)}, and resumed with its previous configuration"
-            : await loadNext();
+            ? RolloutFaults.StoppedReading.Create().With("silence", silence) : await loadNext();
     }
 
-    private string? FindNewFault(HostVitals before, HostVitals now, bool isLast) => now.Components.Where(IsFaulty)
-        .ExceptBy(before.Components.Where(IsFaulty).Select(one => one.Id), one => one.Id)
-        .Where(one => isLast || time.GetUtcNow() - one.Health.Since >= UnhealthyMax)
-        .Select(one => $"{one.Id} became unhealthy: {Advice.Of(one.Health.Message).Cause}").FirstOrDefault();
+    /// <summary>Its lines are from before the trial, and may be rejected during it.</summary>
+    private static bool IsLate(LaneStatus lane) =>
+        lane.OldestAge > DeliveryMax && lane.State != LaneState.Orphaned && !IsHeld(lane);
+
+    private static bool IsHeld(LaneStatus lane) => lane.Fault?.Kind is { } kind
+        && (kind == LaneFaults.TenantHeld || kind == LaneFaults.TenantUnusable || kind == LaneFaults.Unrouted
+            || kind == LaneFaults.TenantForbidden || kind == LaneFaults.NoDestination);
+
+    // The age of a backlog is rounded down to seconds.
+    private static bool AwaitsResponse(HostVitals vitals, TimeSpan overtime) => vitals.Lanes.Any(lane =>
+        lane is { State: LaneState.Sending or LaneState.Idle, BacklogFragments: > 0 }
+        && lane.OldestAge + TimeSpan.FromSeconds(1) > overtime);
+
+    private static (string Destination, string Tenant) GetRoute(LaneStatus lane) =>
+        (lane.Lane.Destination, lane.Lane.Tenant);
+
+    /// <summary>Finds lines for a tenant or destination that the host did not use before, and that are stuck.</summary>
+    private Fault? BlameNewLanes(HostVitals before, HostVitals now)
+    {
+        var leftovers = before.Lanes.Where(lane => _blamedLanes.Contains(lane.Lane)).ToList();
+        var known = before.Lanes.Select(GetRoute).Except(leftovers.Select(GetRoute)).ToHashSet();
+        var stuck = now.Lanes.Where(lane => !known.Contains(GetRoute(lane)) && (IsHeld(lane) || IsRejectedAlone(lane))
+            && lane.BacklogBytes > (leftovers.Find(old => old.Lane == lane.Lane)?.BacklogBytes ?? 0)).ToList();
+        if (stuck is not [var first, ..]) return null;
+        _blamedLanes.UnionWith(stuck.Select(lane => lane.Lane));
+        var endpoints = now.Lanes.Where(lane => GetRoute(lane) == GetRoute(first) && lane.BacklogFragments > 0);
+        return RolloutFaults.Undeliverable.Create(first.Lane.Destination)
+            .With("tenant", first.Lane.Tenant).With("code", first.Fault?.Code)
+            .With("lane", IsHeld(first) && first.Fault!.Kind != LaneFaults.NoDestination ? "LANE" : null)
+            .With("endpoints", string.Join(' ', endpoints.Select(lane => lane.Lane.Endpoint)));
+
+        // A 401 or 403 is an outage, unless the endpoint accepts the tenants that the host already used.
+        bool IsRejectedAlone(LaneStatus lane) => lane.State == LaneState.Misconfigured
+            && now.Lanes.Where(other => other.Lane.Endpoint == lane.Lane.Endpoint && known.Contains(GetRoute(other)))
+                .ToList() is [_, ..] others && others.TrueForAll(other => other.State == LaneState.Idle);
+    }
+
+    private Fault? FindUnhealthy(HostVitals before, HostVitals now, bool isLast) => (
+        from component in now.Components.ExceptBy(
+            before.Components.Where(one => ListOwnFaults(one).Any()).Select(one => one.Id), one => one.Id)
+        from fault in ListOwnFaults(component)
+        where isLast || time.GetUtcNow() - fault.Since >= UnhealthyMax
+        select RolloutFaults.Unhealthy.Create(component.Id).With("code", fault.Code).With("cause", fault.Cause))
+        .FirstOrDefault();
 
     /// <summary>A destination's health is that of its endpoints, unless the writers have none for it.</summary>
-    private static bool IsFaulty(ComponentState component) => component.Health.State == HealthState.Unhealthy
-        && (!IsDestination(component.Name)
-            || component.Health.Message.Contains(DestinationMatch.NoWriter, StringComparison.Ordinal));
+    private static IEnumerable<Fault> ListOwnFaults(ComponentState component) => component.Health.Faults.Where(fault =>
+        component.Health.State == HealthState.Unhealthy && fault.Effect == HealthEffect.Unhealthy
+        && (!IsDestination(component.Name) || fault.Kind == DestinationFaults.NoWriter));
 
     private static bool IsDestination(string name) =>
         name is "loki.write" or "prometheus.remote_write"
@@ -96,13 +152,11 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     {
         for (var period = 0; period < periods; period++)
         {
-            var before = read().SpooledBytes;
+            var before = ReadTraffic().Entries;
             await Task.Delay(BusyPeriod, time, cancel);
-            if (read().SpooledBytes <= before) return false;
+            if (ReadTraffic().Entries <= before) return false;
         }
 
         return true;
     }
-
-    private sealed record Rejection(DateTimeOffset At, string Destination, string Reason, int Status);
 }

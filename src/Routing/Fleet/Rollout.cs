@@ -23,10 +23,6 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     private readonly Dictionary<string, FleetFile> _files = state.Files.ToDictionary(file => file.Name);
     private readonly Dictionary<string, FleetNode> _nodes = state.Nodes.ToDictionary(node => node.Id);
 
-    /// <summary>Above 1, a version spreads in waves: when all its nodes have settled, so many times as many may have
-    /// it.</summary>
-    internal int Growth { get; init; } = 1;
-
     public FleetState State => new(
         [.. _files.Values.OrderBy(file => file.Name, StringComparer.Ordinal)],
         [.. _nodes.Values.OrderBy(node => node.Name, StringComparer.Ordinal)]);
@@ -83,15 +79,11 @@ public sealed class Rollout(FleetState state, TimeSpan settles, int together)
     }
 
     /// <summary>Counts how many more nodes may get the newest version of a file now.</summary>
-    internal int CountFreePlaces(string file)
+    private int CountFreePlaces(string file)
     {
         if (ComplaintOf(file) is not null) return 0;
         // One that went with a new version and never came back may have died of it: it stays on trial.
-        var (given, settled) = (HavingNewest(file).Count(), HavingNewest(file).Count(IsSettled));
-        if (Growth == 1) return together - (given - settled);
-        var reach = together;
-        while (reach <= settled) reach *= Growth;
-        return reach - given;
+        return together - HavingNewest(file).Count(node => !IsSettled(node));
     }
 
     /// <summary>Why the newest version of a file goes to no other node; null: it does, or all have it.</summary>

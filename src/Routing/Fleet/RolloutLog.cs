@@ -50,8 +50,10 @@ internal sealed class RolloutLog
         var latest = Latest;
         if (latest is { State: RolloutState.Running })
         {
-            throw new InvalidDataException($"rollout {latest.Number} by {latest.Author} is still running; wait for it "
-                + "(`weir config status`), or cancel it with `weir config rollback`");
+            throw new InvalidDataException($"rollout {latest.Number} by {latest.Author} is "
+                + (RolloutPolicy.IsPaused(latest) ? "paused; continue it with `weir config resume`"
+                    : "still running; wait for it (`weir config status`)")
+                + ", or cancel it with `weir config rollback`");
         }
 
         var stable = GetStable(latest);
@@ -61,7 +63,18 @@ internal sealed class RolloutLog
             Id = Math.Max(_time.GetUtcNow().ToUnixTimeMilliseconds(), (latest?.Id ?? 0) + 1),
             Revision = revision, PreviousId = stable.Id, PreviousRevision = stable.Revision,
             Author = author, TrialMs = trialMs,
+            PreviousConsentMs =
+                latest is { State: RolloutState.Complete } ? latest.ConsentMs : latest?.PreviousConsentMs ?? 0,
         };
+    }
+
+    /// <exception cref="InvalidDataException">No rollout is running.</exception>
+    public RolloutRecord DraftPause(bool isPaused, string author)
+    {
+        var record = Latest is { State: RolloutState.Running } latest ? latest.Clone()
+            : throw new InvalidDataException("no rollout is running; see `weir config history`");
+        RolloutPolicy.AddPause(record, isPaused, author, _time.GetUtcNow());
+        return record;
     }
 
     /// <summary>Cancels the running rollout, or returns all hosts at once to a revision that they have run.</summary>
@@ -82,7 +95,11 @@ internal sealed class RolloutLog
         var revision = wanted.Length > 0 ? FindCompleted(wanted)
             : latest is { State: RolloutState.RolledBack, IsCancelled: false } ? latest.PreviousRevision
             : FindPrevious(GetStable(latest).Revision);
-        return new RolloutRecord(DraftApply(revision, author, 0)) { State = RolloutState.Complete, IsRollback = true };
+        var record = DraftApply(revision, author, 0);
+        (record.State, record.IsRollback) = (RolloutState.Complete, true);
+        // Staying on the current revision does not force it on the hosts that have declined it.
+        if (revision == record.PreviousRevision) record.ConsentMs = record.PreviousConsentMs;
+        return record;
     }
 
     public ClusterDecision Decide(RolloutRecord record) => _decisions.Decide(new ClusterDecision { Rollout = record });

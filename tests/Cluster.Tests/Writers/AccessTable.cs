@@ -33,7 +33,7 @@ internal static class AccessTable
         .. Rows(View, "GET", "/api/v1/", "destinations ledger audit services deadletters deadletters/{id:long}"),
         .. Rows(Control, "GET", "/api/v1/", "tokens history"),
         .. Rows(Control, "GET", "/api/v1/", "config config/history config/history/{number}"),
-        .. Rows(Control, "POST", "/api/v1/config/", "plan apply rollback"),
+        .. Rows(Control, "POST", "/api/v1/config/", "plan apply rollback pause resume"),
         .. Rows(Roles.NodeToken, "GET POST", "/api/v1/", "plan"),
         .. Rows(Control, "", "/api/v1/", "config/{**rest}"),
         .. Rows(Control, "POST", "/api/v1/lanes/{id}/", "pause resume retry discard move tenant"),

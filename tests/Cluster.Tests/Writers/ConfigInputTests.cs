@@ -30,10 +30,11 @@ public sealed class ConfigInputTests(ITestOutputHelper output)
         web.Flags.AddRange(["--cluster.attribute", "role=web", "--config.public-key-file", keyFile]);
         await web.JoinAsync(fleet.HostToken);
         await writer.SeeHostsAsync("current", 1);
-        Assert.Contains("collects nothing", (await writer.GetAsync("/api/v1/overview")).Text);
+        await writer.SeeCodeAsync("revision.none");
         await RejectAsync(fleet, writer);
 
-        (await fleet.ApplyAsync(SignedText.Sign(fleet.Describe("one"), "//", other))).Expect(1, "not trusted");
+        (await fleet.ApplyAsync(SignedText.Sign(fleet.Describe("one"), "//", other)))
+            .Expect(1, "revision.not_loaded");
         var token = (await writer.ClusterAsync("token", "--name=ci", "--operator")).Expect(0);
         var text = fleet.Describe("one") + "prometheus.scrape \"app\" {\n  targets = []\n  forward_to = []\n"
             + $"  bearer_token = \"{Secret}\"\n}}\n";
@@ -49,6 +50,7 @@ public sealed class ConfigInputTests(ITestOutputHelper output)
         var slow = fleet.ApplyAsync(SignedText.Sign(fleet.Describe("two"), "//", key), "10m");
         await writer.SeeHostsAsync("trial", 1);
         (await writer.AskAsync("config", "apply", folder)).Expect(1, "rollout 3", "still running");
+        (await writer.AskAsync("config", "pause")).Expect(0, "paused by");
         await BrowseAsync(writer);
         (await writer.AskAsync("config", "rollback")).Expect(0, "cancelled");
         (await slow).Expect(1, "rolled back: cancelled");
@@ -90,6 +92,7 @@ public sealed class ConfigInputTests(ITestOutputHelper output)
         var diff = page.GetByRole(AriaRole.Region, new() { Name = "Diff" });
 
         await Expect(page.GetByRole(AriaRole.Table, new() { Name = "Hosts" })).ToContainTextAsync("On trial");
+        await Expect(page.GetByRole(AriaRole.Table, new() { Name = "History" })).ToContainTextAsync("Paused by");
         await Expect(diff).ToContainTextAsync("version = \"two\"");
         await page.GetByRole(AriaRole.Button, new() { Name = "2: apply" }).ClickAsync();
         await Expect(diff).ToContainTextAsync("+  bearer_token");

@@ -13,6 +13,7 @@ public sealed class ConfigRolloutTests(ITestOutputHelper output)
         TrialFleet.TryAsync(output, KillCoordinatorAsync);
 
     [Fact]
+    [Provokes("rollout.rolled_back")]
     public Task A_run_time_fault_reaches_only_the_canary_which_reverts_without_writers() =>
         TrialFleet.TryAsync(output, RevertWithoutWritersAsync);
 
@@ -59,20 +60,18 @@ public sealed class ConfigRolloutTests(ITestOutputHelper output)
 
             """);
 
-        var applying = fleet.ApplyAsync(fleet.Describe("bad") + string.Concat(listeners), "1m");
+        var applying = fleet.ApplyAsync(fleet.Describe("bad") + string.Concat(listeners), "1m", "--yes");
         await Eventually.SeeAsync("the canary", () => Task.FromResult(CountLoaded(fleet)), count => count > 0);
         await writer.Process.KillAsync();
         var canary = fleet.Hosts.Single(HasLoaded);
         await canary.Process.SaidAsync("revision=local");
         Assert.DoesNotContain("loki.source.api", (await canary.GetAsync("/api/v1/configuration")).Text);
-        await Eventually.SeeAsync("the problem", () => canary.AskAsync("status"),
-            status => status.Output.Contains("revision not applied", StringComparison.Ordinal));
+        await canary.SeeCodeAsync("revision.unhealthy");
         await writer.StartAsync();
 
-        fleet.Say((await applying).Expect(1, $"rolled back: {canary.Name}", "became unhealthy"));
+        fleet.Say((await applying).Expect(1, $"rolled back: {canary.Name}", "revision.unhealthy"));
         Assert.Equal(1, CountLoaded(fleet));
-        await Eventually.SeeAsync("the rollback", () => writer.AskAsync("status"),
-            status => status.Output.Contains("rollout 1 failed", StringComparison.Ordinal));
+        await writer.SeeCodeAsync("rollout.rolled_back");
         (await writer.AskAsync("config", "rollback")).Expect(0, "keep their last good revision");
         await writer.HealthyAsync();
         await fleet.ExpectVersionAsync(null, fleet.Hosts);
@@ -84,11 +83,11 @@ public sealed class ConfigRolloutTests(ITestOutputHelper output)
         await fleet.StartManagedAsync(writers: 1, hosts: 1);
         var host = fleet.Hosts[0];
 
-        var crashing = fleet.ApplyAsync(fleet.Describe("crash"), "1m");
+        var crashing = fleet.ApplyAsync(fleet.Describe("crash"), "1m", "--yes");
         await host.Process.SaidAsync("revision loaded");
         await host.Process.KillAsync();
         await host.StartAsync();
-        (await crashing).Expect(1, "crashed or was killed");
+        (await crashing).Expect(1, "revision.crashed");
 
         // The outage begins after the host has noted its health.
         var duringOutage = ApplyUnderLoadAsync(fleet.Describe("one"), "8s");
@@ -103,7 +102,7 @@ public sealed class ConfigRolloutTests(ITestOutputHelper output)
 
         fleet.Sinks[0].MoodOf = tenant => tenant == host.Name ? SinkMood.Refuse : SinkMood.Accept;
         var wrongTenant = fleet.Describe("two").Replace("\"tenant\" }", "\"host\" }", StringComparison.Ordinal);
-        (await ApplyUnderLoadAsync(wrongTenant, "1m")).Expect(1, "new dead letters (status 400)");
+        (await ApplyUnderLoadAsync(wrongTenant, "1m")).Expect(1, "revision.dead_letters");
         await fleet.ExpectVersionAsync("one", host);
 
         async Task<CommandResult> ApplyUnderLoadAsync(string text, string trial)

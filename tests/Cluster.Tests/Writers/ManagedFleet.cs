@@ -36,8 +36,13 @@ internal static class ManagedFleet
     }
 
     /// <summary>Applies it through the newest writer.</summary>
-    public static Task<CommandResult> ApplyAsync(this TrialFleet fleet, string text, string trial = "0s") =>
-        fleet.Writers[^1].AskAsync("config", "apply", fleet.WriteFolder(text), "--trial", trial);
+    public static Task<CommandResult> ApplyAsync(
+        this TrialFleet fleet, string text, string trial = "0s", params string[] flags) =>
+        fleet.Writers[^1].AskAsync(["config", "apply", fleet.WriteFolder(text), "--trial", trial, .. flags]);
+
+    public static Task SeeCodeAsync(this FleetNode node, string code) => Eventually.SeeAsync(
+        $"{node.Name} reports {code}", () => node.GetAsync("/api/v1/overview"),
+        answer => answer.Text.Contains($"\"{code}\"", StringComparison.Ordinal));
 
     public static Task SeeHostsAsync(this FleetNode writer, string state, int count) => Eventually.SeeAsync(
         $"{writer.Name} shows {count} hosts as {state}", () => writer.GetAsync("/api/v1/config"),

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
 using Xunit.Abstractions;
 
 namespace Weir.Routing.Tests.Fleet;
@@ -9,8 +10,8 @@ namespace Weir.Routing.Tests.Fleet;
 /// <summary>Simulates managed hosts in steps of one second.</summary>
 public sealed class ManagedRolloutTests(ITestOutputHelper output)
 {
-    /// <summary>Beyond its trial: a busy host's baseline of 3 s, and a second each for order and report.</summary>
-    private const int OverheadSeconds = 5;
+    /// <summary>Beyond its plan and its trial: a second each for order and report.</summary>
+    private const int OverheadSeconds = 2;
 
     private const long UnknownRollout = 3;
 
@@ -20,18 +21,22 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     private readonly List<Member> _hosts = [];
     private readonly Dictionary<string, long> _trialEnds = [];
     private readonly List<int> _waves = [];
+    private Func<int, bool> _fails = _ => false;
+    private bool _declines;
     private ManagedRollout _rollout = CreateRollout();
     private int _seconds;
 
     private RolloutRecord _record = new()
     {
         Id = 2, Revision = Next.Id, PreviousId = 1, PreviousRevision = Previous.Id, TrialMs = 30_000,
+        ConsentMs = 30_000,
     };
 
     [Fact]
     public void Five_thousand_hosts_are_updated_within_five_minutes()
     {
         AddHosts(5000);
+        _hosts[0].State.Traffic = new TrafficState { ReadLines = 1 };
         var began = Stopwatch.GetTimestamp();
 
         RunToEnd();
@@ -75,7 +80,8 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
 
         Step();
 
-        Assert.Equal((RolloutState.RolledBack, "h0009: no port"), (_record.State, _record.Reason));
+        Assert.Equal(RolloutState.RolledBack, _record.State);
+        Assert.StartsWith("h0009: ", _record.Reason);
         Assert.All(_hosts, host => Assert.Equal((1L, ""), (host.State.Managed.Rollout, host.State.Managed.Failure)));
         Assert.False(_hosts[0].State.Managed.IsOnTrial);
     }
@@ -136,6 +142,108 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
         Assert.Equal([1, 4, 1], _waves);
     }
 
+    [Theory]
+    [InlineData("0", 1, false)]
+    [InlineData("2", 2, true)]
+    [InlineData("2", 3, false)]
+    [InlineData("10%", 3, true)]
+    [InlineData("9%", 3, false)]
+    [InlineData("100%", 30, false)]
+    public void Tolerated_hosts_keep_their_revision_unless_all_fail(string tolerated, int failing, bool completes)
+    {
+        AddHosts(30);
+        (_record.Controls, _fails) = (RolloutPolicy.Parse([], tolerated, false), host => host * 7 % 30 < failing);
+
+        RunToEnd(() => _rollout = CreateRollout());
+
+        Assert.Equal(completes ? RolloutState.Complete : RolloutState.RolledBack, _record.State);
+        Assert.Equal(completes ? 30 - failing : 0, CountUpdated());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(199)]
+    [InlineData(200)]
+    public void Hosts_that_decline_roll_nobody_back(int declining)
+    {
+        AddHosts(200);
+        (_fails, _declines) = (host => host < declining, true);
+
+        RunToEnd();
+
+        Assert.Equal([1, 1], _waves[..2]);
+        Assert.Equal((200 - declining, declining < 200), (CountUpdated(), _record.State == RolloutState.Complete));
+    }
+
+    [Theory]
+    [InlineData("h0007,h0008")]
+    [InlineData("env=test")]
+    public void Chosen_canaries_go_first_and_a_host_with_lines_follows_quiet_ones_before_the_pause(string canary)
+    {
+        AddHosts(30);
+        _hosts[7].State.Managed.Attributes["env"] = _hosts[8].State.Managed.Attributes["env"] = "test";
+        _hosts[20].State.Traffic = new TrafficState { ReadLines = 0.2 };
+        _record.Controls = RolloutPolicy.Parse([canary], null, pausesAfterCanary: true);
+
+        Wait(300);
+
+        Assert.True(RolloutPolicy.IsPaused(_record));
+        Assert.Equal([2, 1], _waves);
+        Assert.Equal([7, 8, 20], Enumerable.Range(0, 30).Where(i => _hosts[i].State.Managed.Rollout == 2));
+        RolloutPolicy.AddPause(_record, isPaused: false, "ann", default);
+        RunToEnd();
+        Assert.Equal(30, CountUpdated());
+    }
+
+    [Theory]
+    [InlineData(-1, 5)]
+    [InlineData(3, 0)]
+    public void During_a_pause_the_current_wave_ends_and_can_still_fail(int failing, int updated)
+    {
+        AddHosts(30);
+        _fails = host => host == failing;
+        while (_waves.Count < 2) Step();
+
+        RolloutPolicy.AddPause(_record, isPaused: true, "ann", default);
+        Wait(300);
+
+        Assert.Equal((updated, updated > 0), (CountUpdated(), RolloutPolicy.IsPaused(_record)));
+    }
+
+    [Theory]
+    [InlineData("", "1")]
+    [InlineData("h", "-1")]
+    [InlineData("h", "%")]
+    [InlineData("h", "101%")]
+    [InlineData("h", "99999999999")]
+    public void Invalid_controls_are_rejected(string canary, string tolerated) =>
+        Assert.Throws<InvalidDataException>(() => RolloutPolicy.Parse([canary], tolerated, false));
+
+    [Fact]
+    [Trait("Kind", "Wording")]
+    public void The_remedy_for_held_lines_names_the_lane_as_writers_know_it()
+    {
+        AddHosts(1);
+        _hosts[0].State.Lanes.Add(new LaneState { Destination = "d", Endpoint = "e", SpooledAs = "@1", Tenant = "t" });
+        _hosts[0].State.Managed.Fault = FaultMessages.Write(
+            RolloutFaults.Undeliverable.Create("d").With("tenant", "t").With("lane", "LANE").With("endpoints", "@1"));
+
+        var lane = Routing.Delivery.Lanes.LanePauses.IdOf("d", "e", "t");
+        Assert.Contains($"`weir lanes move {lane} --tenant ID`", HostFailure.Read(_hosts[0]).Remedy);
+    }
+
+    private int CountUpdated() => _hosts.Count(host => host.State.Managed.Rollout == _record.Id);
+
+    /// <summary>Each step has a new coordinator.</summary>
+    private void Wait(int seconds)
+    {
+        for (; seconds > 0 && _record.State == RolloutState.Running; seconds--)
+        {
+            _rollout = CreateRollout();
+            Step();
+        }
+    }
+
     private static ManagedRollout CreateRollout() =>
         new(Next.Id, Previous.Id, id => id == Next.Id ? Next : Previous, rollout => rollout == UnknownRollout);
 
@@ -155,8 +263,15 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     private void Step()
     {
         Assert.True(++_seconds < 1000, "the rollout is stuck");
-        foreach (var host in _hosts.Where(one => one.IsLive && _trialEnds.GetValueOrDefault(one.Id) == _seconds))
-            host.State.Managed.IsOnTrial = false;
+        foreach (var (index, host) in _hosts.Index())
+        {
+            if (!host.IsLive || _trialEnds.GetValueOrDefault(host.Id) != _seconds) continue;
+            var state = host.State.Managed;
+            (state.IsOnTrial, state.HadLines) = (false, host.State.Traffic is not null);
+            if (_fails(index))
+                (state.Rollout, state.FailedRollout, state.Failure, state.HasDeclined) = (1, 2, "no", _declines);
+        }
+
         _record = _rollout.Advance(_record, _hosts, DateTimeOffset.UnixEpoch.AddSeconds(_seconds));
         var ordered = 0;
         foreach (var host in _hosts)
@@ -166,7 +281,8 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
             {
                 Rollout = order.Rollout, File = order.File, IsOnTrial = order.TrialMs > 0, Failure = "",
             };
-            _trialEnds[host.Id] = _seconds + order.TrialMs / 1000 + OverheadSeconds;
+            // Every host waits for its first line as long as it may.
+            _trialEnds[host.Id] = _seconds + (order.LineWaitMs + order.TrialMs) / 1000 + OverheadSeconds;
             ordered++;
         }
 

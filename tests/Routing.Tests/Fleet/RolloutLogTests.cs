@@ -69,6 +69,16 @@ public sealed class RolloutLogTests
         Assert.Equal(bad + 1, Assert.Single(new[] { 0, 1, good, bad, bad + 1 }, _log.IsUnknown));
     }
 
+    [Fact]
+    public void Abandoning_a_failed_rollout_gives_no_consent_to_the_revision_before_it()
+    {
+        _log.Decide(new(_log.DraftApply("a", "ci", 5)) { State = RolloutState.Complete, ConsentMs = 5 });
+
+        Assert.Equal(5, Apply("bad", RolloutState.RolledBack).PreviousConsentMs);
+        Assert.Equal(5, _log.DraftRollback("", "ci").ConsentMs);
+        Assert.Equal(0, _log.DraftRollback("local", "ci").ConsentMs);
+    }
+
     private RolloutRecord Apply(string revision, RolloutState state = RolloutState.Complete) =>
         _log.Decide(new RolloutRecord(_log.DraftApply(revision, "ci", 0)) { State = state }).Rollout;
 

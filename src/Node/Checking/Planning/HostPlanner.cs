@@ -1,15 +1,25 @@
 using Weir.Node.Checking.Trials;
 using Weir.Node.Configuration;
+using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Sampling;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Checking.Planning;
+
+/// <param name="Length">Of one sample. Zero checks the candidate without lines.</param>
+/// <param name="DroppingMax">How long samples are repeated while the candidate delivers none of their lines.</param>
+/// <param name="QuietMax">How long they are repeated while the node itself delivers none.</param>
+internal sealed record SampleTimes(TimeSpan Length, TimeSpan DroppingMax = default, TimeSpan QuietMax = default);
 
 /// <summary>Predicts the effect of a candidate configuration on this node. It sends nothing and moves no position.
 /// </summary>
@@ -18,28 +28,57 @@ namespace Weir.Node.Checking.Planning;
 internal sealed class HostPlanner(
     NodeEvents events, ConfigurationState state, Func<IReadOnlyList<ComponentState>> running)
 {
-    private static readonly TimeSpan StopSample = TimeSpan.FromSeconds(2);
-
     private int _active;
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Whether the candidate would deliver none of the lines that the node delivers now.</summary>
-    public async Task<bool> PredictsStopAsync(ReadConfiguration candidate, CancellationToken cancel) =>
-        (await PlanAsync(candidate, StopSample, cancel)).Warnings.Any(one => one.Code == PlanWarning.StopsDelivery);
+    /// <summary>The writers' endpoints for a destination; none outside a fleet.</summary>
+    public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
-    /// <param name="sample">How long to sample. Zero checks the candidate without lines.</param>
-    public async Task<HostPlan> PlanAsync(ReadConfiguration candidate, TimeSpan sample, CancellationToken cancel)
+    /// <param name="plan">It has ended. The message of its exception could quote a sampled line.</param>
+    public static HostPlan GetResult(Task<HostPlan> plan) => plan.IsCompletedSuccessfully ? plan.Result
+        : new() { Failure = $"the evaluation was aborted ({plan.Exception?.InnerException?.GetType().Name})" };
+
+    /// <summary>Plans a revision before its trial. The plans of operators cannot crowd it out.</summary>
+    public async Task<RevisionForecast> ForecastAsync(
+        ReadConfiguration candidate, RunRevision order, CancellationToken cancel)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        deadline.CancelAfter(sample + PlanLimits.EvaluationMax);
+        var planning = EvaluateAsync(candidate, new SampleTimes(
+            TimeSpan.FromSeconds(PlanLimits.ReviewSeconds), TimeSpan.FromMilliseconds(order.ConsentMs),
+            TimeSpan.FromMilliseconds(Math.Min(order.ConsentMs, order.LineWaitMs))), cancel);
+        await Task.WhenAny(planning);
+        cancel.ThrowIfCancellationRequested();
+        var plan = GetResult(planning);
+        return new RevisionForecast(
+            plan.Failure is { } failure ? ManagedHost.CreateFault(RolloutFaults.PlanFailed, failure)
+            : plan.Errors is [var error, ..] ? ManagedHost.CreateFault(RolloutFaults.NotLoaded, error) : plan.Objection,
+            HasLines: plan.LinesSampled > 0);
+    }
+
+    public async Task<HostPlan> PlanAsync(ReadConfiguration candidate, SampleTimes sample, CancellationToken cancel)
+    {
         try
         {
-            if (Interlocked.Increment(ref _active) > PlanLimits.ConcurrentMax) return HostPlan.Busy;
-            if (state.InForce is not { } current) return new() { Failure = "the node is starting; try again" };
+            return Interlocked.Increment(ref _active) > PlanLimits.ConcurrentMax ? HostPlan.Busy
+                : await EvaluateAsync(candidate, sample, cancel);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _active);
+        }
+    }
+
+    private async Task<HostPlan> EvaluateAsync(
+        ReadConfiguration candidate, SampleTimes sample, CancellationToken cancel)
+    {
+        if (state.InForce is not { } current) return new() { Failure = "the node is starting; try again" };
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(sample.Length + sample.DroppingMax + PlanLimits.EvaluationMax);
+        try
+        {
             candidate = await ComponentTrial.RunAsync(candidate, deadline.Token);
             return candidate.Plans is null ? new() { Errors = [.. candidate.Errors] }
-                : await CompareAsync(current, candidate, sample, deadline.Token);
+                : await SampleAsync(current, candidate, sample, deadline.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -51,20 +90,42 @@ internal sealed class HostPlanner(
         }
         finally
         {
-            Interlocked.Decrement(ref _active);
+            await deadline.CancelAsync(); // ends a sample that is no longer needed
         }
     }
 
-    private async Task<HostPlan> CompareAsync(
-        ReadConfiguration current, ReadConfiguration candidate, TimeSpan sample, CancellationToken cancel)
+    private async Task<HostPlan> SampleAsync(
+        ReadConfiguration current, ReadConfiguration candidate, SampleTimes sample, CancellationToken cancel)
     {
-        var started = Time.GetUtcNow();
+        if (sample.Length <= TimeSpan.Zero) return await CompareAsync(current, candidate, [], sample.Length, cancel);
         var sources = running().Where(ReplayGraph.IsLogSource).Select(source => source.Id).ToHashSet();
-        var inputs = sample > TimeSpan.Zero ? await events.Sampler.TakeAsync(sources, sample, Time, cancel) : [];
+        var (began, sampling) = (Time.GetTimestamp(), TakeAsync());
+        for (HostPlan? plan = null; ;)
+        {
+            var (inputs, elapsed) = (await sampling, Time.GetElapsedTime(began));
+            // The next sample starts before this one is evaluated, so that no burst falls between them.
+            if (elapsed < sample.DroppingMax) sampling = TakeAsync();
+            if (plan is null || inputs.Count > 0)
+            {
+                var next = await CompareAsync(current, candidate, inputs, sample.Length, cancel);
+                if (plan?.Objection is null || next.IsConclusive) plan = next;
+            }
+            if (plan!.IsConclusive || elapsed >= (plan.Objection is null ? sample.QuietMax : sample.DroppingMax))
+                return plan;
+        }
+
+        Task<IReadOnlyList<SampledInput>> TakeAsync() => events.Sampler.TakeAsync(sources, sample.Length, Time, cancel);
+    }
+
+    private async Task<HostPlan> CompareAsync(
+        ReadConfiguration current, ReadConfiguration candidate, IReadOnlyList<SampledInput> inputs, TimeSpan sample,
+        CancellationToken cancel)
+    {
         if (!ReferenceEquals(current, state.InForce))
             return new() { Failure = "the configuration was reloaded during the sample; try again" };
 
-        var components = running();
+        var (components, started) = (running(), Time.GetUtcNow() - sample);
+        var sources = components.Where(ReplayGraph.IsLogSource).Select(source => source.Id).ToList();
         await using var before = new ReplayGraph(components, started, Time);
         await using var after = new ReplayGraph(components, started, Time);
         string[] errors = [.. await before.LoadAsync(current, cancel), .. await after.LoadAsync(candidate, cancel)];
@@ -83,10 +144,18 @@ internal sealed class HostPlanner(
 
         var old = await before.ReplayAsync(lines, line => [line.Before], cancel);
         var next = await after.ReplayAsync(lines, line => line.After, cancel);
-        new ReplayComparison(lines, old, next, new Disclosure(ListConfigured(candidate, after))).AddTo(plan, cancel);
-        if ((old.Output.Count > 0 && next.Output.Count == 0 && !changes.HasSkippedLines)
-            || (HasSources(before) && !HasSources(after)))
+        var configured = new Disclosure(ListConfigured(candidate, after));
+        new ReplayComparison(lines, old, next, configured).AddTo(plan, cancel);
+        TenantChanges.Describe(before, after, FindRoutes, configured, plan);
+        var losesSources = HasSources(before) && !HasSources(after);
+        plan.IsConclusive = plan.Objection is not null || next.Output.Count > 0 || changes.HasSkippedLines
+            || losesSources || sources.Count == 0;
+        if ((old.Output.Count > 0 && next.Output.Count == 0 && !changes.HasSkippedLines) || losesSources)
+        {
             plan.Warn(PlanWarning.StopsDelivery, "None of the lines that are delivered now would be delivered.");
+            plan.Objection ??= RolloutFaults.StopsDelivery.Create()
+                .With("rules", string.Join(", ", plan.Services.Values.SelectMany(one => one.DroppedBy).Distinct()));
+        }
         return plan;
     }
 

@@ -55,7 +55,8 @@ internal sealed class NodePlanRoutes(
 
         var diff = ConfigurationDiff.Create(state.InForce?.Files ?? [], files);
         var plan = await planner.PlanAsync(
-            createReader().ReadFiles(files), TimeSpan.FromSeconds(request.SampleSeconds), context.RequestAborted);
+            createReader().ReadFiles(files), new SampleTimes(TimeSpan.FromSeconds(request.SampleSeconds)),
+            context.RequestAborted);
         foreach (var (placed, own) in files.Zip(given.Files.Keys))
         {
             plan.Errors = plan.Errors.ConvertAll(

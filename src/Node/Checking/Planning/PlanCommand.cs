@@ -16,7 +16,6 @@ namespace Weir.Node.Checking.Planning;
 internal static class PlanCommand
 {
     private const int HasWarnings = 3;
-    private const int ReviewSeconds = 2;
 
     public static Command Create()
     {
@@ -63,24 +62,35 @@ internal static class PlanCommand
         return command;
     }
 
-    /// <summary>Hosts do not revert a loss that a plan predicts, so <c>apply</c> shows that prediction first.</summary>
-    /// <returns>Whether the revision would stop the delivery of a host.</returns>
-    public static async Task<bool> ReviewAsync(AdminClient client, Revision revision, CancellationToken cancel)
+    /// <inheritdoc cref="ConfigCommand.Review"/>
+    public static async Task<bool> ReviewAsync(
+        AdminClient client, Revision revision, TimeSpan sampleMax, CancellationToken cancel)
     {
         PlanReport report;
         try
         {
-            report = await client.PostAsync<PlanReport>(
-                FleetPlanRoutes.Route, new PlanRequest(revision.Files.ToDictionary(), ReviewSeconds), cancel);
+            report = await client.PostAsync<PlanReport>(FleetPlanRoutes.Route, new PlanRequest(
+                revision.Files.ToDictionary(), PlanLimits.ReviewSeconds,
+                SampleSecondsMax: Math.Min(sampleMax.TotalSeconds, PlanLimits.SampleSecondsMax)), cancel);
         }
         catch (AdminRefusalException)
         {
             return false; // the apply is rejected for the same reason, and explains it
         }
 
-        foreach (var warning in report.Warnings.Where(one => one.Code != PlanWarning.NoHost))
-            ConfigCommand.Warn(client, warning.Message);
-        return report.Warnings.Any(one => one.Code == PlanWarning.StopsDelivery);
+        foreach (var (_, message, hosts) in report.Warnings.Where(one => one.Code != PlanWarning.NoHost))
+            ConfigCommand.Warn(client, hosts.Count == 0 ? message : $"{message} ({PlanPrinter.Join(hosts)})");
+        // Further lines of an error quote the file, which may contain a secret.
+        foreach (var hosts in report.Hosts.Where(host => host.Reason.Length > 0)
+            .GroupBy(host => host.Reason.Split('\n')[0], host => host.Name))
+            ConfigCommand.Warn(client, $"the plan failed on {PlanPrinter.Join([.. hosts])}: {hosts.Key}");
+
+        // A path that none of a file's hosts can read is a typo. Single hosts decline it by themselves.
+        var unreadable = report.Warnings.Where(one => one.Code == PlanWarning.UnreadableSource)
+            .SelectMany(one => one.Hosts).ToHashSet();
+        return report.Warnings.Any(one => one.Code is PlanWarning.StopsDelivery or PlanWarning.TenantHeld)
+            || report.Hosts.Where(host => host.Outcome == PlanOutcome.Changes)
+                .GroupBy(host => host.File, host => host.Name).Any(unreadable.IsSupersetOf);
     }
 
     private static int GetExitCode(PlanReport report, bool isStrict) =>

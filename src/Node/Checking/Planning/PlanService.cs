@@ -34,10 +34,13 @@ internal sealed class PlanService(
         if (findRejection(wanted.Text) is { } rejection) return new() { Errors = [$"{wanted.File}: {rejection}"] };
         if (_plans.Count >= KeptMax && !_plans.Remove(_plans.FirstOrDefault(plan => plan.Value.IsCompleted).Key))
             return HostPlan.Busy;
-        var sample = TimeSpan.FromMilliseconds(Math.Clamp(wanted.SampleMs, 0, PlanLimits.SampleSecondsMax * 1000));
+        var sample = new SampleTimes(Limit(wanted.SampleMs), Limit(wanted.SampleMs > 0 ? wanted.SampleMsMax : 0));
         var file = new SourceFile(wanted.File, wanted.Text);
         _plans[wanted.Plan] = Task.Run(() => planner.PlanAsync(createReader().Read([file]), sample, stop), stop);
         return null;
+
+        static TimeSpan Limit(int milliseconds) =>
+            TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, PlanLimits.SampleSecondsMax * 1000));
     }
 
     private HostPlan? TakeResult(long id)
@@ -45,8 +48,6 @@ internal sealed class PlanService(
         if (!_plans.TryGetValue(id, out var plan)) return new() { Failure = "the host restarted; try again" };
         if (!plan.IsCompleted) return null;
         _plans.Remove(id);
-        // The message of an exception could quote a sampled line.
-        return plan.IsCompletedSuccessfully ? plan.Result
-            : new() { Failure = $"the evaluation was aborted ({plan.Exception?.InnerException?.GetType().Name})" };
+        return HostPlanner.GetResult(plan);
     }
 }

@@ -14,9 +14,10 @@ internal sealed record PlannedLine(
 
 /// <summary>An entry as a destination would send it.</summary>
 /// <param name="Index">Of the sampled line; for a multiline record, of its first line.</param>
+/// <param name="Route">The destination's id and the tenant, as in the key of a lane.</param>
 internal sealed record ReplayedLine(
     int Index, string Destination, string Tenant, LabelSet Labels, string Metadata, string Text, int Bytes,
-    bool IsError);
+    bool IsError, (string Destination, string Tenant) Route);
 
 /// <summary>The result of one pipeline on a sample.</summary>
 /// <param name="Output">By the index of the sampled line.</param>

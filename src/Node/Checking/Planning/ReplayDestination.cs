@@ -40,7 +40,7 @@ internal sealed class ReplayDestination(IComponentHost host, WriteOptions option
             output.Add(new ReplayedLine(
                 (int)entry.Resume, _name, tenant.Length > 0 ? tenant : _tenants, labels,
                 string.Join(' ', traced.Metadata.Select(pair => $"{pair.Name}={pair.Value}")), traced.Line,
-                entry.LineLength, level >= LineLevel.Error));
+                entry.LineLength, level >= LineLevel.Error, (host.Id, tenant)));
         }
         batch.Dispose();
         return ValueTask.CompletedTask;

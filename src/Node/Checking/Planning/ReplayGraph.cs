@@ -49,6 +49,9 @@ internal sealed class ReplayGraph : IAsyncDisposable
     /// <summary>A component has no options if it depends on something that would have to run.</summary>
     public IReadOnlyList<ComponentState> Components => _graph.Components;
 
+    /// <summary>What the replay has sent to the destinations.</summary>
+    public IReadOnlyList<ReplayedLine> Output => _output;
+
     public static bool IsLogSource(ComponentState component) =>
         component.Name.StartsWith("loki.source.", StringComparison.Ordinal);
 

@@ -4,6 +4,7 @@ using Weir.Node.RemoteConfig.Planning;
 using Weir.Node.Sources.Files;
 using Weir.Node.Sources.Journal;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Sampling;
 using Weir.Routing.Pipeline.Components;
 
@@ -51,6 +52,7 @@ internal sealed class SourceChanges
             }
             var former = _before.Values.FirstOrDefault(one => FindSuccessor(one)?.Id == source.Id);
             if (former?.Options is not null) DescribeArguments(former, source);
+            CheckAccess(source, former);
             if (SourceInputs.HasTargets(source)) DescribeInputs(source);
             else if (former is null) Note(source.Id, "new source");
             else if (former.Id != source.Id
@@ -140,6 +142,28 @@ internal sealed class SourceChanges
             Note(source.Id, $"the change to {string.Join(", ", changed)}");
         if (SourceLabeling.RemovesFilter(former, source))
             Note(source.Id, "the lines and labels that its relabel_rules remove now");
+    }
+
+    private void CheckAccess(ComponentState source, ComponentState? former)
+    {
+        var inputs = ListInputs(_readersAfter).ToList();
+        former ??= _before.Values.FirstOrDefault(one => one.Name == source.Name);
+        var obstacle = SourceAccess.FindObstacle(
+            source.Options!, former?.Options, inputs.Where(input => !_readersBefore.Contains(input)));
+        if (inputs.Count == 0 && source.Options is FileSourceOptions)
+        {
+            if (ListInputs(_readersBefore).FirstOrDefault(input => !_readersAfter.Contains(input)) is { } lost)
+                obstacle = $"no file matches, instead of {lost}";
+            else if (!_before.ContainsKey(source.Id))
+                _plan.Warn(PlanWarning.NoFiles, $"{source.Id} would find no file that it can read.");
+        }
+        if (obstacle is null) return;
+        var error = $"{source.Id} cannot read its input: {obstacle}";
+        _plan.Warn(PlanWarning.UnreadableSource, $"{error}.");
+        _plan.Objection ??= RolloutFaults.Unreadable.Create(source.Id).With("error", error);
+
+        IEnumerable<string> ListInputs(ILookup<string, InputReader> readers) =>
+            readers.Where(input => input.Any(reader => reader.Source.Id == source.Id)).Select(input => input.Key);
     }
 
     private void DescribeInputs(ComponentState source)

@@ -36,6 +36,8 @@ internal sealed class ConfigRoutes(
         routes.MapPost($"{Path}/apply", context => ChangeAsync(context, ValidateApply));
         routes.MapPost($"{Path}/rollback",
             context => ChangeAsync(context, (change, _) => new ChangeRequest { Rollback = change.Revision ?? "" }));
+        routes.MapPost($"{Path}/pause", context => ChangeAsync(context, (_, _) => new() { Pause = true }));
+        routes.MapPost($"{Path}/resume", context => ChangeAsync(context, (_, _) => new() { Pause = false }));
     }
 
     private Task ShowStatusAsync(HttpContext context)
@@ -108,21 +110,37 @@ internal sealed class ConfigRoutes(
 
         warnings.AddRange(revision.Files.Keys.Except(hosts.Where(host => host.IsLive).Select(revision.FindFile))
             .Select(file => $"{file} matches no managed host that is online, so no canary tests it"));
+        var (controls, trialMs) = (change.ParseControls(), (long)(change.TrialSeconds * 1000));
+        var stable = RolloutLog.GetStable(log.Latest).Revision;
+        var rollout = new ManagedRollout(
+            revision.Id, stable, id => id == revision.Id ? revision : store.Find(id), log.IsUnknown);
+        var changed = hosts.FindAll(host => host.IsLive && rollout.Changes(host));
+        if (controls?.Canaries.FirstOrDefault(one => !changed.Exists(host => RolloutPolicy.Selects(one, host)))
+            is { } unmatched && revision.Id != stable)
+        {
+            throw new InvalidDataException($"--canary {TerminalText.Line(unmatched)} matches no online managed host "
+                + "whose file changes; `weir config plan` lists those hosts");
+        }
+
         return new ChangeRequest
         {
-            Apply = new RevisionFiles { Files = { revision.Files } }, TrialMs = (long)(change.TrialSeconds * 1000),
+            Apply = new RevisionFiles { Files = { revision.Files } }, TrialMs = trialMs, Controls = controls,
+            ConsentMs = change.Yes == false ? trialMs : 0,
         };
     }
 
     private async Task<ChangeAnswer> SendAsync(ChangeRequest request, CancellationToken cancel)
     {
-        if (directories.Known.All.Find(one => one is { IsForgotten: false, SupportsRevisions: false }) is { } older
-            && request.Apply is not null)
+        // Any writer can become the coordinator, so each has to understand the change.
+        var isControlled = request.Pause || request.Controls is not null;
+        if (directories.Known.All.Find(one => !one.IsForgotten && (isControlled
+            ? !one.SupportsRolloutControls : request.Apply is not null && !one.SupportsRevisions)) is { } older)
         {
             return new ChangeAnswer
             {
-                Problem = $"the writer {older.Name} runs a release that cannot store revisions; upgrade it, or if it "
-                    + $"is gone for good, run `weir cluster forget {older.Id}`",
+                Problem = $"the writer {older.Name} runs a release that cannot "
+                    + (isControlled ? "pause rollouts, choose canaries or tolerate failures" : "store revisions")
+                    + $"; upgrade it, or if it is gone for good, run `weir cluster forget {older.Id}`",
             };
         }
 

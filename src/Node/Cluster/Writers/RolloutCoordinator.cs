@@ -4,6 +4,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Cluster.Writers;
@@ -52,8 +53,9 @@ internal sealed class RolloutCoordinator(
         await _deciding.WaitAsync(cancel);
         try
         {
-            var answer = request.Apply is null ? DraftRollback(request) : await DraftApplyAsync(request, members);
-            _startedHere = answer.Rollout.Id;
+            var answer = request.HasPause ? new() { Rollout = history.DraftPause(request.Pause, request.Author) }
+                : request.Apply is null ? DraftRollback(request) : await DraftApplyAsync(request, members);
+            if (!request.HasPause) _startedHere = answer.Rollout.Id;
             if (!answer.Rollout.Equals(history.Latest) && !await DecideAsync(answer.Rollout))
                 answer.Warnings.Add("the change is not in the writer's database yet; see `weir status`");
             return answer;
@@ -94,11 +96,13 @@ internal sealed class RolloutCoordinator(
     {
         var revision = new Revision(request.Apply.Files);
         var answer = new ChangeAnswer { Rollout = history.DraftApply(revision.Id, request.Author, request.TrialMs) };
+        (answer.Rollout.ConsentMs, answer.Rollout.Controls) = (request.ConsentMs, request.Controls);
         answer.Warnings.Add((await revisions.DistributeAsync(revision))
             .Select(name => $"the writer {name} has not stored the revision yet; it will fetch it from the others"));
         // A CI job may apply the same folder after every commit.
         if (history.Latest is { State: RolloutState.Complete } latest && latest.Revision == revision.Id
-            && HostAhead is null && !members.All.Any(host => host.State.Managed?.Failure.Length > 0))
+            && HostAhead is null && !members.All.Any(host => host.State.Managed?.Failure.Length > 0
+                || host.State.Faults.Any(fault => fault.Code == RolloutFaults.DropsEverything.Code)))
         {
             answer.Rollout = latest;
             answer.Warnings.Add("this revision is already applied");

@@ -4,8 +4,8 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Cluster.Writers;
 
@@ -70,29 +70,21 @@ internal sealed class WriterRevisions
     }
 
     /// <returns>The problem for <c>weir status</c>; null if there is none.</returns>
-    public Health? FindProblem()
+    public Fault? FindProblem()
     {
         if (_coordinator is { IsActive: true, HostAhead: { } host } && _log.Latest?.State != RolloutState.Running)
-        {
-            return new Health(HealthState.Degraded, $"the host {host} runs a revision that this writer does not know; "
-                + "start the other writers, or run `weir config apply` if the cluster is new or restored", _startedAt);
-        }
+            return RolloutFaults.UnknownRollout.Create(host) with { Since = _startedAt };
 
         if (_log.Latest is not { } latest) return null;
         var since = DateTimeOffset.FromUnixTimeMilliseconds(latest.Id);
         var needed = latest.State == RolloutState.RolledBack ? latest.PreviousRevision : latest.Revision;
         if (_sync.Missing.Contains(needed))
-        {
-            return new Health(HealthState.Unhealthy, $"this writer lacks the files of revision "
-                + $"{Revision.Shorten(needed)}; check its disk, start a writer that has them, or run "
-                + "`weir config apply` again", since);
-        }
+            return RolloutFaults.FilesMissing.Create(Revision.Shorten(needed)) with { Since = since };
 
-        return _coordinator.IsActive && latest is { State: RolloutState.RolledBack, IsCancelled: false }
-            && _time.GetUtcNow() - since < RollbackShownFor
-            ? new Health(HealthState.Degraded, $"rollout {latest.Number} failed and was rolled back; "
-                + "`weir config history` shows the cause; apply a fix, or abandon it with `weir config rollback`",
-                since)
+        var hasFailed = latest is { State: RolloutState.RolledBack, IsCancelled: false }
+            && _time.GetUtcNow() - since < RollbackShownFor;
+        var kind = hasFailed ? RolloutFaults.RolledBack : RolloutPolicy.IsPaused(latest) ? RolloutFaults.Paused : null;
+        return _coordinator.IsActive && kind is not null ? kind.Create($"{latest.Number}") with { Since = since }
             : null;
     }
 }

@@ -4,24 +4,35 @@ using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
-/// <summary>The body of an apply or a rollback.</summary>
+/// <summary>The body of an apply, a rollback, a pause or a resume.</summary>
 /// <param name="Files">For an apply: texts by file name.</param>
 /// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
 /// <param name="User">As the client states it. The history also records the token.</param>
+/// <param name="Yes">Null from the command of 0.3.0, which handles <c>--yes</c> itself.</param>
 internal sealed record ConfigChange(
     Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
-    string? Revision = null, string? User = null)
+    string? Revision = null, string? User = null, bool? Yes = null, IReadOnlyList<string>? Canary = null,
+    string? MaxFailures = null, bool PauseAfterCanary = false)
 {
     public const double TrialSecondsDefault = 30, TrialSecondsMax = 3600;
+
+    /// <inheritdoc cref="RolloutPolicy.Parse"/>
+    public RolloutControls? ParseControls() => RolloutPolicy.Parse(Canary ?? [], MaxFailures, PauseAfterCanary);
 }
 
 internal sealed record ConfigChanged(RolloutEntry Rollout, IReadOnlyList<string> Warnings);
 
+/// <param name="IsPaused">False for a resume.</param>
+/// <param name="Author">"" for the pause after the canaries.</param>
+internal sealed record PauseEntry(DateTimeOffset Time, bool IsPaused, string Author);
+
 /// <summary>An entry of <c>weir config history</c>.</summary>
 /// <param name="Action"><c>apply</c> or <c>rollback</c>.</param>
+/// <param name="State">A paused rollout is still running.</param>
 internal sealed record RolloutEntry(
     long Number, DateTimeOffset Time, string Action, string Revision, string PreviousRevision, string Author,
-    string State, string Reason)
+    string State, string Reason, string Code = "", bool IsPaused = false, int MaxFailures = 0,
+    IReadOnlyList<PauseEntry>? Pauses = null)
 {
     public const string Running = "running", Complete = "complete", RolledBack = "rolled_back";
 
@@ -29,18 +40,25 @@ internal sealed record RolloutEntry(
         record.Number, DateTimeOffset.FromUnixTimeMilliseconds(record.Id), record.IsRollback ? "rollback" : "apply",
         record.Revision, record.PreviousRevision, record.Author,
         record.State switch { RolloutState.Running => Running, RolloutState.Complete => Complete, _ => RolledBack },
-        record.Reason);
+        record.Reason, record.Code, RolloutPolicy.IsPaused(record), record.Controls?.FailuresMax ?? 0,
+        [
+            .. record.Pauses.Select(
+                one => new PauseEntry(DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs), one.IsPaused, one.Author)),
+        ]);
 }
 
 /// <param name="State">One of <see cref="States"/>.</param>
 /// <param name="Revision">"" for the host's local configuration.</param>
-internal sealed record HostRevision(string Id, string Name, string State, string Revision, string File, string Detail)
+internal sealed record HostRevision(
+    string Id, string Name, string State, string Revision, string File, string Detail, string Code = "",
+    string Remedy = "")
 {
     public const string Failed = "failed", Trial = "trial", Pending = "pending", Current = "current";
+    public const string Declined = "declined";
 
     /// <summary>In the order in which hosts are listed.</summary>
     public static readonly string[] States =
-        [Failed, Trial, Pending, "unknown", "offline", Current, "unmanaged", "older"];
+        [Failed, Declined, Trial, Pending, "unknown", "offline", Current, "unmanaged", "older"];
 
     public static HostRevision Create(Member host, RolloutLog log)
     {
@@ -52,21 +70,26 @@ internal sealed record HostRevision(string Id, string Name, string State, string
             null when !host.State.SupportsRevisions => ("older", $"version {host.State.Version} cannot be managed"),
             null => ("unmanaged", "started without --cluster.managed"),
             _ when !host.IsLive => ("offline", "catches up when it returns"),
-            _ when ManagedRollout.HasFailed(managed, target) => (Failed, managed.Failure),
+            _ when ManagedRollout.HasFailed(managed, target) =>
+                (managed.HasDeclined ? Declined : Failed, managed.Failure),
             _ when log.IsUnknown(managed.Rollout) => ("unknown", "the writers have no record of this rollout"),
             _ when managed.Rollout != target || managed.Failure.Length > 0 => (Pending, managed.Failure),
             { IsOnTrial: true } => (Trial, ""),
             _ => (Current, managed is { File: "", Revision: not "" } ? "no file matches this host" : ""),
         };
-        return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "", detail);
+        var fault = state is Failed or Declined ? HostFailure.Read(host) : null;
+        return new(host.Id, host.State.Name, state, managed?.Revision ?? "", managed?.File ?? "",
+            fault?.Cause ?? detail, fault?.Code ?? "", fault?.Remedy ?? "");
     }
 }
 
 /// <summary>The answer of <c>/api/v1/config</c>.</summary>
 /// <param name="Rollout">The latest one; null before the first apply.</param>
 /// <param name="Counts">All hosts by state, including those that are not listed.</param>
+/// <param name="SupportsControls">False from a writer of 0.3.0, which would ignore them.</param>
 internal sealed record ConfigStatus(
-    RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts)
+    RolloutEntry? Rollout, Dictionary<string, int> Counts, IReadOnlyList<HostRevision> Hosts,
+    bool SupportsControls = false)
 {
     public const string Path = "/api/v1/config";
 
@@ -79,6 +102,7 @@ internal sealed record ConfigStatus(
             .ThenBy(host => host.Name, StringComparer.Ordinal).ToList();
         return new ConfigStatus(
             latest is null ? null : RolloutEntry.Create(latest), hosts.CountBy(host => host.State).ToDictionary(),
-            [.. hosts.Where(host => host.Name.Contains(name, StringComparison.OrdinalIgnoreCase)).Take(limit)]);
+            [.. hosts.Where(host => host.Name.Contains(name, StringComparison.OrdinalIgnoreCase)).Take(limit)],
+            SupportsControls: true);
     }
 }

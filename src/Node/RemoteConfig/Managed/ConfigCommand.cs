@@ -1,10 +1,7 @@
 using System.CommandLine;
-using Weir.Node.Configuration;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
-using Weir.Routing.Expressions.Time;
 using Weir.Routing.Fleet;
-using Weir.Routing.Foundation.Text;
 using static Weir.Node.Operations.Requests.AdminCommands;
 
 namespace Weir.Node.RemoteConfig.Managed;
@@ -13,56 +10,31 @@ namespace Weir.Node.RemoteConfig.Managed;
 internal static class ConfigCommand
 {
     /// <summary>Shows the operator the plan's warnings.</summary>
-    /// <returns>Whether the revision would stop the delivery of a host.</returns>
-    public delegate Task<bool> Review(AdminClient client, Revision revision, CancellationToken cancel);
+    /// <param name="sampleMax">How long a host may sample while the revision would drop all of its lines.</param>
+    /// <returns>Whether the revision needs <c>--yes</c>.</returns>
+    public delegate Task<bool> Review(
+        AdminClient client, Revision revision, TimeSpan sampleMax, CancellationToken cancel);
 
     /// <param name="plan">This and <paramref name="review"/> come from a folder that depends on this one.</param>
     public static Command Create(Command plan, Review review) =>
         new("config", "Plan, apply and roll back the configuration of managed hosts.")
         {
-            plan, CreateApply(review), CreateStatus(), CreateHistory(), CreateRollback(),
+            plan, new ApplyCommand(review).Create(), CreatePause(), CreateResume(), CreateStatus(), CreateHistory(),
+            CreateRollback(),
         };
 
-    private static Command CreateApply(Review review)
-    {
-        var folder = new Argument<string>("FOLDER")
+    private static Command CreatePause() => Asking(
+        new Command("pause", "Give the running rollout to no further hosts. Hosts on trial finish it."),
+        async (_, client, cancel) =>
         {
-            Description = "Contains HOST.alloy, KEY=VALUE.alloy for hosts with that attribute, and default.alloy.",
-        };
-        var trial = new Option<string>("--trial")
-        {
-            Description = "How long each host checks its health before it keeps the revision, up to 1h. "
-                + "With 0s, a host only has to load it, and no plan runs first.",
-            DefaultValueFactory = _ => $"{ConfigChange.TrialSecondsDefault}s",
-        };
-        var yes = new Option<bool>("--yes") { Description = "Apply it even if a host would stop delivering." };
-        var command = new Command("apply", "Roll out a folder in waves. Exits with 1 if it is rolled back.")
-        {
-            folder, trial, yes,
-        };
-        return Asking(command, async (parsed, client, cancel) =>
-        {
-            if (!GoDuration.TryParse(parsed.GetValue(trial)!, out var duration, out _)
-                || duration.TotalSeconds is < 0 or > ConfigChange.TrialSecondsMax)
-            {
-                client.Errors.WriteLine($"weir: --trial {parsed.GetValue(trial)}: expected a duration from 0s to 1h");
-                return ExitCodes.Misused;
-            }
-
-            var revision = RevisionFolder.Read(parsed.GetValue(folder)!);
-            if (RevisionCheck.FindErrors(revision) is [_, ..] errors)
-            {
-                foreach (var error in errors) client.Errors.WriteLine($"{error}\n");
-                client.Errors.WriteLine($"weir: {Amount.Of(errors.Count, "error")}; nothing was applied");
-                return ExitCodes.Failed;
-            }
-
-            foreach (var warning in revision.Sources.SelectMany(LiteralSecrets.Warn)) Warn(client, warning);
-            if (duration > TimeSpan.Zero && await review(client, revision, cancel) && !parsed.GetValue(yes))
-                throw new AdminRefusalException("nothing was applied; if hosts should stop delivering, add --yes");
-            return await ChangeAsync(client, "apply", new(new(revision.Files), duration.TotalSeconds), cancel);
+            new RolloutProgress(client, TimeProvider.System)
+                .PrintRollout(await SendAsync(client, "pause", new ConfigChange(), cancel));
+            return ExitCodes.Done;
         });
-    }
+
+    private static Command CreateResume() => Asking(
+        new Command("resume", "Continue a paused rollout, and wait for its outcome."),
+        (_, client, cancel) => ChangeAsync(client, "resume", new ConfigChange(), cancel));
 
     private static Command CreateRollback()
     {
@@ -114,6 +86,11 @@ internal static class ConfigCommand
                 {
                     table.Add($"{one.Number}", $"{one.Time:u}", one.Action, Revision.Shorten(one.Revision), one.Author,
                         RolloutProgress.DescribeOutcome(one));
+                    foreach (var pause in one.Pauses ?? [])
+                    {
+                        table.Add($"{one.Number}", $"{pause.Time:u}", pause.IsPaused ? "pause" : "resume", "",
+                            pause.Author.Length > 0 ? pause.Author : "--pause-after-canary", "");
+                    }
                 }
 
                 table.Print(client.Screen);
@@ -121,14 +98,20 @@ internal static class ConfigCommand
             });
     }
 
-    private static async Task<int> ChangeAsync(
+    /// <returns>The exit code, once the change has an outcome.</returns>
+    public static async Task<int> ChangeAsync(
+        AdminClient client, string action, ConfigChange change, CancellationToken cancel) =>
+        await new RolloutProgress(client, TimeProvider.System)
+            .FollowAsync(await SendAsync(client, action, change, cancel), cancel);
+
+    private static async Task<RolloutEntry> SendAsync(
         AdminClient client, string action, ConfigChange change, CancellationToken cancel)
     {
         var changed = await client.PostAsync<ConfigChanged>(
             $"{ConfigStatus.Path}/{action}",
             change with { User = Environment.GetEnvironmentVariable("SUDO_USER") ?? Environment.UserName }, cancel);
         foreach (var warning in changed.Warnings) Warn(client, warning);
-        return await new RolloutProgress(client, TimeProvider.System).FollowAsync(changed.Rollout, cancel);
+        return changed.Rollout;
     }
 
     public static void Warn(AdminClient client, string warning) =>

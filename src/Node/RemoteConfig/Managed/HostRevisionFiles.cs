@@ -9,7 +9,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <summary>The stored form of a host's last good revision.</summary>
 internal sealed record StoredRevision(long Rollout, string Revision, string File, string Text);
 
-/// <summary>A managed host's last good revision, and the marker by which it recognises a crash during a trial.
+/// <summary>A managed host's last good revision, and the markers of a trial and of an untested revision.
 /// </summary>
 /// <param name="folder">The folder of the host's membership.</param>
 /// <remarks>Every method throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</remarks>
@@ -19,6 +19,10 @@ internal sealed class HostRevisionFiles(string folder)
 
     private readonly string _good = Path.Combine(folder, "revision");
     private readonly string _trial = Path.Combine(folder, "revision-trial");
+    private readonly string _untested = Path.Combine(folder, "revision-untested");
+
+    /// <summary>The host had no lines to plan its revision with, and none has passed it since.</summary>
+    public bool IsUntested => File.Exists(_untested);
 
     /// <returns>An empty order before the first revision.</returns>
     public RunRevision ReadGood()
@@ -46,4 +50,8 @@ internal sealed class HostRevisionFiles(string folder)
         WholeFile.ReplaceAsync(_trial, rollout.ToString(CultureInfo.InvariantCulture), Private);
 
     public void EndTrial() => File.Delete(_trial);
+
+    public Task MarkUntestedAsync() => WholeFile.ReplaceAsync(_untested, "", Private);
+
+    public void MarkTested() => File.Delete(_untested);
 }

@@ -3,24 +3,31 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
-using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
+/// <summary>The result of planning a revision on a host's own lines.</summary>
+/// <param name="Objection">Why the host must not load it without consent; null if it may.</param>
+internal sealed record RevisionForecast(Fault? Objection, bool HasLines);
+
 /// <summary>Connects a <see cref="ManagedHost"/> to the running node.</summary>
 /// <param name="LoadAsync">Loads <see cref="ManagedHost.File"/>, and returns the errors.</param>
-/// <param name="PredictsStopAsync">Whether a file is meant to deliver none of the host's current data.</param>
 /// <param name="Report">Sends the host's state to the writers.</param>
 internal sealed record ManagedNode(
     Func<CancellationToken, Task<IReadOnlyList<string>>> LoadAsync,
-    Func<SourceFile, CancellationToken, Task<bool>> PredictsStopAsync, RevisionTrial Trial, Action Report);
+    Func<RunRevision, CancellationToken, Task<RevisionForecast>> ForecastAsync, RevisionTrial Trial, Action Report);
 
 /// <summary>Runs the revisions that the writers send. It reverts a faulty one by itself, without any writer.</summary>
 internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles files, IProcessLog log, TimeProvider time)
     : INodeService
 {
     public const string Id = "cluster.revision";
+
+    /// <summary>These concern one host, and say nothing about the revision on others.</summary>
+    private static readonly FaultKind[] Refusals =
+        [RolloutFaults.StopsDelivery, RolloutFaults.Unreadable, RolloutFaults.PlanFailed];
 
     private readonly Lock _gate = new();
     private readonly Signal _ordered = new();
@@ -29,10 +36,15 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     private RunRevision _good = new();
     private RunRevision? _waiting;
     private (RunRevision Order, CancellationTokenSource Superseded)? _trial;
-    private (long Rollout, string Text, DateTimeOffset At)? _failure;
+    private (long Rollout, Fault Fault)? _failure;
+    private DropWatch? _watch;
+    private volatile bool _hadLines;
 
     /// <summary>The file to run; null for the local configuration.</summary>
     public SourceFile? File => FindFile(_loaded);
+
+    /// <param name="error">Only its first line is kept. The others quote the file, which may contain a secret.</param>
+    public static Fault CreateFault(FaultKind kind, string error) => kind.Create().With("error", error.Split('\n')[0]);
 
     /// <summary>Selects the last good revision. Call it before the node starts.</summary>
     public void Restore()
@@ -53,7 +65,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     /// <summary>Falls back to the local configuration at the start, so that the host can still receive a fix.</summary>
     public void AbandonStored(string error)
     {
-        Fail(_good.Rollout, $"the stored revision no longer loads: {error}");
+        Fail(_good.Rollout, CreateFault(RolloutFaults.NotLoaded, error).With("stored", true));
         lock (_gate) _loaded = _good = new RunRevision();
     }
 
@@ -67,33 +79,29 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     {
         lock (_gate)
         {
-            var running = _trial?.Order ?? _good;
+            var (running, fault) = (_trial?.Order ?? _good, _failure?.Fault);
             return new ManagedState
             {
                 Attributes = { settings.Attributes ?? [] }, RequiresSignature = settings.PublicKeyFile?.Length > 0,
                 Rollout = running.Rollout, Revision = running.Revision, File = running.File,
-                IsOnTrial = _trial is not null, FailedRollout = _failure?.Rollout ?? 0, Failure = _failure?.Text ?? "",
+                IsOnTrial = _trial is not null, FailedRollout = _failure?.Rollout ?? 0, HadLines = _hadLines,
+                Failure = FaultText.Cut(fault?.Cause ?? "", MembershipLimits.ErrorLengthMax),
+                Fault = fault is null ? null : FaultMessages.Write(fault),
+                HasDeclined = fault is not null && Refusals.Contains(fault.Kind),
             };
         }
     }
 
     /// <returns>The problem for <c>weir status</c>; null if there is none.</returns>
-    public Health? FindProblem(bool hasLocalConfiguration)
+    public Fault? FindProblem(bool hasLocalConfiguration)
     {
-        const int CauseMax = 170; // the fleet cuts the whole message at 300 characters
         lock (_gate)
         {
             var isIdle = !hasLocalConfiguration && _loaded.File.Length == 0 && _trial is null;
-            if (_failure is var (_, text, at))
-            {
-                return new Health(isIdle ? HealthState.Unhealthy : HealthState.Degraded,
-                    $"revision not applied: {text[..Math.Min(text.Length, CauseMax)].Split("; ")[0]}; "
-                    + "apply a corrected folder, or fix the host and run `weir reload` on it", at);
-            }
-
-            return !isIdle ? null : new Health(HealthState.Degraded, "this managed host has no configuration and "
-                + "collects nothing; run `weir config apply FOLDER` with a file for it, such as default.alloy",
-                _startedAt);
+            if (_failure is var (_, fault)) return isIdle ? fault with { Level = FaultLevel.Error } : fault;
+            if (isIdle) return RolloutFaults.NoConfiguration.Create() with { Since = _startedAt };
+            return _watch?.DroppingSince is not { } since ? null
+                : RolloutFaults.DropsEverything.Create(Revision.Shorten(_good.Revision)) with { Since = since };
         }
     }
 
@@ -118,13 +126,14 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     {
         if (files.ReadTrial() is { } crashed)
         {
-            if (crashed != _good.Rollout) Fail(crashed, "the host crashed or was killed during its trial");
+            if (crashed != _good.Rollout) Fail(crashed, RolloutFaults.Crashed.Create());
             await EndTrialAsync(node, stop);
         }
 
+        if (files.IsUntested) _watch ??= new DropWatch(default);
         while (true)
         {
-            await _ordered.WaitAsync(stop);
+            await AwaitOrderAsync(node, stop);
             var superseded = new CancellationTokenSource(); // has no timer, and an order may still cancel it
             RunRevision order;
             lock (_gate)
@@ -137,13 +146,11 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, superseded.Token);
             try
             {
-                if ((FindRejection(order) ?? await TryOutAsync(node, order, ended.Token)) is { } fault)
-                    Fail(order.Rollout, fault);
-                else await KeepAsync(order);
+                if (await TryOutAsync(node, order, ended.Token) is { } fault) Fail(order.Rollout, fault);
             }
             catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
             {
-                Fail(order.Rollout, $"cannot store the revision: {unwritable.Message}");
+                Fail(order.Rollout, CreateFault(RolloutFaults.NotLoaded, unwritable.Message).With("storing", true));
             }
             catch (OperationCanceledException) when (ended.IsCancellationRequested)
             {
@@ -160,21 +167,52 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     private string? FindRejection(RunRevision order) =>
         order.File.Length > 0 ? settings.FindRejection(order.Text) : null;
 
-    /// <returns>The fault; null if the revision is good.</returns>
-    private async Task<string?> TryOutAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
+    private async Task AwaitOrderAsync(ManagedNode node, CancellationToken stop)
     {
-        if (order.Text == _good.Text) return await LoadAsync(node, order, cancel);
-        await files.BeginTrialAsync(order.Rollout);
-        return order.TrialMs <= 0 ? await LoadAsync(node, order, cancel) : await node.Trial.RunAsync(
-            TimeSpan.FromMilliseconds(order.TrialMs),
-            () => LoadAsync(node, order, cancel), () => LoadAsync(node, _good, cancel),
-            () => FindFile(order) is { } file ? node.PredictsStopAsync(file, cancel) : Task.FromResult(false), cancel);
+        while (_watch is { IsOver: false } watch)
+        {
+            var isOrdered = await _ordered.WaitAsync(CommonPeriod.Rest(DropWatch.ReviewEvery, time), time, stop);
+            var traffic = node.Trial.ReadTraffic();
+            lock (_gate) watch.Review(traffic, time.GetUtcNow());
+            if (watch.IsOver) files.MarkTested();
+            if (isOrdered) return;
+        }
+
+        await _ordered.WaitAsync(stop);
     }
 
-    private async Task KeepAsync(RunRevision order)
+    /// <summary>Plans the revision, runs its trial, and keeps it if it passes.</summary>
+    /// <returns>The fault; null if the revision is good.</returns>
+    private async Task<Fault?> TryOutAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
     {
+        if (FindRejection(order) is { } rejection) return CreateFault(RolloutFaults.NotLoaded, rejection);
+        var isChanged = order.Text != _good.Text;
+        if (isChanged) await files.BeginTrialAsync(order.Rollout);
+        var hasTrial = isChanged && order.TrialMs > 0;
+        // An earlier rollout than the one that the host has passed is a rollback.
+        var needsConsent = isChanged && order.ConsentMs > 0 && order.Rollout > _good.Rollout;
+        var measuring = hasTrial ? node.Trial.MeasureBusyAsync(cancel) : Task.FromResult(false);
+        var forecast = (hasTrial || needsConsent) && order.File.Length > 0
+            ? await node.ForecastAsync(order, cancel) : new RevisionForecast(null, HasLines: false);
+        var expectsData = await measuring && forecast.Objection is null;
+        if (needsConsent && forecast.Objection is { } objection) return objection;
+
+        var before = node.Trial.ReadTraffic();
+        var fault = !hasTrial ? await LoadAsync(node, order, cancel) : await node.Trial.RunAsync(
+            TimeSpan.FromMilliseconds(order.TrialMs), () => LoadAsync(node, order, cancel),
+            () => LoadAsync(node, _good, cancel), expectsData, cancel);
+        if (fault is not null) return fault;
+        _hadLines = node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
+        await KeepAsync(order, order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new(before) : _watch);
+        return null;
+    }
+
+    private async Task KeepAsync(RunRevision order, DropWatch? watch)
+    {
+        if (watch is { IsOver: false }) await files.MarkUntestedAsync();
+        else files.MarkTested();
         await files.StoreGoodAsync(order);
-        lock (_gate) _good = order;
+        lock (_gate) (_good, _watch) = (order, watch);
     }
 
     private async Task EndTrialAsync(ManagedNode node, CancellationToken stop)
@@ -182,8 +220,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         try
         {
             stop.ThrowIfCancellationRequested();
-            if (await LoadAsync(node, _good, stop) is { } error)
-                Fail(_good.Rollout, $"the previous configuration no longer loads: {error}");
+            if (await LoadAsync(node, _good, stop) is { } fault) Fail(_good.Rollout, fault.With("previous", true));
             lock (_gate) _trial = null;
             node.Report();
         }
@@ -194,7 +231,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     }
 
     /// <returns>The first error, in which case nothing has changed; null on success.</returns>
-    private async Task<string?> LoadAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
+    private async Task<Fault?> LoadAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
         var before = _loaded;
@@ -203,7 +240,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         _loaded = order;
         try
         {
-            if (await node.LoadAsync(cancel) is [var error, ..]) return error;
+            if (await node.LoadAsync(cancel) is [var error, ..]) return CreateFault(RolloutFaults.NotLoaded, error);
             isLoaded = true;
             log.Write(LogSeverity.Info, Id, "revision loaded",
                 new("revision", Revision.Shorten(order.Revision)), new("file", order.File));
@@ -215,11 +252,9 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         }
     }
 
-    private void Fail(long rollout, string cause)
+    private void Fail(long rollout, Fault fault)
     {
-        cause = cause.Split('\n')[0]; // the other lines quote the file, which may contain a secret
-        cause = cause[..Math.Min(cause.Length, MembershipLimits.ErrorLengthMax)];
-        lock (_gate) _failure = (rollout, cause, time.GetUtcNow());
-        log.Write(LogSeverity.Error, Id, "revision failed", new LogField("cause", cause));
+        lock (_gate) _failure = (rollout, fault with { Since = time.GetUtcNow() });
+        log.Write(LogSeverity.Error, Id, "revision failed", new("code", fault.Code), new("cause", fault.Cause));
     }
 }

@@ -1,6 +1,7 @@
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.RemoteConfig.Managed;
@@ -17,9 +18,15 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     public static string DescribeOutcome(RolloutEntry rollout) =>
-        rollout.State == RolloutEntry.RolledBack ? $"rolled back: {rollout.Reason}" : rollout.State;
+        rollout.State == RolloutEntry.RolledBack
+            ? $"rolled back: {rollout.Reason}{(rollout.Code.Length > 0 ? $" [{rollout.Code}]" : "")}"
+        : rollout is { IsPaused: true, Pauses: [.., var last] } ? Describe(last) : rollout.State;
 
-    /// <summary>Waits until the rollout has ended, and the reachable hosts run its result.</summary>
+    private static string Describe(PauseEntry pause) => pause.Author.Length == 0 ? "paused after the canary"
+        : $"{(pause.IsPaused ? "paused" : "resumed")} by {pause.Author}";
+
+    /// <summary>Waits until the rollout has ended and the reachable hosts run its result, or until it pauses after
+    /// its canary.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> FollowAsync(RolloutEntry started, CancellationToken cancel)
     {
@@ -30,12 +37,16 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
             while (true)
             {
                 var (status, rollout) = await PollAsync(started, cancel);
+                if (rollout is { IsPaused: true, Pauses: [.., { Author: "" } pause] }
+                    && started.Pauses?.Contains(pause) != true) // after a resume, a writer may still show that pause
+                    return Finish(started, rollout, status);
                 if (rollout.State == RolloutEntry.Running) runningAt = time.GetTimestamp();
                 else if (!status.Counts.Keys.Any(state => state is HostRevision.Pending or HostRevision.Trial)
                     || rollout != status.Rollout || time.GetElapsedTime(runningAt) > Patience)
                     return Finish(started, rollout, status);
 
-                var counts = (rollout.State == RolloutEntry.RolledBack ? "rolling back: " : "") + FormatCounts(status);
+                var counts = (rollout.State == RolloutEntry.RolledBack ? "rolling back: " : "")
+                    + (rollout.IsPaused ? $"{DescribeOutcome(rollout)}: " : "") + FormatCounts(status);
                 if (counts != printed)
                     client.Output.WriteLine($"{time.GetElapsedTime(began).TotalSeconds,5:0} s  {printed = counts}");
                 await Task.Delay(PollEvery, time, cancel);
@@ -58,15 +69,24 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
         var table = new TextTable("host", "state", new Column("revision") { IsWhole = true }, "file", "detail");
         foreach (var host in status.Hosts)
         {
-            table.Add(host.Name, host.State == HostRevision.Failed ? new Cell(host.State, Tone.Bad) : host.State,
+            table.Add(host.Name, IsLeftOut(host.State) ? new Cell(host.State, Tone.Bad) : host.State,
                 Revision.Shorten(host.Revision), host.File, host.Detail);
         }
 
         if (status.Hosts.Count > 0) table.Print(client.Screen);
+        foreach (var host in status.Hosts.Where(one => one.Remedy.Length > 0).DistinctBy(one => one.Remedy))
+            client.Output.WriteLine(Readable.Line($"{host.Name}: {host.Detail}; {host.Remedy} [{host.Code}]"));
         client.Output.WriteLine(FormatCounts(status));
         if (status.Rollout is { } rollout) PrintRollout(rollout);
         else client.Output.WriteLine("No revision has been applied yet. Start with `weir config plan FOLDER`.");
     }
+
+    public void PrintRollout(RolloutEntry rollout) => client.Output.WriteLine(Readable.Line(
+        $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
+        + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"
+        + (rollout.IsPaused ? $"; {RolloutFaults.Paused.Remedy}" : "")));
+
+    private static bool IsLeftOut(string state) => state is HostRevision.Failed or HostRevision.Declined;
 
     private static string FormatCounts(ConfigStatus status) => Amount.Of(status.Counts.Values.Sum(), "host")
         + (status.Counts.Count > 0 ? ": " : "") + string.Join(", ", status.Counts.Select(
@@ -77,13 +97,9 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
         Print(status with { Rollout = ended });
         if (ended.State == RolloutEntry.RolledBack && started.State != ended.State) return ExitCodes.Failed;
         return ended != status.Rollout ? ExitCodes.Done
-            : status.Counts.ContainsKey(HostRevision.Failed) ? ExitCodes.Failed
-            : status.Counts.ContainsKey(HostRevision.Pending) ? ExitCodes.Undecided : ExitCodes.Done;
+            : status.Counts.Sum(count => IsLeftOut(count.Key) ? count.Value : 0) > ended.MaxFailures ? ExitCodes.Failed
+            : status.Counts.ContainsKey(HostRevision.Pending) && !ended.IsPaused ? ExitCodes.Undecided : ExitCodes.Done;
     }
-
-    private void PrintRollout(RolloutEntry rollout) => client.Output.WriteLine(Readable.Line(
-        $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
-        + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"));
 
     /// <summary>Retries, because writers may restart during a rollout.</summary>
     private async Task<(ConfigStatus, RolloutEntry)> PollAsync(RolloutEntry started, CancellationToken cancel)

@@ -72,6 +72,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
             {
                 Plan = Random.Shared.NextInt64(1, long.MaxValue), File = row.File, Text = candidate.Files[row.File!],
                 SampleMs = index < request.Hosts ? (int)(request.SampleSeconds * 1000) : 0,
+                SampleMsMax = (int)(request.SampleSecondsMax * 1000),
             };
             var plan = await AskAsync(member.Id, wanted, started, token);
             lock (summary) summary.Add(row, plan, wanted.SampleMs > 0);
@@ -85,14 +86,16 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         return report with { Warnings = [.. report.Warnings, .. unused] };
     }
 
-    private static PlannedHost Classify(Member host, string name, Revision current, Revision candidate)
+    internal static PlannedHost Classify(Member host, string name, Revision current, Revision candidate)
     {
         var file = candidate.FindFile(host);
         var outcome = host.State switch
         {
-            { SupportsRevisions: false } when host.IsLive => PlanOutcome.Older,
-            { SupportsRevisions: true, Managed: null } => PlanOutcome.Unmanaged,
             _ when !host.IsLive => PlanOutcome.Offline,
+            // Only a linked host has an age. Any other may be restarting, with other flags or a newer release.
+            { Managed: null } when host.Age == TimeSpan.Zero => PlanOutcome.Offline,
+            { SupportsRevisions: false } => PlanOutcome.Older,
+            { Managed: null } => PlanOutcome.Unmanaged,
             _ when file is null => PlanOutcome.NoFile,
             { Managed: { } running } when running.Revision == current.Id
                 && current.Files.GetValueOrDefault(running.File) == candidate.Files[file] => PlanOutcome.Unchanged,

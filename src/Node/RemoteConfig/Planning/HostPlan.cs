@@ -1,4 +1,5 @@
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.RemoteConfig.Planning;
 
@@ -23,6 +24,12 @@ internal sealed class HostPlan
 
     /// <summary>By the name that the running configuration gives to the service.</summary>
     public Dictionary<string, ServiceTally> Services { get; set; } = [];
+
+    /// <summary>Why the host needs consent to load the candidate; null if it does not. Not serialized.</summary>
+    internal Fault? Objection { get; set; }
+
+    /// <summary>Whether more lines could not change <see cref="Objection"/>. Not serialized.</summary>
+    internal bool IsConclusive { get; set; } = true;
 
     public void Warn(string code, string message) => Warnings.Add(new PlanWarning(code, message, []));
 

@@ -5,6 +5,9 @@ internal static class PlanLimits
 {
     public const int SampleSecondsDefault = 5;
 
+    /// <summary>The sample of <c>weir config apply</c>, and of each host before its trial.</summary>
+    public const int ReviewSeconds = 2;
+
     /// <summary>Together with <see cref="EvaluationMax"/>, less than the 100 s that a command waits.</summary>
     public const int SampleSecondsMax = 60;
 

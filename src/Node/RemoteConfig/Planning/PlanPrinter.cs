@@ -96,7 +96,7 @@ internal sealed class PlanPrinter(Screen screen)
         _ => "on an older version that cannot be managed",
     };
 
-    private static string Join(IReadOnlyList<string> hosts) => string.Join(", ", hosts.Take(HostsShownMax))
+    public static string Join(IReadOnlyList<string> hosts) => string.Join(", ", hosts.Take(HostsShownMax))
         + (hosts.Count > HostsShownMax ? $" and {hosts.Count - HostsShownMax} more" : "");
 
     private void PrintList(string heading, IEnumerable<string> items, Tone tone = Tone.Plain)

@@ -71,11 +71,14 @@ internal sealed record PlanWarning(string Code, string Message, IReadOnlyList<st
     public const string HighCardinality = "high-cardinality";
     public const string LabelChanged = "label-changed";
     public const string LiteralSecret = "literal-secret";
+    public const string NoFiles = "no-files";
     public const string NoHost = "no-host";
     public const string NoLongerRead = "no-longer-read";
     public const string ReadsAgain = "reads-again";
     public const string RouteChanged = "route-changed";
     public const string StopsDelivery = "stops-delivery";
+    public const string TenantHeld = "tenant-held";
+    public const string UnreadableSource = "unreadable-source";
 }
 
 internal sealed record PlanOmission(string Message, IReadOnlyList<string> Hosts);

@@ -11,9 +11,10 @@ namespace Weir.Node.RemoteConfig.Planning;
 /// <param name="Files">Texts by file name.</param>
 /// <param name="Hosts">How many hosts to sample.</param>
 /// <param name="Proof">For one node; it shows that the caller may configure it.</param>
+/// <param name="SampleSecondsMax">How long a host may repeat its sample while the candidate drops all of it.</param>
 internal sealed record PlanRequest(
     Dictionary<string, string> Files, double SampleSeconds = PlanLimits.SampleSecondsDefault,
-    int Hosts = PlanLimits.SampledHostsDefault, string? Proof = null)
+    int Hosts = PlanLimits.SampledHostsDefault, string? Proof = null, double SampleSecondsMax = 0)
 {
     /// <returns>Null after responding with 400.</returns>
     public static async Task<PlanRequest?> ReadAsync(HttpContext context)
@@ -25,6 +26,7 @@ internal sealed record PlanRequest(
             if (request?.Files?.Values.All(text => text is not null) == true)
             {
                 error = PlanLimits.Check(request.SampleSeconds, request.Hosts)
+                    ?? PlanLimits.Check(request.SampleSecondsMax)
                     ?? RevisionCheck.FindSizeError(new Revision(request.Files));
                 if (error is null) return request;
             }

@@ -38,7 +38,7 @@ internal sealed class PlanRig
         var clock = new SamplingClock(() => Offer(events.Sampler));
         var planner = new HostPlanner(events, state, () => running.Components) { Time = clock };
 
-        var plan = await planner.PlanAsync(Read(candidate), SamplingClock.Sample, CancellationToken.None);
+        var plan = await planner.PlanAsync(Read(candidate), new(SamplingClock.Sample), CancellationToken.None);
 
         Assert.False(events.Sampler.IsSampling);
         Sent = JsonText.Write(plan);
@@ -50,7 +50,7 @@ internal sealed class PlanRig
     /// <summary>Everything that left the host in the last plan.</summary>
     public string Sent { get; private set; } = "";
 
-    private static ReadConfiguration Read(string text) =>
+    public static ReadConfiguration Read(string text) =>
         new ConfigurationReader(Stability.Experimental, new()).Read([new SourceFile("config.alloy", text)]);
 
     private void Offer(SourceSampler sampler)

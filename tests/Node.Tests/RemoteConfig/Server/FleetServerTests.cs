@@ -53,21 +53,23 @@ public sealed class FleetServerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Provokes("remotecfg.server_fails")]
     public async Task A_node_runs_what_the_server_gives_and_after_a_restart_what_it_gave_last()
     {
         Write("default.alloy", First);
         var options = new RemotecfgOptions { Url = _server.Address.ToString(), Id = "a", Name = "Anna" };
 
-        var first = await RunAsync(options, HealthState.Healthy, "is running");
+        var first = await RunAsync(options, HealthState.Healthy);
         var seen = Assert.Single(_fleet.View.Nodes);
         await _server.DisposeAsync();
-        var next = await RunAsync(options, HealthState.Degraded, "using the last good configuration");
+        var next = await RunAsync(options, HealthState.Degraded, "remotecfg.server_fails");
 
         Assert.Equal((First, First), (first, next));
         Assert.Equal(("Anna", "default.alloy"), (seen.Name, seen.File));
     }
 
     [Fact]
+    [Provokes("remotecfg.not_loaded")]
     public async Task A_node_that_trusts_a_key_runs_nothing_that_is_not_signed_with_it()
     {
         Write("default.alloy", First);
@@ -80,7 +82,7 @@ public sealed class FleetServerTests : IAsyncLifetime
             Url = _server.Address.ToString(), Id = "a", Name = "a", PublicKeyFile = key,
         };
 
-        var run = await RunAsync(options, HealthState.Unhealthy, "it is not signed");
+        var run = await RunAsync(options, HealthState.Unhealthy, "remotecfg.not_loaded");
 
         Assert.Null(run);
         Assert.Equal("a rejected it: the configuration cannot be trusted: it is not signed; sign it with "
@@ -88,12 +90,13 @@ public sealed class FleetServerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Provokes("remotecfg.no_file")]
     public async Task A_node_without_a_file_says_which_to_write_and_is_shown_without_one()
     {
         var options = new RemotecfgOptions { Url = _server.Address.ToString(), Id = "a", Name = "Anna" };
         using var shown = new StringWriter();
 
-        await RunAsync(options, HealthState.Unhealthy, "there is no configuration yet; create default.alloy there");
+        await RunAsync(options, HealthState.Unhealthy, "remotecfg.no_file");
         RolloutCommand.Print(_fleet.View, Screen.Of(shown));
 
         Assert.Contains("No file is served: add default.alloy", shown.ToString(), StringComparison.Ordinal);
@@ -101,13 +104,26 @@ public sealed class FleetServerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Provokes("remotecfg.tls")]
     public async Task A_server_with_an_unknown_certificate_is_named_with_the_block_to_check()
     {
         using var certificate = TlsTests.SelfSigned();
         await using var server = await LoopbackServer.StartAsync(https: https => https.ServerCertificate = certificate);
         var options = new RemotecfgOptions { Url = $"https://localhost:{server.Port}", Id = "a", Name = "a" };
 
-        Assert.Null(await RunAsync(options, HealthState.Unhealthy, "there is no configuration yet; check tls_config"));
+        Assert.Null(await RunAsync(options, HealthState.Unhealthy, "remotecfg.tls"));
+    }
+
+    [Fact]
+    [Provokes("remotecfg.not_tested")]
+    public async Task A_trial_run_says_that_it_asks_no_server()
+    {
+        var host = new RecordingHost("remotecfg");
+        await using var node = new RemotecfgSetting(host, NodeFacts.None);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => node.RunAsync(new CancellationToken(true)));
+
+        Assert.Equal(["remotecfg.not_tested"], host.Codes);
     }
 
     [Fact]
@@ -155,16 +171,17 @@ public sealed class FleetServerTests : IAsyncLifetime
 
     /// <summary>Runs a node until it has said how it is, twice: then the server knows it too.</summary>
     /// <returns>The configuration that it runs; null for none.</returns>
-    private async Task<string?> RunAsync(RemotecfgOptions options, HealthState state, string says)
+    private async Task<string?> RunAsync(RemotecfgOptions options, HealthState state, params string[] codes)
     {
         var host = new RecordingHost("remotecfg");
         using var stop = new CancellationTokenSource();
         await using var node = new RemotecfgSetting(host, Facts);
         await node.ApplyAsync((object)options, default);
         var running = node.RunAsync(stop.Token);
-        await host.ReportedAsync(state, says);
+        await host.ReportedAsync(state, "");
         node.Reloaded();
-        await host.ReportedAsync(state, says, times: 2);
+        await host.ReportedAsync(state, "", times: 2);
+        Assert.Equal(codes, host.Codes);
         await stop.CancelAsync();
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return (host.LastExport as ServedConfiguration)?.File.Text;

@@ -5,9 +5,11 @@ import { Bar, Empty, Failure, Search, State, Table, Title, Waiting } from '../pa
 import { html, useState } from '../preact.js';
 
 /**
+ * @typedef {{ time: string, is_paused: boolean, author: string }} Pause
  * @typedef {{ number: number, time: string, action: string, revision: string, previous_revision: string,
- *   author: string, state: string, reason: string }} Rollout
- * @typedef {{ id: string, name: string, state: string, revision: string, file: string, detail: string }} Host
+ *   author: string, state: string, reason: string, is_paused?: boolean, pauses?: Pause[] }} Rollout
+ * @typedef {{ id: string, name: string, state: string, revision: string, file: string, detail: string,
+ *   remedy?: string }} Host
  */
 
 const listedMax = 50;
@@ -18,6 +20,7 @@ const states = {
   failed: ['Failed', 'wrong'], trial: ['On trial', 'late'], pending: ['Pending', 'plain'],
   offline: ['Offline', 'paused'], current: ['Current', 'well'], unmanaged: ['Unmanaged', 'plain'],
   unknown: ['Unknown', 'late'], older: ['Older release', 'plain'],
+  paused: ['Paused', 'paused'], declined: ['Declined', 'late'],
 };
 
 /** @param {string} revision */
@@ -26,21 +29,37 @@ const shorten = revision => revision.slice(0, 12) || 'local';
 /** @param {{ state: string }} subject */
 const showState = ({ state }) => html`<${State} mood=${states[state][1]}>${states[state][0]}<//>`;
 
+/** @param {Rollout} rollout */
+const getState = rollout => (rollout.is_paused ? 'paused' : rollout.state);
+
+/** @param {Pause} pause */
+const describePause = ({ time, is_paused: isPaused, author }) =>
+  `${isPaused ? 'Paused' : 'Resumed'} ${author ? `by ${author}` : 'after the canary'}, ${moment(time)}.`;
+
+/** @param {Rollout} rollout */
+function showEvents(rollout) {
+  const text = [...(rollout.pauses ?? []).map(describePause), rollout.reason].join(' ').trim();
+  return text && html`<p class="why">${text}</p>`;
+}
+
 /** @param {string} path */
 const readText = async (path, options) => (await ask(path, options)).text();
 
 /** @param {{ rollout: Rollout, counts: Record<string, number> }} props */
 function Progress({ rollout, counts }) {
-  const { current = 0, trial = 0, pending = 0, failed = 0 } = counts;
-  const online = current + trial + pending + failed;
-  const [text, mood] = states[rollout.state];
+  const { current = 0, trial = 0, pending = 0, failed = 0, declined = 0 } = counts;
+  const online = current + trial + pending + failed + declined;
+  const [text, mood] = states[getState(rollout)];
   const target = rollout.state === 'rolled_back' ? rollout.previous_revision : rollout.revision;
   return html`
     <p class="verdict"><${State} mood=${mood}>Rollout ${rollout.number}: ${text.toLowerCase()}<//></p>
     ${rollout.reason && html`<p class="why wrong">${rollout.reason}</p>`}
+    ${rollout.is_paused && html`<p class="why">
+      Continue it with <code>weir config resume</code>, or cancel it with <code>weir config rollback</code>.</p>`}
     <p><${Bar} part=${online > 0 ? current / online : 0} />
       ${` ${current} of ${many(online, 'online managed host')} updated to `}<code>${shorten(target)}</code>
-      ${trial > 0 && `, ${trial} on trial`}</p>`;
+      ${trial > 0 && `, ${trial} on trial`}${failed > 0 && `, ${failed} failed`}
+      ${declined > 0 && `, ${declined} declined`}</p>`;
 }
 
 /** @param {{ number: number }} props */
@@ -71,7 +90,7 @@ function Hosts({ total }) {
       ['State', showState],
       ['Revision', host => html`<code>${shorten(host.revision)}</code>`],
       ['File', host => host.file],
-      ['Detail', host => host.detail, 'wide'],
+      ['Detail', host => (host.remedy ? `${host.detail}; ${host.remedy}` : host.detail), 'wide'],
     ]} />`;
 }
 
@@ -86,8 +105,8 @@ function History({ choose }) {
       ['Started', one => html`<span title=${moment(one.time)}>${ago(one.time)}</span>`],
       ['Revision', one => html`<code>${shorten(one.revision)}</code>`],
       ['Author', one => one.author],
-      ['Outcome', showState],
-    ]} below=${one => one.reason && html`<p class="why">${one.reason}</p>`} />`;
+      ['Outcome', one => showState({ state: getState(one) })],
+    ]} below=${showEvents} />`;
 }
 
 export function Rollouts() {

@@ -1,0 +1,26 @@
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Fleet;
+
+/// <summary>On a writer, reads why a managed host does not run a revision.</summary>
+internal static class HostFailure
+{
+    /// <returns>An unclassified fault for a host of 0.3.0.</returns>
+    public static Fault Read(Member host)
+    {
+        var managed = host.State.Managed;
+        if (managed.Fault is null) return ComponentFaults.Unclassified.Create().With("cause", managed.Failure);
+        var fault = FaultMessages.Read(managed.Fault);
+        if (fault.Kind != RolloutFaults.Undeliverable || fault["lane"].Length == 0) return fault;
+        // The id of a lane depends on the name of its endpoint, which only writers know.
+        var lanes = host.State.Lanes
+            .Where(lane => lane.Destination == fault.Subject && lane.Tenant == fault["tenant"]
+                && fault["endpoints"].Split(' ').Contains(lane.SpooledAs.Length > 0 ? lane.SpooledAs : lane.Endpoint))
+            .Select(lane => LanePauses.IdOf(
+                lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant))
+            .Distinct().ToList();
+        return fault.With("lane", lanes.FirstOrDefault()).With("other_lanes", string.Join(", ", lanes.Skip(1)));
+    }
+}

@@ -1,0 +1,84 @@
+using System.Text.Json.Nodes;
+using Weir.Cluster.Tests.Support;
+using Weir.Support;
+using Xunit.Abstractions;
+
+namespace Weir.Cluster.Tests.Writers;
+
+[Needs(Need.Namespaces)]
+public sealed class RolloutControlTests(ITestOutputHelper output)
+{
+    [Fact]
+    [Provokes("rollout.paused")]
+    public Task A_pause_and_the_tolerance_of_failures_survive_a_failover() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartManagedAsync(writers: 2, hosts: 3);
+        var survivor = fleet.Writers[1];
+        foreach (var name in new[] { "h1", "h2" }) await File.WriteAllTextAsync($"{fleet.Folder}/{name}.key", "k");
+        var text = fleet.Describe("one")
+            + $"local.file \"key\" {{ filename = \"{fleet.Folder}/\" + sys.env(\"NODE\") + \".key\" }}\n";
+        (await survivor.AskAsync("config", "pause")).Expect(1, "no rollout is running");
+        (await fleet.ApplyAsync(text, "0s", "--canary=h9")).Expect(1, "--canary h9 matches no");
+        (await fleet.ApplyAsync(text, "0s", "--max-failures=101%")).Expect(2, "--max-failures");
+
+        fleet.Say((await fleet.ApplyAsync(text, "0s", "--canary=h2", "--pause-after-canary", "--max-failures=34%"))
+            .Expect(0, "paused after the canary"));
+        await fleet.Writers[0].Process.KillAsync();
+        await survivor.SeeCodeAsync("rollout.paused");
+
+        (await fleet.ApplyAsync(fleet.Describe("two"))).Expect(1, "is paused");
+        Assert.All(fleet.Hosts[..2], host => Assert.DoesNotContain("cluster.revision", host.Log));
+        fleet.Say((await survivor.AskAsync("config", "resume"))
+            .Expect(0, "1 failed, 2 current", "revision.not_loaded", "complete"));
+        fleet.Say((await survivor.AskAsync("config", "history")).Expect(0, "--pause-after-canary", "resume"));
+    });
+
+    [Fact]
+    [Needs(Need.FormerRelease)]
+    public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.GrowAsync(writers: 1, hosts: 2);
+        var (writer, upgraded) = (fleet.Writers[0], fleet.Hosts[0]);
+        foreach (var node in fleet.Hosts.Append(writer)) node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        await fleet.StartManagedAsync(writers: 1, hosts: 2);
+        (await fleet.ApplyAsync(fleet.Describe("one"), "0s", "--pause-after-canary")).Expect(1, "upgrade the writers");
+
+        var applying = fleet.ApplyAsync(fleet.Describe("one"), "1s");
+        await writer.SeeHostsAsync("trial", 1);
+        await Task.WhenAll(writer.StopAsync(), upgraded.StopAsync());
+        (writer.Program, upgraded.Program) = (FleetNode.OrdinaryBuild, WeirProcess.Binary);
+        var temporary = Path.Combine(fleet.Folder, "no-tmp");
+        upgraded.Variables.Add($"TMPDIR={temporary}");
+        await Task.WhenAll(writer.StartAsync(), upgraded.StartAsync());
+        (await applying).Expect(0, "2 current", "complete");
+
+        // The upgraded host cannot plan. Only a rollout that this release began needs consent for that.
+        var next = await fleet.ApplyAsync(fleet.Describe("two"), "1s");
+        fleet.Say(next.Errors + next.Expect(
+            1, "the plan failed on h0", temporary, "1 declined, 1 current", "revision.plan_failed", "complete"));
+        (await fleet.ApplyAsync(fleet.Describe("two"), "1s", "--yes")).Expect(0, "2 current");
+        await fleet.ExpectVersionAsync("two", fleet.Hosts);
+        await fleet.ExpectEachLineOnceAsync();
+    });
+
+    [Fact]
+    [Provokes("rollout.files_missing", "rollout.unknown")]
+    public Task A_writer_reports_the_revisions_that_it_lacks() => TrialFleet.TryAsync(output, async fleet =>
+    {
+        await fleet.StartManagedAsync(writers: 1, hosts: 1);
+        var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
+        (await fleet.ApplyAsync(fleet.Describe("one"))).Expect(0);
+        await Task.WhenAll(writer.StopAsync(), host.StopAsync());
+
+        Directory.Delete(Path.Combine(writer.Storage, "cluster", "revisions"), recursive: true);
+        await writer.LaunchAsync();
+        await writer.SeeCodeAsync("rollout.files_missing");
+
+        var path = Path.Combine(host.Storage, "cluster", "revision");
+        var stored = JsonNode.Parse(await File.ReadAllTextAsync(path))!;
+        stored["rollout"] = (long)stored["rollout"]! + 1;
+        await File.WriteAllTextAsync(path, stored.ToJsonString());
+        await host.StartAsync();
+        await writer.SeeCodeAsync("rollout.unknown");
+    });
+}

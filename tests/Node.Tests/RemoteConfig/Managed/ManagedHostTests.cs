@@ -1,0 +1,154 @@
+using Weir.Node.RemoteConfig.Managed;
+using Weir.Node.RemoteConfig.Planning;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Fleet;
+using Weir.Routing.Foundation.Faults;
+using Weir.Support;
+
+namespace Weir.Node.Tests.RemoteConfig.Managed;
+
+public sealed class ManagedHostTests : IAsyncLifetime
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("weir-managed-");
+    private readonly ManualTime _time = new();
+    private RevisionForecast _forecast = new(null, HasLines: true);
+    private IReadOnlyList<string> _errors = [];
+    private HostTraffic _traffic;
+    private ManagedHost _host = null!;
+    private Func<Task> _stopAsync = () => Task.CompletedTask;
+
+    private string? Code => _host.FindProblem(hasLocalConfiguration: true)?.Code;
+
+    public Task InitializeAsync() => RestartAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _stopAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData("revision.stops_delivery", true)]
+    [InlineData("revision.plan_failed", true)]
+    [InlineData("revision.source_unreadable", true)]
+    [InlineData("revision.undeliverable", false)]
+    public async Task An_objection_needs_consent_except_in_a_rollback(string code, bool declines)
+    {
+        _forecast = new(FaultCatalogue.Find(code)!.Create(), HasLines: true);
+
+        var refused = await OrderAsync(2);
+
+        Assert.Equal((0L, code, declines), (refused.Rollout, refused.Fault.Code, refused.HasDeclined));
+        Assert.Null(_host.File);
+        Assert.Equal(3, (await OrderAsync(3, consentMs: 0)).Rollout);
+        Assert.Equal(1, (await OrderAsync(1)).Rollout);
+    }
+
+    [Fact]
+    [Provokes("revision.drops_everything")]
+    public async Task A_host_that_had_no_lines_reports_ten_minutes_of_drops_until_a_line_passes()
+    {
+        _forecast = new(null, HasLines: false);
+        await OrderAsync(1);
+        await RestartAsync();
+
+        Assert.Null(await PassAsync(minutes: 15));
+        _traffic = new(5, 0, DroppedLines: 5);
+        Assert.Null(await PassAsync(minutes: 9));
+        Assert.Equal("revision.drops_everything", await PassAsync(minutes: 2));
+
+        _traffic = new(6, SpooledLines: 1, 5);
+        await AdvanceUntilAsync(() => Code is null && !new HostRevisionFiles(_folder.FullName).IsUntested);
+    }
+
+    [Theory]
+    [InlineData(true, 1000)]
+    [InlineData(false, 0)]
+    public async Task A_revision_that_was_planned_on_lines_or_has_consent_is_not_watched(bool hasLines, int consentMs)
+    {
+        _forecast = new(null, hasLines);
+
+        await OrderAsync(1, consentMs);
+
+        Assert.False(new HostRevisionFiles(_folder.FullName).IsUntested);
+    }
+
+    [Fact]
+    [Provokes("revision.none", "revision.not_loaded", "revision.crashed")]
+    public async Task A_host_says_why_it_runs_no_revision_without_quoting_the_file()
+    {
+        Assert.Equal("revision.none", _host.FindProblem(hasLocalConfiguration: false)?.Code);
+
+        _errors = ["default.alloy:1:1: wrong\npassword = hunter2"];
+        Assert.DoesNotContain("hunter2", $"{await OrderAsync(1)}");
+        Assert.Equal("revision.not_loaded", Code);
+        Assert.Equal(FaultLevel.Error, _host.FindProblem(hasLocalConfiguration: false)?.Level);
+
+        await _stopAsync();
+        await new HostRevisionFiles(_folder.FullName).BeginTrialAsync(2);
+        await RestartAsync();
+        await AdvanceUntilAsync(() => Code == "revision.crashed");
+    }
+
+    [Theory]
+    [InlineData(MemberCondition.Left, 0, "Offline")]
+    [InlineData(MemberCondition.Alive, 0, "Offline")]
+    [InlineData(MemberCondition.Alive, 1, "Unmanaged")]
+    public void A_plan_does_not_judge_a_restarting_host_by_its_previous_run(
+        MemberCondition condition, int linkedSeconds, string outcome)
+    {
+        var host = new Member("h", default, condition, default, new NodeState { SupportsRevisions = true })
+        {
+            Age = TimeSpan.FromSeconds(linkedSeconds),
+        };
+
+        Assert.Equal(outcome, $"{FleetPlanRoutes.Classify(host, "h", Revision.Empty, Revision.Empty).Outcome}");
+    }
+
+    private async Task RestartAsync()
+    {
+        await _stopAsync();
+        _host = new(new(Managed: true), new HostRevisionFiles(_folder.FullName), new RecordingLog(), _time);
+        _host.Restore();
+        var stop = new CancellationTokenSource();
+        var running = _host.RunAsync(new ManagedNode(
+            _ => Task.FromResult(_errors), (_, _) => Task.FromResult(_forecast),
+            new RevisionTrial(() => new([], [], _traffic), _time), () => { }), stop.Token);
+        _stopAsync = async () =>
+        {
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        };
+    }
+
+    private async Task<ManagedState> OrderAsync(long rollout, int consentMs = 1000)
+    {
+        var order = new RunRevision
+        {
+            Rollout = rollout, File = "default.alloy", Text = $"// {rollout}", TrialMs = 1000, ConsentMs = consentMs,
+        };
+        await _host.AnswerAsync(new Request { RunRevision = order }, default);
+        await AdvanceUntilAsync(() => _host.Describe() is { IsOnTrial: false } state
+            && (state.Rollout == rollout || state.FailedRollout == rollout));
+        return _host.Describe();
+    }
+
+    private async Task<string?> PassAsync(int minutes)
+    {
+        var end = _time.GetUtcNow().AddMinutes(minutes);
+        await AdvanceUntilAsync(() => _time.NextDue > end);
+        return Code;
+    }
+
+    /// <summary>Polls, because the host writes real files between its timers.</summary>
+    private async Task AdvanceUntilAsync(Func<bool> holds)
+    {
+        for (var polls = 0; !holds(); polls++)
+        {
+            Assert.True(polls < 30_000, $"the host is stuck: {_host.Describe()}");
+            _time.AdvanceToNext();
+            await Task.Delay(1);
+        }
+    }
+}
