@@ -49,7 +49,7 @@ internal sealed class ManagedRollout(
         // A canary without lines would prove little, and hosts of 0.3.0 check less.
         var hosts = members.Where(host => Changes(host) || host.State.Managed?.Rollout == record.Id)
             .OrderByDescending(host =>
-                (RolloutWaves.HasLines(host), host.State.Managed.HasHadLines, host.State.Traffic?.ReadLines >= 1))
+                (RolloutWaves.HasLines(host), host.State.Managed.HasHadLines, RolloutWaves.GetLineRate(host) >= 1))
             .ThenBy(host => host.State.Name, StringComparer.Ordinal)
             .Select(host => Track(host, record, now)).OfType<RolloutHost>().ToList();
         var advanced = record.Clone();
@@ -106,7 +106,8 @@ internal sealed class ManagedRollout(
     /// <summary>The chosen canaries go first, then a canary for each file that needs one, and then the waves.</summary>
     private void Admit(RolloutRecord record, List<RolloutHost> hosts, DateTimeOffset now)
     {
-        var files = hosts.GroupBy(host => host.File).Select(same => new RolloutWaves([.. same]))
+        var isSupervised = record.Controls is { PausesAfterCanary: true } or { Canaries.Count: > 0 };
+        var files = hosts.GroupBy(host => host.File).Select(same => new RolloutWaves([.. same], isSupervised))
             .ToLookup(file => file.NeedsCanary);
         var chosen = hosts.FindAll(host => host is { IsChosen: true, IsOpen: true });
         var canaries = chosen.Count > 0 ? chosen

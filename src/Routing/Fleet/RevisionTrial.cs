@@ -33,10 +33,10 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>How long the end of a trial waits for the responses to its last lines.</summary>
     private static readonly TimeSpan ResponseMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>Lanes that failed revisions have left behind. They do not excuse the same mistake again.</summary>
-    private readonly HashSet<LaneKey> _blamedLanes = [];
+    /// <summary>Routes that failed revisions have left behind. They do not excuse the same mistake again.</summary>
+    private readonly HashSet<(string Destination, string Tenant)> _blamedRoutes = [];
 
-    private volatile Fault? _rejection;
+    private volatile Rejection? _rejection;
     private DateTimeOffset _blamedUntil;
 
     public HostTraffic ReadTraffic() => read().Traffic;
@@ -50,7 +50,7 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         var fault = RolloutFaults.DeadLetters.Create(letter.Lane.Destination)
             .With("detail", FaultText.Cut(letter.Detail, DetailLengthMax).Split('\n')[0]);
         fault = letter.StatusCode > 0 ? fault.With("status", letter.StatusCode) : fault.With("reason", letter.Reason);
-        _rejection = fault with { Since = time.GetUtcNow() };
+        _rejection = new Rejection(fault, letter.Lane, time.GetUtcNow());
     }
 
     /// <summary>Call it before a trial.</summary>
@@ -66,10 +66,11 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         CancellationToken cancel)
     {
         var (before, began) = (read(), time.GetUtcNow());
-        _blamedLanes.IntersectWith(before.Lanes.Select(lane => lane.Lane));
+        _blamedRoutes.IntersectWith(before.Lanes.Select(GetRoute));
+        var late = before.Lanes.Where(IsLate).Select(GetRoute).ToHashSet();
         // The dead letters of a reverted revision do not excuse the next one.
-        var expectsLetters = before.Lanes.Any(IsLate)
-            || (_rejection?.Since is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately);
+        var expectsLetters =
+            _rejection?.At is { } earlier && earlier > _blamedUntil && began - earlier < LaneStatus.Lately;
         if (await loadNext() is { } error) return error;
 
         var (vitals, loadedAt, activeAt) = (before, time.GetTimestamp(), time.GetTimestamp());
@@ -81,9 +82,10 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
             isLast = overtime >= ResponseMax || (overtime >= TimeSpan.Zero && !AwaitsResponse(vitals, overtime));
             if (vitals.Traffic.Entries > entries) activeAt = time.GetTimestamp();
             if ((BlameNewLanes(before, vitals) ?? FindUnhealthy(before, vitals, isLast)) is { } fault) return fault;
-            if (expectsLetters || _rejection is not { } rejection || rejection.Since <= began) continue;
+            if (expectsLetters || _rejection is not { } rejection || rejection.At <= began
+                || late.Contains((rejection.Lane.Destination, rejection.Lane.Tenant))) continue;
             _blamedUntil = time.GetUtcNow() + DeliveryMax;
-            return rejection;
+            return rejection.Fault;
         }
 
         var silence = time.GetElapsedTime(activeAt);
@@ -113,12 +115,12 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
     /// <summary>Finds lines for a tenant or destination that the host did not use before, and that are stuck.</summary>
     private Fault? BlameNewLanes(HostVitals before, HostVitals now)
     {
-        var leftovers = before.Lanes.Where(lane => _blamedLanes.Contains(lane.Lane)).ToList();
-        var known = before.Lanes.Select(GetRoute).Except(leftovers.Select(GetRoute)).ToHashSet();
+        var leftovers = before.Lanes.Where(lane => _blamedRoutes.Contains(GetRoute(lane))).ToList();
+        var known = before.Lanes.Select(GetRoute).Except(_blamedRoutes).ToHashSet();
         var stuck = now.Lanes.Where(lane => !known.Contains(GetRoute(lane)) && (IsHeld(lane) || IsRejectedAlone(lane))
             && lane.BacklogBytes > (leftovers.Find(old => old.Lane == lane.Lane)?.BacklogBytes ?? 0)).ToList();
         if (stuck is not [var first, ..]) return null;
-        _blamedLanes.UnionWith(stuck.Select(lane => lane.Lane));
+        _blamedRoutes.UnionWith(now.Lanes.Select(GetRoute).Except(known));
         var endpoints = now.Lanes.Where(lane => GetRoute(lane) == GetRoute(first) && lane.BacklogFragments > 0);
         return RolloutFaults.Undeliverable.Create(first.Lane.Destination)
             .With("tenant", first.Lane.Tenant).With("code", first.Fault?.Code)
@@ -159,4 +161,6 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 
         return true;
     }
+
+    private sealed record Rejection(Fault Fault, LaneKey Lane, DateTimeOffset At);
 }

@@ -25,12 +25,13 @@ internal sealed record RolloutHost(Member Member, string File, HostPhase Phase, 
 
 /// <summary>Decides which hosts of one file go next.</summary>
 /// <param name="hosts">The best canary first.</param>
-internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts)
+/// <param name="isSupervised">The operator chose the canaries or will inspect them, so only one is added.</param>
+internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts, bool isSupervised)
 {
     /// <summary>5,000 hosts take seven waves.</summary>
     private const int Growth = 5;
 
-    /// <summary>A host's reported traffic includes metrics, so the search for log lines needs an end.</summary>
+    /// <summary>Lines may pause during every trial, so the search for them needs an end.</summary>
     private const int QuietCanariesMax = 3;
 
     /// <summary>Hosts stop reporting changes of a rate below this.</summary>
@@ -40,14 +41,19 @@ internal sealed class RolloutWaves(IReadOnlyList<RolloutHost> hosts)
 
     /// <summary>No host has passed yet, or only quiet ones while another host has lines.</summary>
     public bool NeedsCanary => hosts.Any(host => host.IsOpen) && (!Passed.Any()
-        || (!Passed.Any(host => HadLines(host.Member)) && Passed.Count(host => !host.IsChosen) < QuietCanariesMax
+        || (!Passed.Any(host => HadLines(host.Member))
+            && Passed.Count(host => !host.IsChosen) < (isSupervised ? 1 : QuietCanariesMax)
             && hosts.Any(host => host.Phase == HostPhase.OnTrial || (host.IsOpen && HasLines(host.Member)))));
 
     public IEnumerable<RolloutHost> OnTrial => _hosts[HostPhase.OnTrial];
 
     private IEnumerable<RolloutHost> Passed => _hosts[HostPhase.Passed];
 
-    public static bool HasLines(Member host) => host.State.Traffic?.ReadLines >= LinesPerSecondMin;
+    public static bool HasLines(Member host) => GetLineRate(host) >= LinesPerSecondMin;
+
+    /// <summary>Log lines per second. Hosts of 0.3.0 do not report their samples and spans separately.</summary>
+    public static double GetLineRate(Member host) =>
+        host.State.Traffic is { } rates ? rates.ReadLines - rates.ReadSamples - rates.ReadSpans : 0;
 
     public IEnumerable<RolloutHost> ChooseNext()
     {

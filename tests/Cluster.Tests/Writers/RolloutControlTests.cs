@@ -10,7 +10,9 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
 {
     [Fact]
     [Provokes("rollout.paused")]
-    public Task A_pause_and_the_tolerance_of_failures_survive_a_failover() => TrialFleet.TryAsync(output, async fleet =>
+    public Task A_pause_and_the_tolerance_of_failures_survive_a_failover() => TrialFleet.TryAsync(output, PauseAsync);
+
+    private static async Task PauseAsync(TrialFleet fleet)
     {
         await fleet.StartManagedAsync(writers: 2, hosts: 3);
         var survivor = fleet.Writers[1];
@@ -31,11 +33,13 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         fleet.Say((await survivor.AskAsync("config", "resume"))
             .Expect(0, "1 failed, 2 current", "revision.not_loaded", "complete"));
         fleet.Say((await survivor.AskAsync("config", "history")).Expect(0, "--pause-after-canary", "resume"));
-    });
+    }
 
     [Fact]
     [Needs(Need.FormerRelease)]
-    public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, async fleet =>
+    public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, UpgradeAsync);
+
+    private static async Task UpgradeAsync(TrialFleet fleet)
     {
         await fleet.GrowAsync(writers: 1, hosts: 2);
         var (writer, upgraded) = (fleet.Writers[0], fleet.Hosts[0]);
@@ -59,11 +63,13 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         (await fleet.ApplyAsync(fleet.Describe("two"), "1s", "--yes")).Expect(0, "2 current");
         await fleet.ExpectVersionAsync("two", fleet.Hosts);
         await fleet.ExpectEachLineOnceAsync();
-    });
+    }
 
     [Fact]
     [Provokes("rollout.files_missing", "rollout.unknown")]
-    public Task A_writer_reports_the_revisions_that_it_lacks() => TrialFleet.TryAsync(output, async fleet =>
+    public Task A_writer_reports_the_revisions_that_it_lacks() => TrialFleet.TryAsync(output, LoseFilesAsync);
+
+    private static async Task LoseFilesAsync(TrialFleet fleet)
     {
         await fleet.StartManagedAsync(writers: 1, hosts: 1);
         var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
@@ -80,5 +86,5 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         await File.WriteAllTextAsync(path, stored.ToJsonString());
         await host.StartAsync();
         await writer.SeeCodeAsync("rollout.unknown");
-    });
+    }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
 using Xunit.Abstractions;
@@ -22,6 +23,7 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
         ("default", "defualt", "--trial=20s", ["loki.write.defualt"]),
         (Stage, "stage.drop { expression = \".\" }", "--trial=2s", ["drop_stage", "nothing was applied"]),
         (Stage, Typo, "--trial=20s --yes", ["revision.undeliverable"]),
+        (Stage, Typo, "--trial=20s --yes", ["revision.undeliverable"]), // the held lane exists by now
         ("version =", "a = \"1\", b = \"2\", c = \"3\", d =", "--trial=20s", ["revision.dead_letters"]),
         (Write, "loki.source.api \"in\" {\nhttp {\nlisten_address = \"127.0.0.1\"\nlisten_port = PORT\n}" + Forward
             + Write, "--trial=2s", ["revision.unhealthy"]),
@@ -38,11 +40,15 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public Task Bad_changes_stop_at_the_canary_and_good_ones_complete() => TrialFleet.TryAsync(output, async fleet =>
+    [Trait("Kind", "Wording")]
+    public Task Bad_changes_stop_at_the_canary_and_good_ones_complete() =>
+        TrialFleet.TryAsync(output, RunUnderLoadAsync);
+
+    private static async Task RunUnderLoadAsync(TrialFleet fleet)
     {
         await fleet.GrowAsync(writers: 1, hosts: 2);
         var tenants = string.Concat(
-            FleetLines.Tenants.Concat(["normal", "outage"]).Select(id => $"tenant {{ id = \"{id}\" }}\n"));
+            FleetLines.Tenants.Concat(["shop", "normal", "outage"]).Select(id => $"tenant {{ id = \"{id}\" }}\n"));
         fleet.Writers[0].Configuration =
             fleet.Writers[0].Configuration.Replace("basic_auth", tenants + "basic_auth", StringComparison.Ordinal);
         fleet.Sinks[0].Rules = new LokiRules(TimeProvider.System) { LabelsMax = (6, 1024, 2048) };
@@ -57,17 +63,22 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
         }
 
         await changing;
-    });
+    }
 
     private static async Task ChangeAsync(TrialFleet fleet)
     {
-        var (writer, text) = (fleet.Writers[0], fleet.Describe("one"));
+        var (writer, text, printed) = (fleet.Writers[0], fleet.Describe("one"), "");
         foreach (var (old, next, flags, says) in BadChanges)
         {
             var result = await ApplyAsync(text.Replace(old, next, StringComparison.Ordinal), $"{flags} --canary=h0");
             fleet.Say(result.Expect(1, says) + result.Errors);
             Assert.DoesNotContain("revision loaded", fleet.Hosts[1].Log);
+            printed += result.Expect(1);
         }
+
+        var lane = Regex.Match(printed, @"`weir lanes move (\S+) --tenant ID`").Groups[1].Value;
+        fleet.Say((await writer.AskAsync("lanes", "move", lane, "--tenant", "shop", "--yes")).Expect(0));
+        await fleet.Sinks[0].WaitAsync(all => all.Any(one => one.Tenant == "shop"), Eventually.Patience, "held lines");
 
         foreach (var (old, next, shows) in GoodChanges)
         {
@@ -83,6 +94,7 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
         fleet.Say((await ApplyAsync(text, "--trial=4s --canary=h0,h1", "outage")).Expect(0, "2 current", "complete"));
         await fleet.Sinks[0].ReturnAsync();
         await fleet.Sinks[0].WaitAsync(all => all.Any(one => one.Tenant == "outage"), Eventually.Patience, "outage");
+        Assert.Distinct(fleet.Sinks[0].Arrivals.Where(one => one.Tenant == "shop").Select(one => one.Line));
 
         Task<CommandResult> ApplyAsync(string file, string flags, string round = "normal") => writer.AskAsync(
         [

@@ -182,6 +182,7 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     {
         AddHosts(30);
         _hosts[7].State.Managed.Attributes["env"] = _hosts[8].State.Managed.Attributes["env"] = "test";
+        _hosts[10].State.Traffic = new TrafficState { ReadLines = 9, ReadSamples = 5, ReadSpans = 4 };
         _hosts[20].State.Traffic = new TrafficState { ReadLines = 0.2 };
         _record.Controls = RolloutPolicy.Parse([canary], null, pausesAfterCanary: true);
 

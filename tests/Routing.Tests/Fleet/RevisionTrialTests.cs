@@ -78,6 +78,16 @@ public sealed class RevisionTrialTests
         Assert.NotNull(Run(() => AddDeadLetter(400)));
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("other", true)]
+    public void An_old_backlog_excuses_only_the_rejections_of_its_own_tenant(string tenant, bool fails)
+    {
+        SetLane(tenant, LaneState.Retrying);
+
+        Assert.Equal(fails, Run(() => AddDeadLetter(400)) is not null);
+    }
+
     [Fact]
     public void The_end_of_a_trial_waits_for_the_response_to_its_last_lines()
     {

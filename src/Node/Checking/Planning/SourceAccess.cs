@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Weir.Node.Configuration;
 using Weir.Node.Docker;
 using Weir.Node.Platform.Linux;
@@ -19,10 +18,10 @@ internal static class SourceAccess
     {
         FileSourceOptions => newInputs.Select(FindFileObstacle).FirstOrDefault(obstacle => obstacle is not null),
         JournalSourceOptions journal when journal.Path != (former as JournalSourceOptions)?.Path =>
-            new HostInspection().JournalProblem(journal.Path),
+            new HostInspection().FindJournalFault(journal.Path)?.Cause,
         DockerSourceOptions docker when docker.Host != (former as DockerSourceOptions)?.Host
             && docker.Host.StartsWith(UnixScheme, StringComparison.Ordinal) =>
-            new HostInspection().SocketProblem(docker.Host[UnixScheme.Length..]),
+            new HostInspection().FindSocketFault(docker.Host[UnixScheme.Length..])?.Cause,
         _ => null,
     };
 
@@ -35,6 +34,6 @@ internal static class SourceAccess
             else error = facts.Kind == FileKind.Directory ? LibC.ErrorIsDirectory : 0;
         }
 
-        return error == 0 ? null : $"{path}: {Marshal.GetPInvokeErrorMessage(error)}";
+        return error == 0 ? null : $"{path}: {FileErrors.ToFault(error).Cause}";
     }
 }

@@ -202,7 +202,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             TimeSpan.FromMilliseconds(order.TrialMs), () => LoadAsync(node, order, cancel),
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
         if (fault is not null) return fault;
-        _hadLines = node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
+        // Without a trial, another canary would prove no more than this one.
+        _hadLines = !hasTrial || node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;
         await KeepAsync(order, order.ConsentMs <= 0 || forecast.HasLines ? null : isChanged ? new(before) : _watch);
         return null;
     }

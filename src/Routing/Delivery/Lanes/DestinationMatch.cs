@@ -4,9 +4,6 @@ namespace Weir.Routing.Delivery.Lanes;
 /// its components, so component and label decide.</summary>
 internal static class DestinationMatch
 {
-    /// <summary>Begins the health message of a destination without a match.</summary>
-    public const string NoWriter = "no live writer";
-
     /// <returns>The same id; else the top-level one, or the only one, with the same component and label; else
     /// null.</returns>
     public static string? Find(string destination, IEnumerable<string> candidates)
