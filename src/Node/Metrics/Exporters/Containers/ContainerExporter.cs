@@ -154,7 +154,7 @@ internal sealed class ContainerExporter : IMetricsExporter
         }
         catch (DockerException silent)
         {
-            _trouble = silent.Message;
+            _trouble = silent.SocketFault?.Cause ?? silent.Message;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
