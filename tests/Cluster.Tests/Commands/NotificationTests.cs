@@ -24,10 +24,13 @@ public sealed class NotificationTests : IDisposable
         await using var weir = Start(loki, "problems_for = \"4s\"", ["a line"]);
 
         await UntilAsync(1);
-        loki.Account = "weir:secret";
+        var wrong = await File.ReadAllTextAsync($"{_folder}/main.alloy");
+        var right = wrong.Replace("secret", "other", StringComparison.Ordinal);
+        await File.WriteAllTextAsync($"{_folder}/main.alloy", right);
+        await WeirCommand.RunAsync("reload", "--addr", (await weir.AddressAsync()).Authority);
         await UntilAsync(2);
 
-        Assert.Matches(@"^firing (\S+),resolved \1$", string.Join(',', _receiver.Events));
+        Assert.Equal(["firing endpoint.unauthorized", "resolved endpoint.unauthorized"], _receiver.Events);
         var annotations = _receiver.Calls[0].Json["commonAnnotations"]!;
         Assert.NotEmpty($"{annotations["remedy"]}");
         Assert.False(_receiver.Calls[0].Has("secret"));

@@ -293,6 +293,18 @@ public sealed class AlertingTests : FaultTrial
         await ExpectProblemsAsync("alert.state_unusable");
     }
 
+    [Fact]
+    public async Task A_revision_neither_brings_an_alerting_block_nor_removes_the_local_one()
+    {
+        Assert.Single(new ForeignConfigurationReader().Read(new("default.alloy", "alerting { }")).Errors);
+        await StartAsync($"alerting {{\n{Receiver()} }}");
+        Running.Alerts!.Configure(Running.Alerts.Settings.Options, pins: true);
+
+        await ReloadAsync("");
+
+        await AlertsAsync(0, "test");
+    }
+
     private string Receiver(string type = "webhook") => $"receiver {{\n name = \"{type}\"\n type = \"{type}\"\n"
         + $" url = \"{_sink.Url}/{type}\"\n repeat_interval = \"24h\"\n }}\n";
 

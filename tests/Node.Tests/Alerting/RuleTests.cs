@@ -3,6 +3,7 @@ using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Expressions.Filters;
 using Weir.Support;
@@ -37,6 +38,19 @@ public sealed class RuleTests
 
         Assert.Equal(
             expected, $"{settings.Receivers.SingleOrDefault()?.Type}{settings.Faults.SingleOrDefault()?.Code}");
+    }
+
+    [Theory]
+    [InlineData("alerting {\n receiver {\n match = {a = \"b\"}\n url = \"https://ntfy.sh/walrus\"\n }\n}")]
+    [InlineData("alerting { receiver { ulr = \"https://ntfy.sh/walrus\" } }")]
+    public void The_shown_configuration_hides_the_URL_of_a_receiver_and_no_other(string block)
+    {
+        const string Other = "\nloki.write \"a\" {\n endpoint {\n url = \"http://loki/push\"\n }\n}";
+
+        var shown = RedactedText.Of(new SourceFile("main.alloy", block + Other));
+
+        Assert.DoesNotMatch("walrus", shown);
+        Assert.Matches("http://loki/push", shown);
     }
 
     [Fact]

@@ -35,6 +35,7 @@ internal static class SecretMask
     {
         var text = source.LineText(line).ToString().ToCharArray();
         var inHeaders = StandsInHeaders(source, line);
+        var hasSecretUrl = MayHaveReceiverUrl(source, line);
         var secretName = false;
         for (var at = 0; at < text.Length; at++)
         {
@@ -50,7 +51,7 @@ internal static class SecretMask
                 var isValue = text.AsSpan(0, at).TrimEnd() is [.., '=' or ':'];
                 if (!isValue && IsName(text, end))
                     secretName = inHeaders || IsHidden(text.AsSpan(at + 1, Math.Max(0, end - at - 1)));
-                else if (secretName && !IsVariable(text, at, end))
+                else if ((secretName || hasSecretUrl) && !IsVariable(text, at, end))
                     text.AsSpan(at + 1, Math.Max(0, end - at - 1)).Fill('*');
                 else MaskCredentials(text.AsSpan(at, end - at));
                 at = end;
@@ -78,6 +79,21 @@ internal static class SecretMask
         var isReading = function.EndsWith("sys.env", StringComparison.Ordinal)
             || function is "env" or [.., ' ' or '=' or '(', 'e', 'n', 'v'];
         return isReading && end > start && !text[(start + 1)..end].ContainsAnyExcept(VariableCharacters);
+    }
+
+    // The whole URL of an alert receiver is a credential, whatever its argument is called.
+    private static bool MayHaveReceiverUrl(SourceFile source, int line)
+    {
+        if (!source.LineText(line).Contains('/') && source.LineText(line).IndexOf("url") < 0) return false;
+        var depth = 0;
+        for (var above = Math.Max(1, line - HeaderLinesMax); ; above++)
+        {
+            var text = source.LineText(above);
+            var isInside = depth > 0 || (text.IndexOf("receiver") is >= 0 and var at
+                && text[(at + "receiver".Length)..].TrimStart() is ['{' or '"', ..] && text[..at] is not [.., '.']);
+            if (above == line) return isInside;
+            depth = isInside ? depth + text.Count('{') - text.Count('}') : 0;
+        }
     }
 
     // By how configurations are laid out: the text may be broken anywhere.
