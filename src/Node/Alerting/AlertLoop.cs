@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
@@ -34,6 +35,7 @@ internal sealed record AlertContext(
 
 /// <summary>Evaluates, saves, replicates and notifies, in this order. A writer without the singleton only saves and
 /// replicates.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
     AlertContext node, AlertState state, StateFile file, Replication replication, Func<AlertSettings> getSettings)
 {

@@ -4,7 +4,7 @@ using Akka.Cluster.Tools.Singleton;
 namespace Weir.Node.Cluster.Writers;
 
 /// <summary>The cluster singleton of alerting. The writer on which it lives evaluates the rules and notifies.</summary>
-internal sealed class AlertSingleton(Action<int> count) : UntypedActor
+internal static class AlertSingleton
 {
     /// <summary>Writers of older releases lack this role, so the singleton is never placed on them.</summary>
     public const string Role = "alerts";
@@ -17,15 +17,18 @@ internal sealed class AlertSingleton(Action<int> count) : UntypedActor
         Action<int> add = change => Interlocked.Add(ref instances, change);
         cluster.Starting += system => system.ActorOf(
             ClusterSingletonManager.Props(
-                Props.Create(() => new AlertSingleton(add)), PoisonPill.Instance,
+                Props.Create(() => new Marker(add)), PoisonPill.Instance,
                 ClusterSingletonManagerSettings.Create(system).WithRole(Role)),
             Role);
         return () => ready.IsCompleted && Volatile.Read(ref instances) > 0;
     }
 
-    protected override void PreStart() => count(1);
+    internal sealed class Marker(Action<int> count) : UntypedActor
+    {
+        protected override void PreStart() => count(1);
 
-    protected override void OnReceive(object message) => Unhandled(message);
+        protected override void OnReceive(object message) => Unhandled(message);
 
-    protected override void PostStop() => count(-1);
+        protected override void PostStop() => count(-1);
+    }
 }
