@@ -19,8 +19,8 @@ internal static class HostFailure
             .Where(lane => lane.Destination == fault.Subject && lane.Tenant == fault["tenant"]
                 && fault["endpoints"].Split(' ').Contains(lane.SpooledAs.Length > 0 ? lane.SpooledAs : lane.Endpoint))
             .Select(lane => LanePauses.IdOf(
-                lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant))
-            .Distinct().ToList();
-        return fault.With("lane", lanes.FirstOrDefault()).With("other_lanes", string.Join(", ", lanes.Skip(1)));
+                lane.PushedTo.Length > 0 ? lane.PushedTo : lane.Destination, lane.Endpoint, lane.Tenant));
+        // One move takes the lines from all endpoints that share them.
+        return fault.With("lane", lanes.FirstOrDefault());
     }
 }

@@ -77,8 +77,7 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
         }
 
         var lane = Regex.Match(printed, @"`weir lanes move (\S+) --tenant ID`").Groups[1].Value;
-        fleet.Say((await writer.AskAsync("lanes", "move", lane, "--tenant", "shop", "--yes")).Expect(0));
-        await fleet.Sinks[0].WaitAsync(all => all.Any(one => one.Tenant == "shop"), Eventually.Patience, "held lines");
+        var moved = (await writer.AskAsync("lanes", "move", lane, "--tenant", "shop", "--yes")).Expect(0);
 
         foreach (var (old, next, shows) in GoodChanges)
         {
@@ -94,7 +93,12 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
         fleet.Say((await ApplyAsync(text, "--trial=4s --canary=h0,h1", "outage")).Expect(0, "2 current", "complete"));
         await fleet.Sinks[0].ReturnAsync();
         await fleet.Sinks[0].WaitAsync(all => all.Any(one => one.Tenant == "outage"), Eventually.Patience, "outage");
-        Assert.Distinct(fleet.Sinks[0].Arrivals.Where(one => one.Tenant == "shop").Select(one => one.Line));
+        foreach (var held in fleet.Sinks.Select(sink => sink.Arrivals.Where(one => one.Tenant == "shop").ToList()))
+        {
+            Assert.NotEmpty(held);
+            Assert.Contains($"moved {held.Count} ", moved);
+            Assert.Distinct(held.Select(one => (one.Stream, one.Line)));
+        }
 
         Task<CommandResult> ApplyAsync(string file, string flags, string round = "normal") => writer.AskAsync(
         [

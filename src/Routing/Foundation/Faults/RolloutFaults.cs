@@ -61,8 +61,7 @@ internal static class RolloutFaults
         Cause = NotApplied + "the writers do not deliver the lines of {subject}[[ for the tenant \"{tenant}\"]]"
             + "[[ ({code})]]",
         Remedy = "correct the tenant or destination, or configure it on the writers first"
-            + "[[; to deliver the held lines, run `weir lanes move {lane} --tenant ID` with the intended tenant]]"
-            + "[[, and likewise for {other_lanes}]]",
+            + "[[; to deliver the held lines, run `weir lanes move {lane} --tenant ID` with the intended tenant]]",
         Runbook = Section,
     };
 
