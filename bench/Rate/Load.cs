@@ -19,6 +19,8 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
         new("pipeline", 1, 10_000) { Process = Pipeline },
         new("busy", 50, 10_000) { Process = Pipeline },
         new("burst", 1, 0) { Burst = 1_000_000, IsOnRequest = true },
+        new("files-3000", 3_000, 3_000) { IsOnRequest = true },
+        new("files-100", 100, 10_000) { IsOnRequest = true },
 
         // Pairs: ten times the work should cost ten times as much at the most.
         new("files-1000", 1_000, 2_000) { IsOnRequest = true },
