@@ -48,6 +48,19 @@ public sealed class JournalMatrixTests : TailMatrixTrial
         await ExpectRecoveryAsync();
     }
 
+    [Fact]
+    public async Task A_journal_that_hangs_is_a_problem_until_it_responds()
+    {
+        await StartHealthyAsync();
+        using (var mkfifo = Process.Start("mkfifo", $"{Journal}/b.journal")) await mkfifo.WaitForExitAsync();
+
+        await ExpectProblemsAsync("file.unresponsive"); // opening a pipe blocks until it has a writer
+        using (File.OpenHandle($"{Journal}/b.journal", access: FileAccess.ReadWrite, share: FileShare.ReadWrite))
+            File.Delete($"{Journal}/b.journal");
+
+        await ExpectRecoveryAsync();
+    }
+
     protected override async Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)
     {
         Directory.CreateDirectory(Journal);

@@ -11,22 +11,30 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
     private static readonly TimeSpan GapMin = TimeSpan.FromMilliseconds(100);
     private const int GapFactor = 20;
 
+    // A scan that hung for an hour must not suspend discovery for twenty.
+    private static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
+
     private readonly Dictionary<string, IDisposable> _folders = new(StringComparer.Ordinal);
     private (object Patterns, FileMatches Matches)? _last;
     private long _scannedAt;
     private TimeSpan _gap;
 
+    public HangWatch Hangs { get; } = new(time);
+
     public FileMatches Scan(IReadOnlyList<IReadOnlyDictionary<string, string>> patterns, TimeSpan ignoreOlderThan)
     {
         var youngerThan = ignoreOlderThan > TimeSpan.Zero ? UnixNanoseconds.Of(time.GetUtcNow() - ignoreOlderThan) : 0;
         var started = time.GetTimestamp();
-        var matches = FileMatcher.Match(patterns, youngerThan);
-        if (Watch(matches.Folders)) matches = FileMatcher.Match(patterns, youngerThan); // names that came in between
+        var matches = Hangs.Watch(() =>
+        {
+            var found = FileMatcher.Match(patterns, youngerThan);
+            return Watch(found.Folders) ? FileMatcher.Match(patterns, youngerThan) : found; // names may have appeared
+        });
         if (_last is { } last && ReferenceEquals(last.Patterns, patterns)) matches.KeepUnlisted(last.Matches);
         _last = (patterns, matches);
         _scannedAt = time.GetTimestamp();
         var gap = time.GetElapsedTime(started, _scannedAt) * GapFactor;
-        _gap = gap > GapMin ? gap : GapMin;
+        _gap = TimeSpan.FromTicks(Math.Clamp(gap.Ticks, GapMin.Ticks, GapMax.Ticks));
         return matches;
     }
 

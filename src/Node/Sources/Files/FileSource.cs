@@ -86,7 +86,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             [.. tails.Select(tail => tail.Unread).OfType<UnreadData>()],
             readAt == 0 ? null : UnixNanoseconds.ToTime(readAt))
         {
-            Faults = [.. tails.Where(tail => tail.IsHanging).Select(tail => FileFaults.Unresponsive.Create(tail.Path))],
+            Faults = [.. tails.SelectMany(tail => tail.Hangs.FindFaults(tail.Path)), .. _discovery.Hangs.FindFaults()],
         };
     }
 

@@ -36,7 +36,7 @@ public sealed record LocalFileMatchExports
 }
 
 /// <summary><c>local.file_match</c>: the files that globs match, kept current.</summary>
-public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
+public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgressSource
 {
     private readonly WakeSignal _wake;
     private readonly FileDiscovery _discovery;
@@ -59,6 +59,8 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>
 
     /// <summary>The exported targets, with their globs.</summary>
     internal FileMatches? Matches => Volatile.Read(ref _exported);
+
+    SourceProgress IProgressSource.ReadProgress() => new([], null) { Faults = _discovery.Hangs.FindFaults() };
 
     public override async Task RunAsync(CancellationToken cancel)
     {

@@ -10,7 +10,7 @@ internal sealed record JournalForm(JournalLabels Labels, bool AsJson);
 /// <summary>Moves the lines of one open journal to the pipeline, one batch a read.</summary>
 internal sealed class JournalPump(
     IComponentHost host, ISourcePositions positions, SourceKey source, IJournal journal, JournalLines lines,
-    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form, TimestampBacklog backlog)
+    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form, TimestampBacklog backlog, HangWatch hangs)
 {
     /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -60,7 +60,7 @@ internal sealed class JournalPump(
         try
         {
             var (labels, asJson) = form();
-            var isEnd = lines.Fill(batch, labels, asJson);
+            var isEnd = hangs.Watch(() => lines.Fill(batch, labels, asJson));
             metrics.Add(lines.TakeCounts());
             if (lines.TakeGap() is { } gap) Note(gap);
             if (batch.Count > 0) backlog.NoteSending(batch.Entries[0].Timestamp);

@@ -31,6 +31,7 @@ internal sealed class JournalSource(
     private readonly JournalMetrics _metrics = new(host.Events, host.Id);
     private readonly RunningArguments<Arguments> _arguments = new();
     private readonly TimestampBacklog _backlog = new(host.Time);
+    private readonly HangWatch _hangs = new(host.Time);
     private volatile JournalPump? _pump;
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -40,7 +41,10 @@ internal sealed class JournalSource(
     public override object? Status => _arguments.Current is { } arguments
         ? new JournalStatus(arguments.Options.Path, _pump?.Position) : null;
 
-    public SourceProgress ReadProgress() => TimestampBacklog.Combine([(HostJournal, _backlog)]);
+    public SourceProgress ReadProgress() => TimestampBacklog.Combine([(HostJournal, _backlog)]) with
+    {
+        Faults = _hangs.FindFaults(_arguments.Current?.Options.Path ?? ""),
+    };
 
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
@@ -72,7 +76,7 @@ internal sealed class JournalSource(
     private async Task FollowAsync(JournalSourceOptions options, Action opened, CancellationToken cancel)
     {
         var source = new SourceKey(Id, options.Path.Length > 0 ? options.Path : HostJournal);
-        using var journal = open(options);
+        using var journal = _hangs.Watch(() => open(options));
         opened();
         using var lines = new JournalLines(journal, options.Matches);
         Resume(options, lines, await positions.ResumeAsync(source, cancel));
@@ -81,7 +85,7 @@ internal sealed class JournalSource(
         ReportHealth(journal, isAhead);
         using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo) { Source = Host };
         _pump = new JournalPump(
-            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form, _backlog);
+            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form, _backlog, _hangs);
         _backlog.FindEndAsync = () => Task.FromResult(FindEnd(options));
         try
         {
@@ -142,7 +146,7 @@ internal sealed class JournalSource(
     /// <exception cref="JournalException">It cannot be read any more.</exception>
     private void ReportHealth(IJournal journal, bool isAhead)
     {
-        Fault?[] faults = [journal.CheckAccess(), isAhead ? JournalFaults.ClockAhead.Create() : null];
+        Fault?[] faults = [_hangs.Watch(journal.CheckAccess), isAhead ? JournalFaults.ClockAhead.Create() : null];
         Host.Report([.. faults.OfType<Fault>()], "tailing the journal");
     }
 

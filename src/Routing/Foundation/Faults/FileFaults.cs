@@ -110,8 +110,8 @@ internal static class FileFaults
 
     public static readonly FaultKind Unresponsive = new("file.unresponsive", FaultLevel.Error)
     {
-        Meaning = "A system call for a tailed file has not returned for a minute.",
-        Cause = "{subject}: the file system does not respond",
+        Meaning = "A read of a file or journal, or a scan for files, has not returned for a minute.",
+        Cause = "[[{subject}: ]]the file system does not respond",
         Remedy = "check its disk, or the server of its network mount",
         Summary = Unread,
         Effect = HealthEffect.None,

@@ -56,7 +56,7 @@ internal sealed class FileTail : IAsyncDisposable
     /// <inheritdoc cref="TailedPath.ReadAt"/>
     public long ReadAt => _path.ReadAt;
 
-    public bool IsHanging => _path.IsHanging;
+    public HangWatch Hangs => _path.Hangs;
 
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;
@@ -137,7 +137,7 @@ internal sealed class FileTail : IAsyncDisposable
         }
         finally
         {
-            _path.SetAccessing(false);
+            _path.Hangs.SetAccessing(false);
         }
     }
 
@@ -153,9 +153,9 @@ internal sealed class FileTail : IAsyncDisposable
         for (;;)
         {
             cancel.ThrowIfCancellationRequested();
-            _path.SetAccessing(true);
+            _path.Hangs.SetAccessing(true);
             _follower.FollowIfDue();
-            _path.SetAccessing(false);
+            _path.Hangs.SetAccessing(false);
             _follower.RestartIfAsked();
             var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();

@@ -99,13 +99,13 @@ internal sealed class GenerationReader(TailedPath path, TailWatch watch, Generat
     {
         for (var atEnd = PassOutcome.CaughtUp; !file.IsGone;)
         {
-            path.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
+            path.Hangs.SetAccessing(!file.File.IsCompressed); // a seek in a large archive can take minutes
             file.Refresh(_setting.Time.GetTimestamp());
             var (content, from, count) = (file.File.Content, file.Cursor.Offset, files.Count);
             if (content.IsResting) return atEnd;
             var flush = IsLastLineDue(file);
             var read = _lines.Read(file.Cursor, path.Labels, flush, out var batch);
-            path.SetAccessing(false);
+            path.Hangs.SetAccessing(false);
             switch (read)
             {
                 case ReadOutcome.NeedsMemory:

@@ -11,8 +11,6 @@ namespace Weir.Node.Sources.Files.Tailing;
 /// <summary>A path that is tailed: what its component asks of it, and what it shows.</summary>
 internal sealed class TailedPath
 {
-    private static readonly TimeSpan AccessTimeMax = TimeSpan.FromMinutes(1);
-
     private readonly int _slot;
     private readonly Lock _showing = new();
     private (ulong Inode, long Position, long Size, int Pending) _progress;
@@ -24,7 +22,7 @@ internal sealed class TailedPath
     private Fault? _obstacle;
     private Fault? _readError;
     private (Fault Fault, long At)? _doubt;
-    private long _passed, _unread, _accessingSince;
+    private long _passed, _unread;
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
@@ -33,6 +31,7 @@ internal sealed class TailedPath
         _labels = labels;
         Setting = setting;
         Name = name;
+        Hangs = new HangWatch(setting.Time);
         Counters = setting.Metrics.For(name);
     }
 
@@ -86,7 +85,7 @@ internal sealed class TailedPath
     /// <summary>When a read last succeeded, in Unix nanoseconds; 0: never.</summary>
     public long ReadAt { get; private set; }
 
-    public bool IsHanging => Volatile.Read(ref _accessingSince) is not 0 and var since && IsOver(AccessTimeMax, since);
+    public HangWatch Hangs { get; }
 
     public long UnixNow => UnixNanoseconds.Of(Setting.Time.GetUtcNow());
 
@@ -126,10 +125,6 @@ internal sealed class TailedPath
         // Also where nothing was read since the start: alerts take the difference of the two for lag.
         Counters.ReadBytes.Set(position);
     }
-
-    /// <summary>Brackets system calls, which can block for ever on a network mount.</summary>
-    public void SetAccessing(bool isAccessing) =>
-        Volatile.Write(ref _accessingSince, isAccessing ? Setting.Time.GetTimestamp() : 0);
 
     public void ShowUnread(long bytes) => Volatile.Write(ref _unread, bytes);
 
