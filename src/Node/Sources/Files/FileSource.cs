@@ -94,6 +94,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         await using var stopping = cancel.Register(_wake.Pulse);
         _horizon.Load();
+        var deleted = new DeletedFiles(Id, _positions, FileSystem, Time);
         try
         {
             for (;;)
@@ -101,6 +102,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
                 cancel.ThrowIfCancellationRequested();
                 var options = Volatile.Read(ref _options);
                 await SyncAsync(options, cancel);
+                deleted.Sweep(_tails.ContainsKey);
                 var period = options.FileMatch.Enabled ? options.FileMatch.SyncPeriod : SweepPeriod;
                 await _discovery.WaitAsync(CommonPeriod.Rest(period, Time));
             }

@@ -86,7 +86,8 @@ internal sealed class FolderNames(
         return facts.Changed < since - step ? facts : null;
     }
 
-    private static IEnumerable<string> Find(string[] sorted, string prefix)
+    /// <summary>Finds the paths with a prefix in an ordinally sorted list.</summary>
+    public static IEnumerable<string> Find(string[] sorted, string prefix)
     {
         var at = Array.BinarySearch(sorted, prefix, StringComparer.Ordinal);
         return sorted.Skip(at < 0 ? ~at : at).TakeWhile(path => path.StartsWith(prefix, StringComparison.Ordinal));
