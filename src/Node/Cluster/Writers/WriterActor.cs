@@ -41,7 +41,7 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
             .RunAsync(_ => RunAsync(slot), RestartPolicy.Forever, CancellationToken.None)
             .PipeTo(Self, success: () => new Ended(), failure: _ => new Ended());
         if (life is { } standsFor) Timers.StartSingleTimer(nameof(HandOver), new HandOver(), standsFor);
-        else Timers.StartPeriodicTimer(nameof(LookWhetherIdle), new LookWhetherIdle(), WriterLimits.IdleMax);
+        else CloseWhenIdle(slot);
     }
 
     protected override void OnReceive(object message)
@@ -56,11 +56,8 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
             case Ended:
                 Context.Stop(Self);
                 break;
-            case HandOver:
-            case LookWhetherIdle when _slot!.IdleFor >= WriterLimits.IdleMax:
-                _slot!.Close();
-                break;
-            case LookWhetherIdle: break;
+            case HandOver: _slot!.Close(); break;
+            case LookWhetherIdle: CloseWhenIdle(_slot!); break;
             default: Unhandled(message); break;
         }
     }
@@ -70,6 +67,13 @@ internal sealed class WriterActor(WriterActorParts parts, Func<Slot?> open, Time
         if (_slot is null) return;
         _slot.Close();
         parts.Intake.Forget(_slot);
+    }
+
+    private void CloseWhenIdle(Slot slot)
+    {
+        var left = WriterLimits.IdleMax - slot.IdleFor;
+        if (left <= TimeSpan.Zero) slot.Close();
+        else Timers.StartSingleTimer(nameof(LookWhetherIdle), new LookWhetherIdle(), left);
     }
 
     /// <summary>After a fault the offers go back to their hosts, whose next ones start another actor.</summary>

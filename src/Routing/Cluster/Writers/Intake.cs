@@ -192,16 +192,20 @@ internal sealed class Intake(
     /// <summary>Call it when the actor of a slot has ended.</summary>
     public void Forget(Slot slot)
     {
+        var isIdle = slot.IdleFor >= WriterLimits.IdleMax;
         lock (_gate)
         {
             if (_slots.GetValueOrDefault(slot.Key) == slot) _slots.Remove(slot.Key);
             // The counters of a tenant outlive a handover, and a slot that only stood in.
-            _closed.Enqueue((slot.Key, new Deadline(context.Time, WriterLimits.IdleMax)));
-            while (_closed.Peek().Due.Left <= TimeSpan.Zero && _closed.Dequeue().Key is var key)
-            {
-                context.Events.Lanes.Remove([(key.Destination, key.Tenant)]);
-                gates.Lanes.Remove([(key.Destination, key.Tenant)]);
-            }
+            if (isIdle) Release(slot.Key);
+            else _closed.Enqueue((slot.Key, new Deadline(context.Time, WriterLimits.IdleMax)));
+            while (_closed.TryPeek(out var first) && first.Due.Left <= TimeSpan.Zero) Release(_closed.Dequeue().Key);
+        }
+
+        void Release(SlotKey key)
+        {
+            context.Events.Lanes.Remove([(key.Destination, key.Tenant)]);
+            gates.Lanes.Remove([(key.Destination, key.Tenant)]);
         }
     }
 
