@@ -184,6 +184,7 @@ internal sealed class NodeProcess(
 
         var announcements = new StartAnnouncements(settings, log, _metrics, _time);
         announcements.SayWhereToLook(server.Address, access);
+        using (HeapSignal.Register(log))
         using (PosixSignalRegistration.Create(PosixSignal.SIGHUP, Reload))
         {
             await Task.WhenAll(
