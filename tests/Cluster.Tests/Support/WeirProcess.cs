@@ -185,6 +185,16 @@ public sealed class WeirProcess : IAsyncDisposable
             CultureInfo.InvariantCulture) * 1024;
     }
 
+    /// <summary>SIGUSR1: the bytes that survive a full collection.</summary>
+    public async Task<long> MeasureHeapAsync()
+    {
+        var from = Log.Length;
+        await SignalAsync("USR1");
+        var logged = await Eventually.SeeAsync(
+            "the heap size", () => Task.FromResult(Log[from..].Split("heap_bytes=")), parts => parts.Length > 1);
+        return long.Parse(logged[1].Split()[0], CultureInfo.InvariantCulture);
+    }
+
     /// <summary>The sum of a metric's series, by its own account.</summary>
     /// <param name="name">With or without the first of its labels.</param>
     public async Task<double> MetricAsync(string name)

@@ -217,7 +217,7 @@ internal sealed class FakeEngine : IAsyncDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, broken);
         await answer.StartAsync(closed);
         var query = answer.HttpContext.Request.Query;
-        foreach (var past in _events.Where(one => query.ContainsKey("since") && one.Time >= SourceTrial.SinceOf(query)))
+        foreach (var past in _events.Where(one => query.ContainsKey("since") && one.Time >= LogText.SinceOf(query)))
             await answer.WriteAsync(past.Text, closed);
         await answer.Body.FlushAsync(closed);
         lock (_listeners) _listeners.Add(answer);

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Text;
+using Microsoft.AspNetCore.Http;
 
 namespace Weir.Node.Tests.Docker;
 
@@ -36,6 +38,13 @@ internal static class LogText
 
     /// <summary>A piece of a line, without its line break.</summary>
     public static LogMessage Piece(long after, string text) => new(false, Start + after, text);
+
+    public static long SinceOf(IQueryCollection query)
+    {
+        var parts = query["since"].ToString().Split('.');
+        return long.Parse(parts[0], CultureInfo.InvariantCulture) * 1_000_000_000
+            + long.Parse(parts[1], CultureInfo.InvariantCulture);
+    }
 
     /// <summary>The frames of the messages that the engine sends when asked from <paramref name="since"/> on.</summary>
     public static byte[] Frames(long since, params IEnumerable<LogMessage> messages) =>

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Microsoft.AspNetCore.Http;
 using Weir.Node.Docker;
 using Weir.Support;
 
@@ -42,7 +40,7 @@ internal sealed class SourceTrial : IAsyncDisposable
     public static FakeEngine.LogScript Sends(bool staysOpen, params LogMessage[] messages) =>
         async (query, answer, closed) =>
         {
-            await answer.Body.WriteAsync(LogText.Frames(SinceOf(query), messages), closed);
+            await answer.Body.WriteAsync(LogText.Frames(LogText.SinceOf(query), messages), closed);
             await answer.Body.FlushAsync(closed);
             if (staysOpen) await Task.Delay(Timeout.Infinite, closed);
         };
@@ -51,18 +49,11 @@ internal sealed class SourceTrial : IAsyncDisposable
     public static FakeEngine.LogScript Breaks(int cutBytes, params LogMessage[] messages) =>
         async (query, answer, closed) =>
         {
-            var frames = LogText.Frames(SinceOf(query), messages);
+            var frames = LogText.Frames(LogText.SinceOf(query), messages);
             await answer.Body.WriteAsync(frames.AsMemory(0, frames.Length - cutBytes), closed);
             await answer.Body.FlushAsync(closed);
             answer.HttpContext.Abort();
         };
-
-    public static long SinceOf(IQueryCollection query)
-    {
-        var parts = query["since"].ToString().Split('.');
-        return long.Parse(parts[0], CultureInfo.InvariantCulture) * 1_000_000_000
-            + long.Parse(parts[1], CultureInfo.InvariantCulture);
-    }
 
     public async Task StartAsync(params IReadOnlyDictionary<string, string>[] targets)
     {

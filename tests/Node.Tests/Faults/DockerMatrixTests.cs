@@ -124,7 +124,7 @@ public sealed class DockerMatrixTests : TailMatrixTrial
         {
             var messages = _log.Skip(sent).ToList();
             sent += messages.Count;
-            if (LogText.Frames(SourceTrial.SinceOf(query), messages) is { Length: > 0 } frames)
+            if (LogText.Frames(LogText.SinceOf(query), messages) is { Length: > 0 } frames)
                 await context.Response.Body.WriteAsync(frames, closed);
             if (query["follow"] != "1") return;
             await _engine.Signals.UntilAsync(

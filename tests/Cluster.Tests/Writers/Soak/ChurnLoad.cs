@@ -1,0 +1,118 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
+using Weir.Cluster.Tests.Support;
+using Weir.Node.Tests.Docker;
+using Weir.Protocol.Time;
+
+namespace Weir.Cluster.Tests.Writers.Soak;
+
+/// <summary>Each round adds a container, a file and a label value, and every third round a tenant. No name is
+/// reused. One file stays for the whole test, and has lines with all of those tenants and label values.</summary>
+internal sealed class ChurnLoad
+{
+    private const int RoundsPerTenant = 3, RoundsPerJob = 5;
+
+    private readonly ConcurrentDictionary<(LokiSink Sink, string Tenant, string Line), int> _pending = new();
+    private readonly ConcurrentDictionary<string, Job> _jobs = new();
+    private readonly IReadOnlyList<LokiSink> _sinks;
+    private readonly FakeEngine _engine;
+    private readonly string _folder;
+
+    public ChurnLoad(TrialFleet fleet, FakeEngine engine)
+    {
+        (_sinks, _engine, _folder) = (fleet.Sinks, engine, Directory.CreateDirectory($"{fleet.Folder}/jobs").FullName);
+        engine.Intercept = (context, closed) =>
+            context.Request.Path.Value!.Split('/') is [.., var id, "logs"] && _jobs.TryGetValue(id, out var job)
+                ? FollowAsync(job, context, closed) : null;
+        foreach (var sink in _sinks)
+        {
+            sink.Received = (tenant, push) =>
+            {
+                foreach (var entry in push.Streams.SelectMany(stream => stream.Entries))
+                    _pending.TryRemove((sink, tenant, entry.Line.ToStringUtf8()), out _);
+            };
+        }
+    }
+
+    public int Lines { get; private set; }
+
+    /// <summary>The lines that an endpoint has not received under their tenant.</summary>
+    public IEnumerable<string> Missing => _pending.Keys.Select(key => key.Line);
+
+    public string DescribeHost(int revision) => $$"""
+        discovery.docker "jobs" { host = "{{_engine.Host}}" }
+        loki.source.docker "jobs" {
+          host       = "{{_engine.Host}}"
+          targets    = discovery.docker.jobs.targets
+          forward_to = [loki.process.jobs.receiver]
+          labels     = { source = "docker" }
+        }
+        local.file_match "jobs" {
+          path_targets = [{ __path__ = "{{_folder}}/*.log" }]
+          sync_period  = "1s"
+        }
+        loki.source.file "jobs" {
+          targets    = local.file_match.jobs.targets
+          forward_to = [loki.process.jobs.receiver]
+        }
+        loki.process "jobs" {
+          stage.logfmt { mapping = { tenant = "", job = "" } }
+          stage.labels { values = { job = "" } }
+          stage.tenant { source = "tenant" }
+          stage.drop { expression = "revision {{revision}}" }
+          forward_to = [loki.write.default.receiver]
+        }
+        loki.write "default" { }
+
+        """;
+
+    public async Task RunRoundAsync(int round)
+    {
+        var added = new Job(round, $"{round:x64}", $"{_folder}/{round}.log");
+        _jobs[added.Container] = added;
+        _engine.Put(added.Container);
+        await _engine.EventAsync("start", added.Container);
+        await File.AppendAllTextAsync($"{_folder}/permanent.log", CreateLine(added));
+        var undelivered = _pending.Values.ToHashSet();
+        foreach (var job in _jobs.Values)
+        {
+            if (round < job.Round + RoundsPerJob)
+            {
+                await File.AppendAllTextAsync(job.Path, CreateLine(job));
+                job.Log.Enqueue(new(false, UnixNanoseconds.Of(TimeProvider.System.GetUtcNow()), CreateLine(job)));
+            }
+            else if (!undelivered.Contains(job.Round)) // no agent can read a log that is deleted before it is found
+            {
+                File.Delete(job.Path);
+                _engine.Remove(job.Container);
+                _jobs.TryRemove(job.Container, out _);
+                await _engine.EventAsync("destroy", job.Container);
+            }
+        }
+    }
+
+    private string CreateLine(Job job)
+    {
+        var tenant = $"team-{job.Round / RoundsPerTenant}";
+        var line = $"tenant={tenant} job=job-{job.Round} line={Lines++} msg=failed";
+        foreach (var sink in _sinks) _pending[(sink, tenant, line)] = job.Round;
+        return line + "\n";
+    }
+
+    private async Task FollowAsync(Job job, HttpContext context, CancellationToken closed)
+    {
+        var since = context.Request.Query.ContainsKey("since") ? LogText.SinceOf(context.Request.Query) : 0;
+        for (var sent = 0; _jobs.ContainsKey(job.Container); await Task.Delay(250, closed))
+        {
+            var messages = job.Log.Skip(sent).ToList();
+            sent += messages.Count;
+            await context.Response.Body.WriteAsync(LogText.Frames(since, messages), closed);
+            if (context.Request.Query["follow"].ToString() is not ("1" or "true")) return;
+        }
+    }
+
+    private sealed record Job(int Round, string Container, string Path)
+    {
+        public ConcurrentQueue<LogMessage> Log { get; } = new();
+    }
+}

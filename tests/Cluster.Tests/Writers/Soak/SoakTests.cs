@@ -1,0 +1,130 @@
+using System.Globalization;
+using Weir.Cluster.Tests.Support;
+using Weir.Node.Tests.Docker;
+using Weir.Support;
+using Xunit.Abstractions;
+
+namespace Weir.Cluster.Tests.Writers.Soak;
+
+/// <summary>A host and a writer under a <see cref="ChurnLoad"/> of one round per second, with reloads and outages.
+/// </summary>
+[Needs(Need.Namespaces)]
+public sealed class SoakTests(ITestOutputHelper output)
+{
+    /// <summary>The state of a tenant expires after 10 to 11 idle minutes, so everything grows until then.</summary>
+    private const int WarmUpRounds = 13 * 60;
+
+    /// <summary>A shorter run checks only delivery, alerts and sampling.</summary>
+    private const int JudgedRoundsMin = 20 * 60;
+
+    // What a round leaves behind by design, for longer than the test. CONTRIBUTING.md lists the limits.
+    private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000;
+    private const int PositionRows = 500, StreamAndLedgerRows = 1100;
+
+    private static readonly int Rounds = Environment.GetEnvironmentVariable("WEIR_SOAK_SECONDS") is { Length: > 0 } set
+        ? int.Parse(set, CultureInfo.InvariantCulture) : TrialFleet.IsLong ? 30 * 60 : 12;
+
+    /// <summary>Each cycle has a reload of both nodes, an outage of one endpoint and four samples.</summary>
+    private static readonly int CycleRounds = Rounds < 60 ? 12 : 52;
+
+    [Fact]
+    public Task Resources_level_off_and_every_line_arrives_while_names_come_and_go() =>
+        TrialFleet.TryAsync(output, SoakAsync);
+
+    private static async Task SoakAsync(TrialFleet fleet)
+    {
+        await using var engine = await FakeEngine.StartAsync();
+        using var receiver = new WebhookSink();
+        await fleet.StartAsync(writers: 1, hosts: 1);
+        var (host, writer, load) = (fleet.Hosts[0], fleet.Writers[0], new ChurnLoad(fleet, engine));
+        writer.Machine.LetOut(receiver.Port);
+        Probe[] probes =
+        [
+            .. CreateProbes("host", host, PositionsHeap + LabelSetsHeap, PositionRows + StreamAndLedgerRows),
+            .. CreateProbes("writer", writer, OutcomesHeap, retainedInSpool: 0),
+        ];
+        var results = Directory.CreateDirectory(Path.Combine(Repository.Root, "TestResults"));
+        await using var file = new StreamWriter($"{results.FullName}/soak.csv") { AutoFlush = true };
+        await file.WriteLineAsync($"round,{string.Join(',', probes.Select(probe => probe.Name))}");
+
+        var start = TimeProvider.System.GetTimestamp();
+        for (var round = 0; round < Rounds; round++)
+        {
+            var early = TimeSpan.FromSeconds(round) - TimeProvider.System.GetElapsedTime(start);
+            if (early > TimeSpan.Zero) await Task.Delay(early);
+            await DisturbAsync(fleet, load, receiver, round);
+            await load.RunRoundAsync(round);
+            if ((round + 1) % (CycleRounds / 4) != 0) continue;
+            foreach (var probe in probes) probe.Samples.Add((round, await probe.ReadAsync()));
+            await file.WriteLineAsync($"{round},{string.Join(',', probes.Select(probe => probe.Samples[^1].Value))}");
+        }
+
+        await Eventually.SeeAsync(
+            "all lines", () => Task.FromResult(string.Join('\n', load.Missing.Take(10))), lines => lines.Length == 0);
+        await Eventually.SeeAsync("an alert", () => Task.FromResult(receiver.Events), it => it.Contains("firing Job"));
+        fleet.Say($"{load.Lines} lines arrived at both endpoints; CPU time: host {host.Process.ProcessorTime}, "
+            + $"writer {writer.Process.ProcessorTime}");
+        Assert.All(probes, probe => Assert.True(probe.Samples.Min(sample => sample.Value) > 0, probe.Name));
+        if (Rounds < JudgedRoundsMin) fleet.Say("too short to judge growth");
+        else Assert.All(probes, probe => AssertLevel(fleet, probe));
+    }
+
+    private static void AssertLevel(TrialFleet fleet, Probe probe)
+    {
+        var (levelsOff, text) = probe.Limit.Judge(probe.Samples.FindAll(sample => sample.Round >= WarmUpRounds));
+        fleet.Say($"{probe.Name}: {text}");
+        Assert.True(levelsOff, $"{probe.Name} keeps growing: {text}");
+    }
+
+    private static async Task DisturbAsync(TrialFleet fleet, ChurnLoad load, WebhookSink receiver, int round)
+    {
+        var (cycle, step) = Math.DivRem(round, CycleRounds);
+        var sink = fleet.Sinks[cycle % fleet.Sinks.Count];
+        if (step == CycleRounds / 4 && Rounds - round > CycleRounds / 4) await sink.LeaveAsync();
+        if (step == CycleRounds / 2) await sink.ReturnAsync();
+        if (step != 0) return;
+        fleet.Hosts[0].Configuration = load.DescribeHost(cycle);
+        fleet.Writers[0].Configuration = fleet.DescribeEndpoints(fleet.Sinks) + $$"""
+            alerting {
+              rule {
+                name   = "Job"
+                filter = "failed"
+                window = "10s"
+              }
+              rule {
+                name   = "Revision{{cycle}}"
+                filter = "revision{{cycle}}"
+              }
+              receiver {
+                name           = "ops"
+                type           = "webhook"
+                url            = "{{receiver.Url}}"
+                group_interval = "1s"
+              }
+            }
+            """;
+        await Task.WhenAll(fleet.Writers[0].ReloadAsync(), fleet.Hosts[0].ReloadAsync());
+    }
+
+    private static Probe[] CreateProbes(string role, FleetNode node, int retainedInHeap, int retainedInSpool)
+    {
+        return
+        [
+            new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), node.Process.MeasureHeapAsync),
+            new($"{role}_descriptors", new(20), () => CountAsync("fd")),
+            new($"{role}_threads", new(8), () => CountAsync("task")),
+            new($"{role}_series", new(200), async () =>
+                (await node.Process.MetricsAsync()).Split('\n').Count(line => line is [not '#', ..])),
+            new($"{role}_spool_db_bytes", new(128 << 10, retainedInSpool), () => Task.FromResult(
+                new DirectoryInfo(node.Storage).GetFiles("spool.db", SearchOption.AllDirectories).Single().Length)),
+        ];
+
+        Task<long> CountAsync(string folder) =>
+            Task.FromResult(Directory.GetFileSystemEntries($"/proc/{node.Process.Id}/{folder}").LongLength);
+    }
+
+    private sealed record Probe(string Name, GrowthLimit Limit, Func<Task<long>> ReadAsync)
+    {
+        public List<(long Round, long Value)> Samples { get; } = [];
+    }
+}
