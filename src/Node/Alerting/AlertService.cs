@@ -33,7 +33,7 @@ internal sealed class AlertService : IAsyncDisposable
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
         _countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
-        State = new AlertState(_stateFile.Read(AlertSnapshot.Parser));
+        State = new AlertState(_stateFile.Load(AlertSnapshot.Parser));
         Replication = new Replication(State, node.Cluster);
         _reporter = new CountReporter(node.Delivery.Taps.Counting, _countsFile, node.Time, node.Cluster.SendAsync);
         _loop = new AlertLoop(node, State, _stateFile, Replication, () => _settings);

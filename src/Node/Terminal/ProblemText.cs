@@ -54,7 +54,8 @@ internal static class ProblemText
 
     /// <summary>Breaks between words, and before a command rather than in it: it is there to be copied.</summary>
     /// <param name="width">Null: one line.</param>
-    public static IEnumerable<string> Wrap(string text, int? width)
+    /// <param name="mayOverflow">A command that is longer than a line stays whole too.</param>
+    public static IEnumerable<string> Wrap(string text, int? width, bool mayOverflow = false)
     {
         while (width is { } most && text.Length > most)
         {
@@ -62,7 +63,9 @@ internal static class ProblemText
             if (end <= 0) end = most;
             var (opened, closed) = (text.LastIndexOf(" `", end, StringComparison.Ordinal), text.IndexOf('`', end));
             var isInCommand = text.AsSpan(0, end).Count('`') % 2 == 1 && closed > 0;
-            if (isInCommand && opened > 0 && closed - opened <= most) end = opened;
+            if (isInCommand && opened > 0 && (mayOverflow || closed - opened <= most)) end = opened;
+            else if (isInCommand && mayOverflow) end = text.IndexOf(' ', closed);
+            if (end < 0) break;
             yield return text[..end];
             text = text[end..].TrimStart();
         }
@@ -72,7 +75,7 @@ internal static class ProblemText
 
     private static void Print(string text, string indent, Tone tone, Screen screen)
     {
-        foreach (var line in Wrap(Readable.Line(text), screen.Width - indent.Length))
+        foreach (var line in Wrap(Readable.Line(text), screen.Width - indent.Length, !screen.IsFixedWidth))
             screen.WriteLine(indent + line, tone);
     }
 

@@ -20,6 +20,9 @@ internal sealed record Screen(TextWriter Output, int? Width, bool HasColour)
 
     private const int WidthMin = 20;
 
+    /// <summary>No line may exceed the width, as in a full-screen view. Otherwise the terminal wraps it.</summary>
+    public bool IsFixedWidth { get; init; }
+
     /// <param name="output">A terminal if it is the process's own output, and that is one.</param>
     public static Screen Of(TextWriter output)
     {

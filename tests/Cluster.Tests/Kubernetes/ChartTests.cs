@@ -78,14 +78,14 @@ public sealed class ChartTests : SinkTrial
         await weir.SaidAsync("the Secret weir/weir-settings does not exist");
         await server.CreateAsync(
             Settings, """{"metadata":{"name":"weir-settings"},"stringData":{"token":"first-word"}}""");
-        await weir.SaidAsync("install its CustomResourceDefinition");
+        await weir.SaidAsync("code=kubernetes.resource_unknown");
         await server.DefineAsync("monitoring.coreos.com", "v1", "ServiceMonitor", "servicemonitors");
         await server.CreateAsync(Monitors, """
             {"apiVersion":"monitoring.coreos.com/v1","kind":"ServiceMonitor","metadata":{"name":"pay"},
             "spec":{"selector":{"matchLabels":{"app":"pay"}},
             "endpoints":[{"port":"http","authorization":{"credentials":{"name":"metrics","key":"token"}}}]}}
             """);
-        await weir.SaidAsync("the Secret shop/metrics cannot be read");
+        await weir.SaidAsync("namespaces/shop/secrets/metrics: 403");
         await server.GrantAsync("""
             apiVersion: rbac.authorization.k8s.io/v1
             kind: RoleBinding

@@ -53,7 +53,8 @@ public sealed class LargeFleetTests : OperatorTrial
         var more = Hosts - listed.Count;
         Assert.Contains(
             $"\nand {more} more, {more} of them with problems: `weir nodes`", text, StringComparison.Ordinal);
-        Assert.EndsWith("\nand 1980 more: `weir lanes` lists all\n", text, StringComparison.Ordinal);
+        Assert.Matches(@"(?m)^[0-9a-f]{16} +web-1999 \+99 ", text);
+        Assert.EndsWith("\nand 1900 more: `weir lanes` lists all\n", text, StringComparison.Ordinal);
     }
 
     [Theory]

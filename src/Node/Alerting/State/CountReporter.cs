@@ -28,7 +28,7 @@ internal sealed class CountReporter
         LineCounting counting, StateFile file, TimeProvider time, Func<string, NodeMessage, ValueTask<bool>> send)
     {
         (_counting, _file, _time, _send) = (counting, file, time, send);
-        _saved = file.Read(StoredCountReports.Parser);
+        _saved = file.Load(StoredCountReports.Parser);
         (_counters, _unconfirmed) = (_saved.Counters ??= new(), _saved.Unconfirmed?.Clone());
         _isComplete = counting.Install(_counters);
         counting.Restore(_saved.Pending.Clone());

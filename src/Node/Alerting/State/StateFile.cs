@@ -19,7 +19,7 @@ internal sealed class StateFile(string path, TimeProvider time)
     public bool HasFailed => _unsaved is not null;
 
     /// <returns>An empty message if the file is missing or damaged.</returns>
-    public T Read<T>(MessageParser<T> parser) where T : IMessage<T>, new()
+    public T Load<T>(MessageParser<T> parser) where T : IMessage<T>, new()
     {
         try
         {

@@ -184,7 +184,7 @@ internal static class StatusCommand
         if (troubled.Count == 0) return;
         screen.WriteLine();
         LanesCommand.Print(troubled.Take(TroubledMax), cluster.Members, screen);
-        if (troubled.Count + (cluster.LeftOut?.TroubledLanes ?? 0) - TroubledMax is > 0 and var more)
+        if (Math.Max(troubled.Count - TroubledMax, 0) + (cluster.LeftOut?.TroubledLanes ?? 0) is > 0 and var more)
             screen.WriteLine($"and {more} more: `weir lanes` lists all");
     }
 

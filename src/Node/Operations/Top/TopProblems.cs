@@ -62,7 +62,8 @@ internal sealed class TopProblems(IReadOnlyList<Problem> all, DateTimeOffset now
     private List<string> LinesOf(Problem problem, Screen screen)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        ProblemText.Print(problem, now, screen with { Output = text, Width = screen.Width - Mark.Length });
+        ProblemText.Print(
+            problem, now, screen with { Output = text, Width = screen.Width - Mark.Length, IsFixedWidth = true });
         return [.. text.ToString().TrimEnd('\n').Split('\n')];
     }
 }

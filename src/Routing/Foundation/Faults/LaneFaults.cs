@@ -54,7 +54,8 @@ internal static class LaneFaults
     {
         Meaning = "The host's join token limits it to other tenants.",
         Cause = "the writer rejected the tenant[[ \"{tenant}\"]], for which the host is not enrolled",
-        Remedy = "join it again with a token from `weir cluster token --tenant`, or change the tenant in its pipeline"
+        Remedy = "join it again with a token from `weir cluster token --tenant ID`, or change the tenant in its "
+            + "pipeline"
             + Retarget,
         Runbook = "WeirWriterRefusesHosts",
     };

@@ -127,7 +127,7 @@ internal static class RolloutFaults
     {
         Meaning = "A host got its revision from another cluster, or after the backup of the writers was taken.",
         Cause = "the host {subject} runs a revision that this writer does not know",
-        Remedy = "start the other writers, or run `weir config apply` if the cluster is new or restored",
+        Remedy = "start the other writers, or run `weir config apply FOLDER` if the cluster is new or restored",
         Runbook = Section,
     };
 
@@ -135,7 +135,7 @@ internal static class RolloutFaults
     {
         Meaning = "The writer cannot send the current revision to hosts, and no other writer has supplied it.",
         Cause = "this writer lacks the files of revision {subject}",
-        Remedy = "check its disk, start a writer that has them, or run `weir config apply` again",
+        Remedy = "check its disk, start a writer that has them, or run `weir config apply FOLDER` again",
         Runbook = Section,
     };
 
@@ -176,6 +176,6 @@ internal static class RolloutFaults
     {
         Meaning = "A trial run does not contact the server, which would mistake it for the real node.",
         Cause = "a trial run does not fetch or test the remote configuration",
-        Remedy = "check the server's files with `weir validate`",
+        Remedy = "check the server's files with `weir validate FILE`",
     };
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
-using Weir.Support;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Operations.Status;
 
@@ -10,10 +10,10 @@ namespace Weir.Node.Tests.Operations.Status;
 public sealed partial class RemedyTests
 {
     [Fact]
+    [Trait("Kind", "Wording")]
     public void Every_command_in_the_text_of_a_problem_is_complete()
     {
-        var commands = Directory.GetFiles(Path.Combine(Repository.Root, "src/Routing/Cluster/Overview"))
-            .SelectMany(File.ReadLines).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+        var commands = FaultCatalogue.All.Select(kind => FaultText.Render(kind.Remedy, _ => "1"))
             .SelectMany(line => Command().Matches(line)).Select(match => match.Groups[1].Value).Distinct().ToList();
 
         Assert.Contains("reload", commands);
@@ -41,6 +41,13 @@ public sealed partial class RemedyTests
     public void A_line_is_broken_before_a_command_and_not_in_it() => Assert.Equal(
         ["fix the cause, then", "`weir deadletters resend --all`"],
         ProblemText.Wrap("fix the cause, then `weir deadletters resend --all`", 40));
+
+    [Theory]
+    [InlineData("run `sudo systemctl restart weir`", true, "run|`sudo systemctl restart weir`")]
+    [InlineData("`sudo systemctl restart weir`, then wait", true, "`sudo systemctl restart weir`,|then wait")]
+    [InlineData("`sudo systemctl restart weir`", false, "`sudo systemctl|restart weir`")]
+    public void A_long_command_stays_whole_where_the_terminal_wraps_it(string text, bool mayOverflow, string lines) =>
+        Assert.Equal(lines.Split('|'), ProblemText.Wrap(text, 20, mayOverflow));
 
     [GeneratedRegex("`weir ([^`]+)`")]
     private static partial Regex Command();
