@@ -6,7 +6,6 @@ using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
-using ContainerDetails = Docker.DotNet.Models.ContainerInspectResponse;
 
 namespace Weir.Node.Docker;
 

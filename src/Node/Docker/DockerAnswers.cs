@@ -19,15 +19,15 @@ internal static class DockerAnswers
     public static string GetAddress(this EndpointSettings network) =>
         network.IPAddress is { Length: > 0 } address ? address : network.GlobalIPv6Address ?? "";
 
-    /// <summary>The library gives local time where the engine names its zone.</summary>
+    /// <summary>A time with a zone offset is parsed as local time.</summary>
     public static DateTimeOffset ToMoment(this DateTime time) => new(time.ToUniversalTime());
 
     /// <returns>The year 1 when it never ran.</returns>
-    public static DateTimeOffset GetStartedAt(this ContainerInspectResponse container) =>
+    public static DateTimeOffset GetStartedAt(this ContainerDetails container) =>
         ReadTime(container.State?.StartedAt);
 
     /// <returns>The year 1 when it never ended.</returns>
-    public static DateTimeOffset GetFinishedAt(this ContainerInspectResponse container) =>
+    public static DateTimeOffset GetFinishedAt(this ContainerDetails container) =>
         ReadTime(container.State?.FinishedAt);
 
     /// <returns>The container that the event is about; "" when it is about none.</returns>

@@ -1,14 +1,15 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Docker.DotNet;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Routing.Configuration.Http;
 
 namespace Weir.Node.Docker;
 
-/// <summary>What sources ask a Docker engine, through Docker.DotNet and over the caller's HTTP client.</summary>
+/// <summary>The requests to a Docker engine, with Docker.DotNet's models and the caller's HTTP client.</summary>
 /// <remarks>Every failure is a <see cref="DockerException"/>; a container that does not exist is null.</remarks>
 /// <param name="http">Owned; its base address is the engine.</param>
 /// <seealso href="docs/decisions/0032-docker-client.md"/>
@@ -28,7 +29,6 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     };
 
     private readonly EngineTransport _transport = new(http);
-    private readonly EngineTransport _inspection = new(http) { Rewrite = InspectedFields.Select };
 
     /// <summary>Opens an engine.</summary>
     /// <param name="options">Count for a network address; a unix socket knows no users and no certificates.</param>
@@ -55,32 +55,26 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     /// <param name="filters">As the API takes them: every name must match, by any of its values.</param>
     public Task<IReadOnlyList<ContainerListResponse>> ListContainersAsync(
         bool all, IReadOnlyDictionary<string, IReadOnlyList<string>> filters, CancellationToken cancel) =>
-        ListAsync(new() { All = all, Filters = filters.Count > 0 ? ToFilters(filters) : null }, cancel);
+        ListAsync($"all={(all ? 1 : 0)}{(filters.Count > 0 ? $"&{FormatFilters(filters)}" : "")}", cancel);
 
     /// <summary>Lists the running containers with the size of their layers: the engine walks through all of their
     /// files.</summary>
     public Task<IReadOnlyList<ContainerListResponse>> ListSizesAsync(CancellationToken cancel) =>
-        ListAsync(new() { Size = true }, cancel);
+        ListAsync("size=1", cancel);
 
     /// <returns>Empty where the request is not known: networks only add labels.</returns>
     public async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
     {
-        var listed = await FindAsync(
-            AskAsync("networks", (docker, stop) => docker.Networks.ListNetworksAsync(null, stop), cancel));
+        var listed = await FindAsync(AskAsync("networks", EngineJson.Default.NetworkResponseArray, cancel));
         return [.. listed?.Where(network => network is { ID: not null, Name: not null }) ?? []];
     }
 
-    public async Task<SystemInfoResponse> ReadInfoAsync(CancellationToken cancel) =>
-        await FindAsync(AskAsync("info", (docker, stop) => docker.System.GetSystemInfoAsync(stop), cancel)) ?? new();
+    public async Task<EngineInfo> ReadInfoAsync(CancellationToken cancel) =>
+        await FindAsync(AskAsync("info", EngineJson.Default.EngineInfo, cancel)) ?? new();
 
     /// <returns>Null: there is no such container (any more).</returns>
-    public Task<ContainerInspectResponse?> InspectAsync(string id, CancellationToken cancel)
-    {
-        var name = Uri.EscapeDataString(id);
-        var path = $"containers/{name}/json";
-        return FindContainerAsync(AskAsync(
-            path, (docker, stop) => docker.Containers.InspectContainerAsync(name, stop), cancel, _inspection));
-    }
+    public Task<ContainerDetails?> InspectAsync(string id, CancellationToken cancel) => FindContainerAsync(
+        AskAsync($"containers/{Uri.EscapeDataString(id)}/json", EngineJson.Default.ContainerDetails, cancel));
 
     /// <summary>Follows what happens to containers and their networks, from now on, until the engine ends it.</summary>
     /// <param name="opened">Called once the engine listens: what happens from then on is reported.</param>
@@ -91,22 +85,13 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         Action opened, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel,
         IReadOnlyList<string>? actions = null, long? since = null)
     {
-        var which = new ContainerEventsParameters
-        {
-            Filters = ToFilters(actions is null ? Events : new() { ["type"] = ["container"], ["event"] = actions }),
-            Since = since is { } from ? FormatTime(from) : null,
-        };
-        var pace = new EventPace(take);
-        using var transport = new EngineTransport(http, body =>
-        {
-            opened();
-            return pace.Wrap(body);
-        });
-        using var docker = transport.CreateClient();
+        var filters = FormatFilters(actions is null ? Events : new() { ["type"] = ["container"], ["event"] = actions });
+        var path = $"events?{(since is { } from ? $"since={FormatTime(from)}&" : "")}{filters}";
+        using var answer = await _transport.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel);
+        opened();
         try
         {
-            await docker.System.MonitorEventsAsync(which, pace, cancel);
-            await pace.HandOnAsync(cancel);
+            await EventReader.ReadAsync(await answer.Content.ReadAsStreamAsync(cancel), take, cancel);
         }
         catch (JsonException fault)
         {
@@ -115,7 +100,7 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
     }
 
     /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and with
-    /// <paramref name="follow"/> what comes while it runs. Its bytes do not pass the library.</summary>
+    /// <paramref name="follow"/> what comes while it runs.</summary>
     /// <param name="since">Unix nanoseconds, included; 0 for all; or <see cref="LogContext.LastLine"/>.</param>
     /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
     public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, bool follow, CancellationToken cancel)
@@ -123,47 +108,37 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         var from = since == LogContext.LastLine ? "since=0.0&tail=1" : $"since={FormatTime(since)}";
         var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow={(follow ? 1 : 0)}"
             + $"&stdout=1&stderr=1&timestamps=1&{from}";
-        return FindContainerAsync(
-            _transport.GetAsync(new Uri(http.BaseAddress!, path), HttpCompletionOption.ResponseHeadersRead, cancel));
+        return FindContainerAsync(_transport.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel));
     }
 
     /// <summary>Checks that the engine responds, with a request that every socket proxy for logs allows.</summary>
-    internal Task PingAsync(CancellationToken cancel) => ListAsync(new() { Limit = 1 }, cancel);
+    internal Task PingAsync(CancellationToken cancel) => ListAsync("limit=1", cancel);
 
-    public void Dispose()
-    {
-        _transport.Dispose();
-        _inspection.Dispose();
-        http.Dispose();
-    }
+    public void Dispose() => http.Dispose();
 
     // Nine digits: the engine reads the fraction as nanoseconds without regard to its length.
     private static string FormatTime(long time) =>
         string.Create(CultureInfo.InvariantCulture, $"{time / 1_000_000_000}.{time % 1_000_000_000:d9}");
 
-    private async Task<IReadOnlyList<ContainerListResponse>> ListAsync(
-        ContainersListParameters which, CancellationToken cancel)
+    private async Task<IReadOnlyList<ContainerListResponse>> ListAsync(string query, CancellationToken cancel)
     {
-        var listed = await AskAsync(
-            "containers/json", (docker, stop) => docker.Containers.ListContainersAsync(which, stop), cancel);
+        var listed = await AskAsync($"containers/json?{query}", EngineJson.Default.ContainerListResponseArray, cancel);
         return [.. listed?.Where(container => container?.ID is not null) ?? []];
     }
 
-    /// <param name="path">For messages.</param>
-    private async Task<T> AskAsync<T>(
-        string path, Func<DockerClient, CancellationToken, Task<T>> ask, CancellationToken cancel,
-        EngineTransport? transport = null)
+    private async Task<T> AskAsync<T>(string pathAndQuery, JsonTypeInfo<T> type, CancellationToken cancel)
     {
         using var timeout = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
-        using var docker = (transport ?? _transport).CreateClient(); // it holds no connection
+        var path = pathAndQuery.Split('?')[0];
         try
         {
-            return await ask(docker, either.Token);
+            using var answer =
+                await _transport.GetAsync(pathAndQuery, HttpCompletionOption.ResponseContentRead, either.Token);
+            return JsonSerializer.Deserialize(await answer.Content.ReadAsStreamAsync(either.Token), type)!;
         }
-        // All but the first come from the library's readers of times and spans.
-        catch (Exception odd) when (odd is JsonException or NotImplementedException or OverflowException
-            or ArgumentException or InvalidOperationException)
+        // A time can be out of range, and the client may have been disposed.
+        catch (Exception odd) when (odd is JsonException or ArgumentException or InvalidOperationException)
         {
             throw new DockerException($"GET /{path}: invalid response: {odd.Message}", cause: odd);
         }
@@ -193,11 +168,15 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         }
     }
 
-    private static SortedDictionary<string, IDictionary<string, bool>> ToFilters(
-        IReadOnlyDictionary<string, IReadOnlyList<string>> filters)
+    private static string FormatFilters(IReadOnlyDictionary<string, IReadOnlyList<string>> filters)
     {
-        var sets = new SortedDictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal);
-        foreach (var (name, values) in filters) sets[name] = values.Distinct().ToDictionary(value => value, _ => true);
-        return sets;
+        var sets = new JsonObject();
+        foreach (var name in filters.Keys.Order(StringComparer.Ordinal))
+        {
+            var set = sets[name] = new JsonObject();
+            foreach (var value in filters[name]) set[value] = true;
+        }
+
+        return $"filters={Uri.EscapeDataString(sets.ToJsonString())}";
     }
 }

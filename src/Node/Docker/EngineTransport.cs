@@ -1,35 +1,22 @@
 using System.Text.Json;
-using Docker.DotNet;
-using Docker.DotNet.Handler.Abstractions;
 using Weir.Node.Platform.Http.Clients;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Carries the requests of Docker.DotNet over Weir's own HTTP client, which has the configured TLS, proxy,
-/// credentials and headers, and a limit of size. The library has none of these.</summary>
+/// <summary>Sends GET requests to an engine, and turns their failures into a <see cref="DockerException"/>.</summary>
 /// <param name="http">Not owned; its base address is the engine.</param>
-/// <param name="follow">For answers without end: wraps their body. Null: answers are read whole.</param>
-internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? follow = null)
-    : HttpMessageHandler, IDockerHandlerFactory<Uri>
+internal sealed class EngineTransport(HttpClient http)
 {
     private const int RefusalBytesMax = 64 * 1024;
 
-    /// <summary>Changes a whole response before the library parses it.</summary>
-    public Func<byte[], byte[]>? Rewrite { get; init; }
-
-    /// <summary>Without a timeout and an API version: the engine answers in its own.</summary>
-    public DockerClient CreateClient() => new DockerClientBuilder()
-        .WithEndpoint(http.BaseAddress!).WithTimeout(Timeout.InfiniteTimeSpan)
-        .WithTransportOptions(this, http.BaseAddress!).Build();
-
     /// <returns>A success, which the caller disposes.</returns>
     /// <exception cref="DockerException">Anything else.</exception>
-    public async Task<HttpResponseMessage> GetAsync(Uri address, HttpCompletionOption until, CancellationToken cancel)
+    public async Task<HttpResponseMessage> GetAsync(string path, HttpCompletionOption until, CancellationToken cancel)
     {
-        var asked = $"GET /{address.AbsolutePath[http.BaseAddress!.AbsolutePath.Length..]}";
+        var asked = $"GET /{path.Split('?')[0]}";
         try
         {
-            var answer = await http.GetAsync(address, until, cancel);
+            var answer = await http.GetAsync(new Uri(http.BaseAddress!, path), until, cancel);
             if (answer.IsSuccessStatusCode) return answer;
             using (answer) throw await ReadRefusalAsync(asked, answer, cancel);
         }
@@ -43,32 +30,6 @@ internal sealed class EngineTransport(HttpClient http, Func<Stream, Stream>? fol
                 SocketFault = (fault.InnerException as DockerException)?.SocketFault,
             };
         }
-    }
-
-    public ResolvedTransport CreateHandler(Uri transportOptions, ResolvedClientOptions clientOptions, ILogger logger) =>
-        new(this, transportOptions);
-
-    public ResolvedTransport CreateHandler(ResolvedClientOptions clientOptions, ILogger logger) =>
-        new(this, clientOptions.Endpoint);
-
-    public Task<WriteClosableStream> HijackStreamAsync(HttpContent content) =>
-        throw new NotSupportedException("Weir attaches to no container");
-
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
-    {
-        if (request.Method != HttpMethod.Get) throw new NotSupportedException("Weir changes nothing in an engine");
-        if (follow is null)
-        {
-            var whole = await GetAsync(request.RequestUri!, HttpCompletionOption.ResponseContentRead, cancel);
-            if (Rewrite is null) return whole;
-            using var content = whole.Content;
-            whole.Content = new ByteArrayContent(Rewrite(await content.ReadAsByteArrayAsync(cancel)));
-            return whole;
-        }
-
-        var answer = await GetAsync(request.RequestUri!, HttpCompletionOption.ResponseHeadersRead, cancel);
-        answer.Content = new StreamContent(follow(await answer.Content.ReadAsStreamAsync(CancellationToken.None)));
-        return answer;
     }
 
     private static async Task<DockerException> ReadRefusalAsync(

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Weir.Cluster.Tests.Support;
 using Weir.Node.Configuration;
 using Weir.Routing.Configuration.Binding;
@@ -12,6 +13,8 @@ namespace Weir.Cluster.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
+    private const long TableBytesMax = 26_000_000;
+
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
 
     public void Dispose() => Directory.Delete(Path.GetDirectoryName(_file)!, recursive: true);
@@ -53,17 +56,31 @@ public sealed class NativeBuildTests : IDisposable
     [Needs(Need.NativeBuild)]
     public async Task It_is_position_independent_and_has_full_RELRO()
     {
-        // readelf comes with the linker that the native build needs.
-        var start = new ProcessStartInfo("readelf", ["--segments", "--dynamic", "--wide", WeirProcess.Binary]);
-        (start.RedirectStandardOutput, start.Environment["LC_ALL"]) = (true, "C");
-        using var readelf = Process.Start(start)!;
-
-        var headers = await readelf.StandardOutput.ReadToEndAsync();
+        var headers = await ReadElfAsync();
 
         Assert.Contains("Elf file type is DYN", headers);
         Assert.Contains("GNU_RELRO", headers);
         Assert.Contains("BIND_NOW", headers);
         Assert.DoesNotContain("TEXTREL", headers);
+    }
+
+    /// <summary>Every node has these tables in private memory. Decision 0057 says how to find what grew.</summary>
+    [Fact]
+    [Needs(Need.NativeBuild)]
+    public async Task Its_type_tables_stay_within_their_budget()
+    {
+        var section = Regex.Match(await ReadElfAsync(), @"\.hydrated +NOBITS +\w+ \w+ (\w+)");
+
+        Assert.InRange(Convert.ToInt64(section.Groups[1].Value, 16), 1, TableBytesMax);
+    }
+
+    private static async Task<string> ReadElfAsync()
+    {
+        // readelf comes with the linker that the native build needs.
+        var start = new ProcessStartInfo("readelf", ["--headers", "--dynamic", "--wide", WeirProcess.Binary]);
+        (start.RedirectStandardOutput, start.Environment["LC_ALL"]) = (true, "C");
+        using var readelf = Process.Start(start)!;
+        return await readelf.StandardOutput.ReadToEndAsync();
     }
 
     /// <param name="records">That of the block, after those around it.</param>

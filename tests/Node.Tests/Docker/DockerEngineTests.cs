@@ -132,7 +132,7 @@ public sealed class DockerEngineTests
     public async Task An_event_is_limited_in_size()
     {
         using var engine = Open(
-            _ => Answer(HttpStatusCode.OK, "{\"Type\":\"" + new string('x', 2 * EventPace.EventBytesMax)));
+            _ => Answer(HttpStatusCode.OK, "{\"Type\":\"" + new string('x', 2 * EventReader.EventBytesMax)));
 
         var fault = await Assert.ThrowsAsync<DockerException>(
             () => engine.FollowEventsAsync(() => { }, (_, _) => default, default));

@@ -7,7 +7,7 @@ namespace Weir.Node.Metrics.Exporters.Containers;
 
 /// <summary>A running container as the engine knows it.</summary>
 /// <param name="Details">As they were when it started.</param>
-internal sealed record EngineContainer(ContainerListResponse Summary, ContainerInspectResponse Details)
+internal sealed record EngineContainer(ContainerListResponse Summary, ContainerDetails Details)
 {
     /// <summary>1 healthy, 0 not yet or not, -1 when nothing checks it.</summary>
     public int Health =>
@@ -39,7 +39,7 @@ internal sealed class EngineContainers(Func<DockerEngine> open, string proc)
     private byte[] _text = new byte[4096];
 
     /// <summary>Empty until the engine has answered.</summary>
-    public SystemInfoResponse Info { get; private set; } = new();
+    public EngineInfo Info { get; private set; } = new();
 
     /// <returns>By id.</returns>
     /// <exception cref="DockerException">The engine does not answer.</exception>

@@ -1,0 +1,16 @@
+namespace Weir.Node.Docker;
+
+/// <summary>The fields of <c>docker inspect</c> that Weir uses.</summary>
+/// <remarks>Docker.DotNet's model rejects the whole response when one unused value does not fit, such as a
+/// <c>StopTimeout</c> beyond the range of <see cref="TimeSpan"/>.</remarks>
+public sealed record ContainerDetails(
+    DateTime Created, long RestartCount, InspectedConfig? Config, InspectedState? State,
+    InspectedHostConfig? HostConfig, string Name = "");
+
+public sealed record InspectedConfig(bool Tty, IList<string>? Env, string? Image);
+
+public sealed record InspectedState(string? Status, bool Running, long Pid, string? StartedAt, string? FinishedAt);
+
+public sealed record InspectedHostConfig(InspectedLogConfig? LogConfig);
+
+public sealed record InspectedLogConfig(string? Type);

@@ -1,0 +1,47 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Docker.DotNet.Models;
+
+namespace Weir.Node.Docker;
+
+/// <summary>Reads the engine's stream of JSON events, with backpressure and a size limit.</summary>
+internal static class EventReader
+{
+    /// <summary>An event carries the labels of its container.</summary>
+    public const int EventBytesMax = 1024 * 1024;
+
+    /// <param name="take">Gets each event, in order. The stream is not read meanwhile.</param>
+    /// <exception cref="JsonException">The stream contains something else.</exception>
+    public static async Task ReadAsync(
+        Stream body, Func<Message, CancellationToken, ValueTask> take, CancellationToken cancel)
+    {
+        var pipe = PipeReader.Create(body);
+        try
+        {
+            while (await pipe.ReadAsync(cancel) is { IsCompleted: false, Buffer: var unread })
+            {
+                while (TryParse(ref unread, out var change))
+                    if (change is not null) await take(change, cancel);
+                if (unread.Length > EventBytesMax)
+                    throw new DockerException($"GET /events: an event is longer than {EventBytesMax} bytes");
+                pipe.AdvanceTo(unread.Start, unread.End);
+            }
+        }
+        finally
+        {
+            await pipe.CompleteAsync();
+        }
+    }
+
+    /// <returns>False if the next event is incomplete.</returns>
+    private static bool TryParse(ref ReadOnlySequence<byte> unread, out Message? change)
+    {
+        var json = new Utf8JsonReader(unread, isFinalBlock: false, default);
+        change = null;
+        if (!JsonDocument.TryParseValue(ref json, out var document)) return false;
+        using (document) change = document.Deserialize(EngineJson.Default.Message);
+        unread = unread.Slice(json.BytesConsumed);
+        return true;
+    }
+}
