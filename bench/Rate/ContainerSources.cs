@@ -32,13 +32,28 @@ internal sealed class ContainerSources : ISources
         return sources;
     }
 
-    public string Configuration(string receiver)
-    {
-        var targets = Enumerable.Range(0, _count).Select(number =>
-            $"\t\t{{ __meta_docker_container_id = \"{number}\", container = \"c{number}\" }},\n");
-        return $"loki.source.docker \"rate\" {{\n\thost       = \"unix://{_socket}\"\n"
-            + $"\ttargets    = [\n{string.Concat(targets)}\t]\n\tforward_to = [{receiver}]\n}}\n";
-    }
+    public string Configuration(string receiver) =>
+        $$"""
+        discovery.docker "rate" {
+        	host = "unix://{{_socket}}"
+        }
+
+        discovery.relabel "rate" {
+        	targets = discovery.docker.rate.targets
+
+        	rule {
+        		source_labels = ["__meta_docker_container_name"]
+        		target_label  = "container"
+        	}
+        }
+
+        loki.source.docker "rate" {
+        	host       = "unix://{{_socket}}"
+        	targets    = discovery.relabel.rate.output
+        	forward_to = [{{receiver}}]
+        }
+
+        """;
 
     public async Task ReadByAsync(int processes)
     {
@@ -69,8 +84,18 @@ internal sealed class ContainerSources : ISources
         var parts = context.Request.Path.Value!.Trim('/').Split('/');
         try
         {
-            switch (parts)
+            switch (parts[0].StartsWith("v1.", StringComparison.Ordinal) ? parts[1..] : parts)
             {
+                case ["_ping"]:
+                    context.Response.Headers["Api-Version"] = "1.47";
+                    break;
+                case ["networks"]:
+                    await context.Response.WriteAsync("[]");
+                    break;
+                case ["containers", "json"]:
+                    var listed = Enumerable.Range(0, context.Request.Query["limit"] == "1" ? 1 : _count);
+                    await context.Response.WriteAsync($"[{string.Join(',', listed.Select(Describe))}]");
+                    break;
                 case ["events"]:
                     await context.Response.Body.FlushAsync();
                     await Task.Delay(Timeout.Infinite, _stop.Token);
@@ -96,6 +121,14 @@ internal sealed class ContainerSources : ISources
             // The end.
         }
     }
+
+    /// <summary>Promtail discovers only containers that have a network.</summary>
+    private static string Describe(int id) => $$"""
+        {
+          "Id": "{{id}}", "Names": ["/c{{id}}"], "State": "running", "HostConfig": { "NetworkMode": "bridge" },
+          "NetworkSettings": { "Networks": { "bridge": { "IPAddress": "127.0.0.1" } } }
+        }
+        """;
 
     private async Task FollowAsync(int source, Stream body)
     {

@@ -2,6 +2,9 @@ using Weir.Bench.Throughput;
 
 namespace Weir.Bench.Rate;
 
+/// <summary>The sources of a load. <c>Host</c> combines the journal, containers and host metrics.</summary>
+internal enum SourceKind { Files, Docker, Journal, Syslog, Host }
+
 /// <summary>Lines at a steady rate.</summary>
 /// <param name="Sources">They take turns.</param>
 /// <param name="LinesPerSecond">Of all sources together.</param>
@@ -12,8 +15,11 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
         new("idle", 1, 0),
         new("cluster", 1, 0) { IsInCluster = true },
         new("files", 100, 2_000),
-        new("docker", 100, 2_000) { IsDocker = true },
-        new("containers", 40, 400) { IsDocker = true },
+        new("docker", 100, 2_000) { Kind = SourceKind.Docker },
+        new("containers", 40, 400) { Kind = SourceKind.Docker },
+        new("journal", 10, 2_000) { Kind = SourceKind.Journal },
+        new("syslog", 10, 2_000) { Kind = SourceKind.Syslog },
+        new("host", 41, 410) { Kind = SourceKind.Host },
         new("slow", 1, 1_000),
         new("fast", 1, 10_000),
         new("pipeline", 1, 10_000) { Process = Pipeline },
@@ -25,8 +31,8 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
         // Pairs: ten times the work should cost ten times as much at the most.
         new("files-1000", 1_000, 2_000) { IsOnRequest = true },
         new("files-10000", 10_000, 20_000) { IsOnRequest = true },
-        new("containers-50", 50, 500) { IsDocker = true, IsOnRequest = true },
-        new("containers-500", 500, 5_000) { IsDocker = true, IsOnRequest = true },
+        new("containers-50", 50, 500) { Kind = SourceKind.Docker, IsOnRequest = true },
+        new("containers-500", 500, 5_000) { Kind = SourceKind.Docker, IsOnRequest = true },
         new("tenants-100", 1, 1_000) { Process = TenantByDigits(2), IsOnRequest = true },
         new("tenants-1000", 1, 10_000) { Process = TenantByDigits(3), IsOnRequest = true },
     ];
@@ -39,8 +45,7 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
     /// <summary>Lines that are written at once, before the steady ones.</summary>
     public int Burst { get; init; }
 
-    /// <summary>The sources are containers, not files.</summary>
-    public bool IsDocker { get; init; }
+    public SourceKind Kind { get; init; }
 
     /// <summary>The node is agent and writer of a cluster, with a broker of its own.</summary>
     public bool IsInCluster { get; init; }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Weir.Bench.Samples;
 using Weir.Bench.Throughput;
 
 namespace Weir.Bench.Rate;
@@ -5,8 +7,13 @@ namespace Weir.Bench.Rate;
 /// <summary>One build under a load, with a sink of its own, and a broker where it needs one.</summary>
 internal sealed class MeasuredNode : IAsyncDisposable
 {
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
+
     private readonly Sink _sink;
+    private readonly SampleSink _sampleSink = new();
     private readonly List<double> _latencies = []; // milliseconds; under its own lock
+    private readonly HashSet<long> _numbers = []; // of the delivered lines; under the same lock
+    private Delivered? _metrics;
     private WeirRun? _run;
     private Broker? _broker;
 
@@ -19,6 +26,9 @@ internal sealed class MeasuredNode : IAsyncDisposable
     public string Name { get; }
 
     public long Requests => _sink.Requests;
+
+    /// <summary>Delivered samples of host metrics; null if the load has none.</summary>
+    public long? Samples => _metrics?.Samples;
 
     public ProcessCost Cost => _run!.Cost;
 
@@ -39,16 +49,25 @@ internal sealed class MeasuredNode : IAsyncDisposable
             configuration += $"\ncluster {{\n\tbroker = \"{_broker.Url}\"\n}}\n";
         }
 
+        if (load.Kind == SourceKind.Host) configuration += await StartMetricsAsync();
         _run = new WeirRun(weir, folder, "weir", configuration);
     }
 
-    /// <summary>Returns when so many lines have arrived.</summary>
+    /// <summary>Returns when so many lines have arrived, each exactly once.</summary>
     public async Task ArrivedAsync(long lines)
     {
-        while (_sink.Entries < lines)
+        var started = Stopwatch.GetTimestamp();
+        while (_sink.Entries < lines && Stopwatch.GetElapsedTime(started) < WaitMax)
         {
             if (_run!.Exited.IsCompleted) throw new InvalidDataException($"{Name} ended by itself");
             await Task.Delay(TimeSpan.FromMilliseconds(20));
+        }
+
+        lock (_latencies)
+        {
+            if (_numbers.Count == lines && _sink.Entries == lines) return;
+            throw new InvalidDataException(
+                $"{Name} delivered {_numbers.Count} of {lines} lines, and {_sink.Entries - _numbers.Count} duplicates");
         }
     }
 
@@ -72,11 +91,37 @@ internal sealed class MeasuredNode : IAsyncDisposable
         _run?.Dispose();
         if (_broker is not null) await _broker.DisposeAsync();
         await _sink.DisposeAsync();
+        await _sampleSink.DisposeAsync();
+    }
+
+    /// <returns>The components that send host metrics to the started sink.</returns>
+    private async Task<string> StartMetricsAsync()
+    {
+        await _sampleSink.StartAsync();
+        (var address, _metrics) = _sampleSink.Open("host");
+        return $$"""
+            prometheus.exporter.unix "bench" { }
+
+            prometheus.scrape "bench" {
+            	targets         = prometheus.exporter.unix.bench.targets
+            	scrape_interval = "15s"
+            	forward_to      = [prometheus.remote_write.bench.receiver]
+            }
+
+            prometheus.remote_write "bench" {
+            	endpoint { url = "{{address}}" }
+            }
+
+            """;
     }
 
     private void Note(ReadOnlySpan<byte> line)
     {
         var latency = (TimeProvider.System.GetUtcNow().UtcDateTime - LogLines.TimeOf(line)).TotalMilliseconds;
-        lock (_latencies) _latencies.Add(latency);
+        lock (_latencies)
+        {
+            _latencies.Add(latency);
+            _numbers.Add(LogLines.ParseNumber(line));
+        }
     }
 }

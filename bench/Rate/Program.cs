@@ -5,7 +5,6 @@ using Weir.Bench.Throughput;
 // rate WEIR [--load NAME] [--seconds N] [--beside PROGRAM]…
 // Writes lines at a steady rate, has a Weir process deliver them to a sink, and prints what that cost. Another build
 // reads the same lines at the same time, so that what disturbs the machine disturbs both.
-var first = TimeSpan.FromSeconds(20);
 if (args.FirstOrDefault() is not { } binary || !File.Exists(binary))
 {
     Console.Error.WriteLine("rate: the first argument is the weir binary; bench/rate builds one");
@@ -13,11 +12,13 @@ if (args.FirstOrDefault() is not { } binary || !File.Exists(binary))
 }
 
 var seconds = TimeSpan.FromSeconds(int.Parse(Option("--seconds") ?? "60", CultureInfo.InvariantCulture));
+var first = seconds / 3;
 var only = Option("--load");
 string[] programs = [binary, .. args.Where((_, at) => at > 0 && args[at - 1] == "--beside")];
-Console.WriteLine("| load | program | start, CPU s | cores, first 20 s | cores, later | CPU s per million lines, later "
-    + "| RSS | private | peak RSS | median latency | 99 % | requests/s |");
-Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|");
+Console.WriteLine($"| load | program | start, CPU s | cores, first {first.TotalSeconds:F0} s | cores, later "
+    + "| CPU s per million lines, later | RSS | private | peak RSS | median latency | 99 % | requests/s | delivered |");
+Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---|");
+var status = 0;
 foreach (var load in Load.All.Where(load => only?.Split(',').Contains(load.Name) ?? !load.IsOnRequest))
 {
     var folder = Directory.CreateTempSubdirectory("weir-rate-").FullName;
@@ -25,20 +26,34 @@ foreach (var load in Load.All.Where(load => only?.Split(',').Contains(load.Name)
     {
         await MeasureAsync(load, folder);
     }
+    catch (Exception failure) when (failure is InvalidDataException or TimeoutException)
+    {
+        Console.Error.WriteLine($"rate: {load.Name}: {failure.Message}");
+        status = 1;
+    }
     finally
     {
         Directory.Delete(folder, recursive: true);
     }
 }
 
-return 0;
+return status;
 
 string? Option(string name) => Array.IndexOf(args, name) is var at and >= 0 ? args[at + 1] : null;
 
+static async Task<ISources> StartSourcesAsync(Load load, string folder) => load.Kind switch
+{
+    SourceKind.Docker => await ContainerSources.StartAsync(folder, load.Sources),
+    SourceKind.Journal => await JournalSources.StartAsync(folder),
+    SourceKind.Syslog => new SyslogSources(load.Sources),
+    SourceKind.Host => new HostSources(
+        await JournalSources.StartAsync(folder), await ContainerSources.StartAsync(folder, load.Sources - 1)),
+    _ => new FileSources(folder, load.Sources),
+};
+
 async Task MeasureAsync(Load load, string folder)
 {
-    await using ISources sources = load.IsDocker
-        ? await ContainerSources.StartAsync(folder, load.Sources) : new FileSources(folder, load.Sources);
+    await using var sources = await StartSourcesAsync(load, folder);
     var nodes = programs.Select(program => new MeasuredNode(program)).ToList();
     try
     {
@@ -61,12 +76,13 @@ async Task MeasureAsync(Load load, string folder)
             var cores = (end[i].CpuSeconds - middle[i].Cost.CpuSeconds) / later;
             var (median, high) = nodes[i].TakeLatencies();
             var requests = (nodes[i].Requests - middle[i].Requests) / later;
+            var metrics = nodes[i].Samples switch { null => "", 0 => ", no host metrics", var n => $", {n} samples" };
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"| {load.Name} | {nodes[i].Name} | {start[i].CpuSeconds:F2} "
                 + $"| {(middle[i].Cost.CpuSeconds - start[i].CpuSeconds) / first.TotalSeconds:F4} | {cores:F4} "
                 + $"| {(load.LinesPerSecond > 0 ? cores * 1e6 / load.LinesPerSecond : 0):F2} "
                 + $"| {end[i].Mebibytes} MB | {end[i].PrivateMebibytes} MB | {end[i].PeakMebibytes} MB "
-                + $"| {median:F0} ms | {high:F0} ms | {requests:F1} |"));
+                + $"| {median:F0} ms | {high:F0} ms | {requests:F1} | {feed.Lines} lines{metrics} |"));
         }
     }
     finally

@@ -2,7 +2,7 @@ using System.Globalization;
 using Weir.Bench.Samples;
 using Weir.Bench.Throughput;
 
-// samples WEIR [--seconds N] [--alone]
+// samples WEIR [--seconds N] [--alone] [--beside WEIR]
 // Has a Weir process and, beside it, Prometheus as an agent scrape the same targets and write to a sink that counts;
 // prints what that cost each. With --alone there is no Prometheus.
 const int Targets = 100;
@@ -12,8 +12,7 @@ if (args.FirstOrDefault() is not { } binary || !File.Exists(binary))
     return 2;
 }
 
-var at = Array.IndexOf(args, "--seconds");
-var seconds = at >= 0 ? int.Parse(args[at + 1], CultureInfo.InvariantCulture) : 60;
+var seconds = int.Parse(Option("--seconds") ?? "60", CultureInfo.InvariantCulture);
 var folder = Directory.CreateTempSubdirectory("weir-samples-").FullName;
 try
 {
@@ -26,6 +25,8 @@ finally
 
 return 0;
 
+string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at ? args[at + 1] : null;
+
 async Task MeasureAsync()
 {
     await using var targets = new ScrapeTargets(Targets);
@@ -34,25 +35,22 @@ async Task MeasureAsync()
     await sink.StartAsync();
     var job = new ScrapeJob(targets.Addresses);
     var (address, delivered) = sink.Open("weir");
+    var (otherAddress, otherDelivered) = sink.Open("other");
+    var (peerAddress, peerDelivered) = sink.Open("prometheus");
+    using var prometheus = args.Contains("--alone") ? null : StartPrometheus(job.ForPrometheus(peerAddress));
     using var weir = new WeirRun(Path.GetFullPath(binary), folder, "weir", job.ForWeir(address));
-    var ours = new Measurement("Weir", weir, delivered);
-    if (args.Contains("--alone"))
-    {
-        await WatchAsync(ours);
-        await weir.StopAsync();
-        Print(ours);
-        return;
-    }
-
-    (address, delivered) = sink.Open("prometheus");
-    using var prometheus = StartPrometheus(job.ForPrometheus(address));
-    var peer = new Measurement("Prometheus agent", prometheus, delivered);
-    await WatchAsync(ours, peer);
-    await weir.StopAsync();
-    await prometheus.StopAsync();
-    Print(ours, peer);
+    using var other = Option("--beside") is { } beside
+        ? new WeirRun(Path.GetFullPath(beside), folder, "other", job.ForWeir(otherAddress)) : null;
+    List<Measurement> measured = [new("Weir", weir, delivered)];
+    if (other is not null) measured.Add(new(Option("--beside")!, other, otherDelivered));
+    if (prometheus is not null) measured.Add(new("Prometheus agent", prometheus, peerDelivered));
+    await WatchAsync(measured);
+    foreach (var process in new[] { prometheus, weir, other }.OfType<MeasuredProcess>()) await process.StopAsync();
+    Print(measured);
+    if (prometheus is null) return;
+    var (ours, peer) = (measured[0], measured[^1]);
     Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-        $"| ratio | {ours.CpuPerMillion / peer.CpuPerMillion:F2} "
+        $"| Weir / Prometheus | {ours.CpuPerMillion / peer.CpuPerMillion:F2} "
         + $"| {ours.CpuPerMillionLater / peer.CpuPerMillionLater:F2} "
         + $"| {(double)ours.PeakMebibytes / peer.PeakMebibytes:F2} "
         + $"| {ours.MeanMebibytes / peer.MeanMebibytes:F2} | | | |"));
@@ -69,7 +67,7 @@ MeasuredProcess StartPrometheus(string configuration)
     ]);
 }
 
-async Task WatchAsync(params Measurement[] running)
+async Task WatchAsync(List<Measurement> running)
 {
     using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
     for (var second = 1; second <= seconds; second++)
@@ -79,7 +77,7 @@ async Task WatchAsync(params Measurement[] running)
     }
 }
 
-static void Print(params Measurement[] measured)
+static void Print(List<Measurement> measured)
 {
     Console.WriteLine("| | CPU s per million samples | in the second half | peak RSS | mean RSS | samples | wire "
         + "| requests |");

@@ -63,6 +63,11 @@ internal sealed class LogLines(int lineBytes, int seed)
         Utf8Parser.TryParse(line[TimeName.Length..], out DateTime time, out _, 'O')
             ? time : throw new InvalidDataException("a line without its time");
 
+    /// <summary>The number that a line was created with.</summary>
+    public static long ParseNumber(ReadOnlySpan<byte> line) =>
+        Utf8Parser.TryParse(line[(line.IndexOf("\"n\":"u8) + 4)..], out long number, out _)
+            ? number : throw new InvalidDataException("a line without its number");
+
     private void Append(FormattableString text) => _line.Append(text.ToString(CultureInfo.InvariantCulture));
 
     private string Pick(string[] values) => values[_random.Next(values.Length)];
