@@ -33,7 +33,7 @@ internal static class FileFaults
     {
         Meaning = "A target names a file that does not exist.",
         Cause = "[[{subject}: ]][[its rotated file {rotated}: ]]there is no such file",
-        Remedy = "it is read as soon as it appears",
+        Remedy = "check the path; it is read as soon as it appears",
         Summary = Unread,
         Effect = HealthEffect.Unhealthy,
     };
@@ -171,7 +171,7 @@ internal static class FileFaults
 
     public static readonly FaultKind RotatedUnreadable = new("file.rotated_unreadable", FaultLevel.Warning)
     {
-        Meaning = "A file that was rotated while Weir was not running cannot be opened or decompressed. The warning "
+        Meaning = "A file that was rotated before Weir could read it cannot be opened or decompressed. The warning "
             + "lasts an hour.",
         Cause = "[[{subject}: ]]its rotated file {rotated} may have unread lines and cannot be read",
         Remedy = "add an uncompressed copy that weir's user can read to the targets",

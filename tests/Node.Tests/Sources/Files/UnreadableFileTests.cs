@@ -51,6 +51,32 @@ public sealed class UnreadableFileTests
         Assert.Equal(1, files.CountLost());
     }
 
+    [Theory]
+    [InlineData("2\n", false, 1, "1 3")]
+    [InlineData("", false, 0, "1 3")]
+    [InlineData("2\n", true, 0, "1 2 3")]
+    public async Task An_unreadable_file_that_is_rotated_away_is_read_or_counts_as_lost(
+        string content, bool becomesReadable, int lost, string lines)
+    {
+        await using var files = new FileSourceFixture(inotify: false);
+        files.Write("a.log", "1\n");
+        await files.StartAsync("a.log");
+        await files.UntilDurableAsync("a.log", 2);
+        files.FileSystem.Errors[files.PathOf("a.log")] = LibC.ErrorAccess;
+        files.Move("a.log", "a.log.2");
+        files.Write("a.log", content);
+        await files.UntilFaultAsync("file.denied");
+
+        if (!becomesReadable) files.FileSystem.Errors[files.PathOf("a.log.1")] = LibC.ErrorAccess;
+        files.Move("a.log", "a.log.1");
+        files.FileSystem.Errors.TryRemove(files.PathOf("a.log"), out _);
+        files.Write("a.log", "3\n");
+        await files.Receiver.UntilLineAsync("3");
+
+        Assert.Equal(lines.Split(' '), files.Receiver.Texts);
+        Assert.Equal(lost, files.CountLost());
+    }
+
     [Fact]
     [Provokes("file.missing")]
     public async Task A_file_on_a_volume_that_is_mounted_late_is_resumed()

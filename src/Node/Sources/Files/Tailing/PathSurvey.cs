@@ -17,6 +17,7 @@ internal sealed record SurveyResult(FileIdentity Named, List<OpenedFile> Found, 
 internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder folder, StartPoint start)
 {
     private Fault? _doubt;
+    private Unopened? _unopened;
 
     /// <param name="emptied">A file that was emptied unnoticed: its copy is no file of its own.</param>
     /// <returns>Null: a file was emptied or renamed meanwhile, or the search has failed.</returns>
@@ -36,7 +37,10 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         {
             emptied = FindEmptied();
             if (emptied is null && Siblings.AreSame(siblings, folder.List()) && folder.Failure is null)
+            {
+                TrackUnopened(siblings, found, isUnopened: error != 0);
                 return new SurveyResult(named, found, error, _doubt);
+            }
         }
 
         foreach (var file in found) file.Dispose();
@@ -50,6 +54,21 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         foreach (var file in files)
             if (file.IsBegun && !file.IsGone && !file.CheckIntact()) return file;
         return null;
+    }
+
+    /// <summary>Reports a loss if a file that could not be opened is rotated away, because its problem ends then.
+    /// </summary>
+    private void TrackUnopened(List<Sibling> siblings, List<OpenedFile> found, bool isUnopened)
+    {
+        var (last, now) = (_unopened, siblings.Find(file => file.Path == path.Name).Facts);
+        _unopened = isUnopened && files.HasHistory ? new Unopened(now) : null;
+        if (last is null || (last.Is(now) && now.Size >= last.Facts.Size)) return;
+        if (found.Exists(file => file.Identity != now.Identity)) return; // it is readable under its new name
+
+        var rotated = siblings.Find(file => file.Path != path.Name && last.Is(file.Facts));
+        if (last.Facts.Size == 0 && rotated.Facts.Size == 0) return;
+        path.ReportLoss(readTo: 0);
+        if (rotated.Path is { } name) path.ReportDoubt(FileFaults.RotatedUnreadable.Create().With("rotated", name));
     }
 
     private void DiscardCopies(FileIdentity named)
@@ -115,5 +134,11 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         var isKnown = files.HasOriginalOf(file) || found.Exists(other =>
             (other == named || (file.IsCompressed && !other.IsCompressed)) && file.IsCopyOf(other));
         return isKnown ? ContentMatch.Prefix : ContentMatch.Different;
+    }
+
+    /// <summary>The file at the path, as of the last survey that could not open it.</summary>
+    private sealed record Unopened(FileFacts Facts)
+    {
+        public bool Is(in FileFacts other) => other.Identity == Facts.Identity && other.Born == Facts.Born;
     }
 }
