@@ -42,6 +42,9 @@ internal static class AlertsCommand
                 + $"for={Escape(parsed.GetValue(duration))}&comment={Escape(parsed.GetValue(comment))}";
             var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}", null, cancel);
             client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
+            var active = (await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel)).Alerts;
+            if (!active.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
+                client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
             return ExitCodes.Done;
         }));
 

@@ -186,6 +186,7 @@ public sealed class AlertingTests : FaultTrial
         await StartAsync(configuration);
         await AlertsAsync(1, "silence", "web-3");
         var id = (await AlertsAsync(0, "silence", "alertname=Failed", "--for", "1d")).Trim().Split()[^1];
+        Assert.Contains("matches no current alert", Errors.ToString(), StringComparison.Ordinal);
         await RestartAsync(configuration);
 
         await WriteAsync("payment");

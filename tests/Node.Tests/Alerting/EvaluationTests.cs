@@ -135,6 +135,35 @@ public sealed class EvaluationTests
         Assert.Equal([true, false], fleet.Sent.Select(message => message.IsFiring));
     }
 
+    [Theory]
+    [InlineData("loki", 2)]
+    [InlineData("mimir", 1)]
+    public void An_outage_whose_cause_changes_is_not_resolved_before_it_fires_again(string subject, int resolvedAt)
+    {
+        var fleet = new SimulatedFleet($"{Errors} > 0");
+        fleet.Problems.Add(new Problem(ProblemLevel.Error, "web-1", "loki", "", "", "", null) { Code = "x.denied" });
+        fleet.Run(400);
+
+        fleet.Problems[0] = fleet.Problems[0] with { Code = "x.down", Subject = subject };
+        fleet.Run(400);
+
+        Assert.Equal(3, fleet.Sent.Count);
+        Assert.False(fleet.Sent[resolvedAt].IsFiring);
+    }
+
+    [Fact]
+    public void Tenants_that_are_gone_make_room_for_new_ones()
+    {
+        var fleet = new SimulatedFleet($"{Errors} > 1");
+        for (var tenant = 0; tenant < AlertLimits.TenantsMax; tenant++) fleet.Write(0, ["error"], $"old-{tenant}");
+        fleet.Run(900);
+
+        fleet.Write(0, ["error", "error"], "new");
+        fleet.Run(30);
+
+        Assert.Equal("new", Assert.Single(fleet.Firing).Tenant);
+    }
+
     [Fact]
     public void A_million_matching_lines_are_one_series_and_one_message()
     {

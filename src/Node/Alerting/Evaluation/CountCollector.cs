@@ -105,6 +105,7 @@ internal sealed class CountCollector(AlertState state, string self)
     private CountStatus Review(EvaluationRound round, Member member)
     {
         var node = Register(member.Id, member.State.Name, member.IsWriter);
+        if (node.Tenants.Count >= AlertLimits.TenantsMax) ForgetIdleTenants(round, member, node);
         foreach (var tenant in round.Destinations.ListTenants(member.State)) TryAddTenant(node.Tenants, tenant);
         if (member.State.Alerting is not { } alerting) return CountStatus.Outdated;
 
@@ -152,6 +153,15 @@ internal sealed class CountCollector(AlertState state, string self)
             }
             else record.OverflowedAt = round.Now;
         }
+    }
+
+    /// <summary>Makes room, so that tenants that come and go do not use up the node's limit.</summary>
+    private void ForgetIdleTenants(EvaluationRound round, Member member, CountingNode node)
+    {
+        var active = node.Tenants.Intersect(round.Destinations.ListTenants(member.State)
+            .Concat(state.Counts.Partitions.Select(partition => partition.Tenant))).ToList();
+        node.Tenants.Clear();
+        node.Tenants.Add(active);
     }
 
     private bool TryAddTenant(ICollection<string> tenants, string tenant)

@@ -25,12 +25,15 @@ internal static class ProblemAlerts
         var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
             .Union(state.Snapshot.Active.Values.Where(alert => alert.Tenant.Length == 0).Select(alert => alert.Rule));
         var isStarting = Math.Abs(round.Now - startedAt) < options.ProblemsFor.TotalMilliseconds;
+        // When only the cause of an outage changes, the old alert lasts until the new one has fired.
+        var pending = state.Snapshot.Active.Values.Where(alert => alert is { Tenant: "", FiredAt: 0 })
+            .Select(GetPlace).ToHashSet();
         foreach (var code in codes.ToList())
         {
             var policy = new AlertPolicy(code, code, "", options.ProblemsFor, options.ProblemsFor / 2, ["severity"])
             {
                 FiresTogether = true,
-                IsHeld = alert => isStarting && alert.FiredAt > 0,
+                IsHeld = alert => alert.FiredAt > 0 && (isStarting || pending.Contains(GetPlace(alert))),
             };
             tracker.Update(policy,
                 from problem in byCode[code]
@@ -38,6 +41,9 @@ internal static class ProblemAlerts
                 select new Condition($"{node}/{problem.Subject}", alert => Describe(alert, problem, node)));
         }
     }
+
+    private static string GetPlace(AlertRecord alert) =>
+        $"{alert.Labels.GetValueOrDefault("node")}/{alert.Labels.GetValueOrDefault("subject")}";
 
     private static void Describe(AlertRecord alert, Problem problem, string node)
     {
