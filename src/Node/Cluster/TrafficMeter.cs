@@ -18,7 +18,9 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
     private readonly Rate _deliveredLines = new(
         metrics, "loki_write_sent_entries_total", "otelcol_exporter_sent_log_records_total");
 
-    private readonly Rate _deliveredSamples = new(
+    private readonly MinuteRate _scrapedSamples = new(metrics, "weir_read_samples_total");
+
+    private readonly MinuteRate _deliveredSamples = new(
         metrics, "prometheus_remote_storage_samples_total", "otelcol_exporter_sent_metric_points_total");
 
     private readonly Rate _deliveredBytes = new(
@@ -32,17 +34,39 @@ internal sealed class TrafficMeter(MetricRegistry metrics, TimeProvider time)
         var elapsed = time.GetElapsedTime(_readAt);
         _readAt = time.GetTimestamp();
         var (samples, spans) = (_deliveredSamples.Read(elapsed), _deliveredSpans.Read(elapsed));
+        var scraped = _scrapedSamples.Read(elapsed);
         return new TrafficState
         {
-            ReadLines = _readLines.Read(elapsed),
+            // The total includes the samples, so it must average them in the same way.
+            ReadLines = Math.Max(_readLines.Read(elapsed) - _readSamples.Read(elapsed), 0) + scraped,
             ReadBytes = _readBytes.Read(elapsed),
-            ReadSamples = _readSamples.Read(elapsed),
+            ReadSamples = scraped,
             ReadSpans = _readSpans.Read(elapsed),
             DeliveredLines = _deliveredLines.Read(elapsed) + samples + spans,
             DeliveredSamples = samples,
             DeliveredSpans = spans,
             DeliveredBytes = _deliveredBytes.Read(elapsed),
         };
+    }
+
+    /// <summary>The average of the last minute. Samples arrive once per scrape interval, which is a minute by default,
+    /// so a shorter window would swing between zero and several times the rate.</summary>
+    private sealed class MinuteRate(MetricRegistry metrics, params string[] counters)
+    {
+        private const int WindowSeconds = 60;
+
+        // At most one per second. The first is the newest that is a whole window old.
+        private readonly List<(double Seconds, double Total)> _readings = [(0, 0)];
+        private double _seconds, _sum, _total;
+
+        public double Read(TimeSpan elapsed)
+        {
+            var sum = counters.Sum(metrics.Sum);
+            (_seconds, _total, _sum) = (_seconds + elapsed.TotalSeconds, _total + Math.Max(sum - _sum, 0), sum);
+            if (_seconds - _readings[^1].Seconds >= 1) _readings.Add((_seconds, _total));
+            while (_readings is [_, var next, ..] && _seconds - next.Seconds >= WindowSeconds) _readings.RemoveAt(0);
+            return (_total - _readings[0].Total) / Math.Max(_seconds - _readings[0].Seconds, Window.TotalSeconds);
+        }
     }
 
     /// <summary>An exponential average over the sum of counters.</summary>

@@ -51,5 +51,23 @@ public sealed class TrafficMeterTests : IAsyncDisposable
             (Math.Round(traffic.ReadLines), Math.Round(traffic.ReadSamples), Math.Round(traffic.ReadSpans)));
     }
 
+    [Fact]
+    public async Task One_scrape_per_minute_is_a_steady_rate_that_ends_with_the_scrapes()
+    {
+        var time = new ManualTime();
+        var (meter, spool) = (new TrafficMeter(_rig.Metrics, time), _rig.Open());
+        var scrape = new LedgerNote("in", "prometheus.remote_write.x", "", LedgerOutcome.Read, 600, 0);
+        for (var second = 0; second < 200; second += 5)
+        {
+            if (second is 0 or 60 or 120) await spool.CommitAsync(new SpoolTransaction { Notes = [scrape] }, default);
+            time.Advance(TimeSpan.FromSeconds(5));
+
+            var traffic = meter.Read();
+
+            Assert.Equal(traffic.ReadSamples, traffic.ReadLines);
+            if (second >= 60) Assert.Equal(second < 180 ? 10 : 0, traffic.ReadSamples);
+        }
+    }
+
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 }
