@@ -123,7 +123,7 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
         _blamedRoutes.UnionWith(now.Lanes.Select(GetRoute).Except(known));
         var endpoints = now.Lanes.Where(lane => GetRoute(lane) == GetRoute(first) && lane.BacklogFragments > 0);
         return RolloutFaults.Undeliverable.Create(first.Lane.Destination)
-            .With("tenant", first.Lane.Tenant).With("code", first.Fault?.Code)
+            .With("tenant", first.Lane.Tenant).With("code", first.Fault?.Code).With("is_rejected", !IsHeld(first))
             .With("lane", IsHeld(first) && first.Fault!.Kind != LaneFaults.NoDestination ? "LANE" : null)
             .With("endpoints", string.Join(' ', endpoints.Select(lane => lane.Lane.Endpoint)));
 

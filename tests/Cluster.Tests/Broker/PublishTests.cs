@@ -167,6 +167,7 @@ public sealed class PublishTests(BrokerFixture fixture)
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_virtual_host_that_does_not_exist_is_said_with_what_to_do()
     {
         await using var client = fixture.Connect(options => options with

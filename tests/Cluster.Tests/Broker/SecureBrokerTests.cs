@@ -24,6 +24,7 @@ public sealed class SecureBrokerTests(BrokerFixture fixture)
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_broker_that_nobody_vouches_for_is_refused_with_what_to_do()
     {
         await using var client = fixture.Connect(options => options with

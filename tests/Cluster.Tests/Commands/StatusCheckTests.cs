@@ -18,6 +18,7 @@ public sealed class StatusCheckTests : SinkTrial
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_push_to_a_node_without_its_store_names_the_flag()
     {
         var address = $"127.0.0.1:{LoopbackPort.Pick()}";

@@ -10,6 +10,7 @@ public sealed class TopTests : SinkTrial
     [Theory]
     [InlineData("q")]
     [InlineData("C-c")]
+    [Trait("Kind", "Wording")]
     public async Task It_names_what_is_wrong_follows_the_window_and_gives_the_terminal_back(string quit)
     {
         await using var weir = Start(Configure("""

@@ -113,7 +113,7 @@ public sealed class KubernetesTests : SinkTrial
         await ArrivedAsync(weir, 200);
 
         Assert.Equal(Enumerable.Range(0, 200).Select(number => $"{number}"), Sink.Arrivals.Select(one => one.Line));
-        Assert.Contains("it starts when remote.kubernetes.secret.loki is read", shown, StringComparison.Ordinal);
+        Assert.Contains("component.waiting", shown, StringComparison.Ordinal);
         shown = await client.GetStringAsync("/api/v1/components/remote.kubernetes.secret.loki");
         Assert.Contains("token", shown, StringComparison.Ordinal);
         Assert.DoesNotMatch("(first|second)-word", shown + weir.Log);

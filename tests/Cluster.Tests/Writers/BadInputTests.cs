@@ -21,6 +21,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
 
     [Fact]
     [Provokes("fleet.database_failing")]
+    [Trait("Kind", "Wording")]
     public async Task Each_mistake_on_a_writer_is_named_and_counted_and_costs_no_line()
     {
         using var disk = new TinyDisk(mebibytes: 48);

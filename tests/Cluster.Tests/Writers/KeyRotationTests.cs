@@ -72,7 +72,7 @@ public sealed class KeyRotationTests(ITestOutputHelper output)
         var delivered = fleet.Sinks[0].Count;
         fleet.Lines.Write(host.Name, 10);
         await host.StartAsync();
-        await DeadEndpointTests.SaysAsync(kept, "the certificate of h0");
+        await DeadEndpointTests.SaysAsync(kept, "fleet.host_rejected");
         await kept.ShowsAsync("/api/v1/hosts", "name", "h0", "status", "rejected");
         await DeadEndpointTests.SaysAsync(host, "link.rotated_key");
         (await host.AskAsync("status", "--check", "error")).Expect(1);

@@ -76,7 +76,7 @@ public sealed class RolloutOutcomeTests(ITestOutputHelper output)
             printed += result.Expect(1);
         }
 
-        var lane = Regex.Match(printed, @"`weir lanes move (\S+) --tenant ID`").Groups[1].Value;
+        var lane = Regex.Match(printed, @"`weir lanes move (\S+) --tenant ID\b").Groups[1].Value;
         var moved = (await writer.AskAsync("lanes", "move", lane, "--tenant", "shop", "--yes")).Expect(0);
 
         foreach (var (old, next, shows) in GoodChanges)

@@ -21,6 +21,7 @@ public sealed class WriterRecoveryTests(ITestOutputHelper output)
 
     [Fact]
     [Needs(Need.Postgres)]
+    [Trait("Kind", "Wording")]
     public Task Decisions_in_PostgreSQL_survive_kills_and_a_database_outage() =>
         TrialFleet.TryAsync(output, RememberInPostgresAsync);
 

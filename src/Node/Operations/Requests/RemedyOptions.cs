@@ -10,10 +10,9 @@ internal sealed partial class RemedyOptions(params (string Name, string? Value)[
     private readonly string _text = string.Concat(
         given.Where(option => option.Value is not null).Select(option => $" {option.Name} {Quote(option.Value!)}"));
 
-    public Problem AddTo(Problem problem) => problem with
-    {
-        Remedy = AskingCommand().Replace(problem.Remedy, command => $"{command.Value[..^1]}{_text}`"),
-    };
+    public Problem AddTo(Problem problem) => problem with { Remedy = AddTo(problem.Remedy) };
+
+    public string AddTo(string remedy) => AskingCommand().Replace(remedy, command => $"{command.Value[..^1]}{_text}`");
 
     private static string Quote(string value) =>
         PlainWord().IsMatch(value) ? value : $"'{value.Replace("'", @"'\''", StringComparison.Ordinal)}'";
@@ -21,7 +20,7 @@ internal sealed partial class RemedyOptions(params (string Name, string? Value)[
     /// <summary>Not those that are to run on another host.</summary>
     [GeneratedRegex(
         @"`weir (status|doctor|nodes|shards|lanes|ledger|drain|deadletters|reload|support|tenants|cluster forget"
-        + @"|config history|config rollback)\b[^`]*`(?! \(?on )")]
+        + @"|alerts|audit|config (apply|history|resume|rollback))\b[^`]*`(?! \(?on )")]
     private static partial Regex AskingCommand();
 
     [GeneratedRegex(@"^[\w./:@-]+$")]

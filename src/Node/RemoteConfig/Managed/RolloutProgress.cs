@@ -75,16 +75,18 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
 
         if (status.Hosts.Count > 0) table.Print(client.Screen);
         foreach (var host in status.Hosts.Where(one => one.Remedy.Length > 0).DistinctBy(one => one.Remedy))
-            client.Output.WriteLine(Readable.Line($"{host.Name}: {host.Detail}; {host.Remedy} [{host.Code}]"));
+            PrintWithRemedy($"{host.Name}: {host.Detail}; {host.Remedy} [{host.Code}]");
         client.Output.WriteLine(FormatCounts(status));
         if (status.Rollout is { } rollout) PrintRollout(rollout);
         else client.Output.WriteLine("No revision has been applied yet. Start with `weir config plan FOLDER`.");
     }
 
-    public void PrintRollout(RolloutEntry rollout) => client.Output.WriteLine(Readable.Line(
+    public void PrintRollout(RolloutEntry rollout) => PrintWithRemedy(
         $"Rollout {rollout.Number} ({Revision.Shorten(rollout.PreviousRevision)} -> "
         + $"{Revision.Shorten(rollout.Revision)}): {DescribeOutcome(rollout)}"
-        + (rollout.IsPaused ? $"; {RolloutFaults.Paused.Remedy}" : "")));
+        + (rollout.IsPaused ? $"; {RolloutFaults.Paused.Remedy}" : ""));
+
+    private void PrintWithRemedy(string text) => client.Output.WriteLine(Readable.Line(client.Remedies.AddTo(text)));
 
     private static bool IsLeftOut(string state) => state is HostRevision.Failed or HostRevision.Declined;
 

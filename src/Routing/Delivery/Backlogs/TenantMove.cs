@@ -41,7 +41,11 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
         }
 
         if (!isForbidden && own?.GetRule(Lane.Tenant) == TenantRule.Send)
-            return "the lane is not held: only data that its endpoint has no tenant entry for can change its tenant";
+        {
+            return "the lane is not held: only data that its endpoint has no tenant entry for can change its tenant. "
+                + "To hold it, give the endpoint a tenant block for each valid tenant, and run `weir reload`";
+        }
+
         if (!isForbidden && routes.Any(route => route.HasEntry(Lane.Tenant)))
         {
             return "another endpoint has an entry for the lane's tenant, so the tenant is not mistyped: add an entry "

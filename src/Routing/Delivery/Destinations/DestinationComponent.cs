@@ -63,9 +63,11 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private IEnumerable<LaneStatus> Lanes =>
         Delivery.Lanes.Concat(writers?.Lanes ?? []).Where(lane => lane.Lane.Destination == Id);
 
-    /// <summary>Endpoints that let nobody read are asked again at once.</summary>
+    /// <summary>Retries what an endpoint has rejected, because a secret file may have changed.</summary>
     public override void Reloaded()
     {
+        foreach (var lane in Lanes.Where(lane => lane.State == LaneState.Misconfigured))
+            Delivery.Pauses.Retry(LanePauses.IdOf(lane.Lane));
         foreach (var (_, settings, _) in _endpoints)
         {
             settings.Lookup?.TurnOn();

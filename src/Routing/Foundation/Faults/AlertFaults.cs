@@ -8,7 +8,7 @@ internal static class AlertFaults
         Meaning = "A rule is invalid, or cannot be counted on separate hosts, and is skipped. A rule file that cannot "
             + "be read or parsed keeps its previous rules.",
         Cause = "{subject}: {error}",
-        Remedy = "correct the rule; `weir validate` lists all errors, and rule files reload automatically",
+        Remedy = "correct the rule; `weir validate CONFIG` lists all errors, and rule files reload automatically",
     };
 
     public static readonly FaultKind RuleFailed = new("alert.rule_failed", FaultLevel.Warning)

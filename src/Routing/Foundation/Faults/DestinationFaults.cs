@@ -24,7 +24,7 @@ internal static class DestinationFaults
     {
         Meaning = "The destination has no endpoint, and the node is not in a cluster.",
         Cause = "it has no endpoint, so its sources are blocked unless they have another destination",
-        Remedy = "add an endpoint, or join a cluster (`weir cluster join`, or --cluster.broker); nothing is lost",
+        Remedy = "add an endpoint, or join a cluster (`weir cluster join TOKEN`, or --cluster.broker); nothing is lost",
     };
 
     public static readonly FaultKind LeftOut = new("destination.left_out", FaultLevel.Warning)

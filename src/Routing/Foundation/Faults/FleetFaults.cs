@@ -27,7 +27,7 @@ internal static class FleetFaults
         Meaning = "A running host has an outdated certificate, so the writers accept none of its data.",
         Cause = "the certificate of {subject}[[ and {others} more]] has expired or predates the key rotation, so no "
             + "lines are accepted",
-        Remedy = "on each such host, stop Weir and run `weir cluster join` with a new token",
+        Remedy = "on each such host, stop Weir and run `weir cluster join TOKEN` with a new token",
         Runbook = "WeirWriterRefusesHosts",
     };
 
@@ -44,7 +44,7 @@ internal static class FleetFaults
     {
         Meaning = "A writer was not confirmed in a key rotation.",
         Cause = "the cluster key was rotated without this writer, so it serves no host",
-        Remedy = "stop it, run `weir cluster leave --force`, and then `weir cluster join` with a new writer token",
+        Remedy = "stop it, run `weir cluster leave --force`, then `weir cluster join TOKEN` with a new writer token",
         Runbook = "WeirWritersSplit",
     };
 

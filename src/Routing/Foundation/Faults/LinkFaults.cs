@@ -12,7 +12,7 @@ internal static class LinkFaults
         Meaning = "The host cannot reach a writer. Its data stays in the spool.",
         Cause = "no writer is reachable[[: {address}]][[: {error}]]",
         Remedy = "check that the writers are running and that this host can reach their port; if all have new "
-            + "addresses, run `weir cluster join` with a new token",
+            + "addresses, run `weir cluster join TOKEN` with a new token",
         Runbook = CutOff,
     };
 
@@ -38,7 +38,7 @@ internal static class LinkFaults
     {
         Meaning = "An operator has revoked the host's certificate.",
         Cause = "the writer rejected the host because its certificate is revoked",
-        Remedy = "to enrol it again, run `weir cluster leave --force` and `weir cluster join` on the host",
+        Remedy = "to enrol it again, run `weir cluster leave --force` and `weir cluster join TOKEN` on the host",
         Runbook = RefusesHosts,
     };
 
@@ -46,7 +46,7 @@ internal static class LinkFaults
     {
         Meaning = "The host missed a rotation of the cluster key, so the writers reject all of its data.",
         Cause = "the writer rejected a certificate from before the key rotation",
-        Remedy = "stop the rejected host, and run `weir cluster join` on it with a new token",
+        Remedy = "stop the rejected host, and run `weir cluster join TOKEN` on it with a new token",
         Runbook = RefusesHosts,
     };
 
@@ -54,7 +54,7 @@ internal static class LinkFaults
     {
         Meaning = "Two running hosts have the same identity.",
         Cause = "two hosts use one certificate: a storage folder was copied",
-        Remedy = "on the copy, stop Weir, and run `weir cluster leave --force` and then `weir cluster join`",
+        Remedy = "on the copy, stop Weir, and run `weir cluster leave --force` and then `weir cluster join TOKEN`",
         Runbook = RefusesHosts,
     };
 

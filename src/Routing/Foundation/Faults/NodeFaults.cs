@@ -10,7 +10,7 @@ internal static class NodeFaults
         Cause = "the process crashed or was killed {exits:time|times} in a row",
         Remedy = "look for the exit status or an out-of-memory kill in `journalctl -u weir`, `docker inspect` or "
             + "`kubectl describe pod`, and raise the memory limit if it was reached; report a crash with a `weir "
-            + "support` bundle",
+            + "support` bundle; a normal restart clears this problem",
         Summary = "{count:node keeps|nodes keep} crashing",
         Effect = HealthEffect.None,
         Runbook = "WeirCrashLoop",

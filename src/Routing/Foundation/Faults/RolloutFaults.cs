@@ -61,7 +61,9 @@ internal static class RolloutFaults
         Cause = NotApplied + "the writers do not deliver the lines of {subject}[[ for the tenant \"{tenant}\"]]"
             + "[[ ({code})]]",
         Remedy = "correct the tenant or destination, or configure it on the writers first"
-            + "[[; to deliver the held lines, run `weir lanes move {lane} --tenant ID` with the intended tenant]]",
+            + "[[; to deliver the held lines, run `weir lanes move {lane} --tenant ID` with the intended tenant]]"
+            + "[[{is_rejected:if}; to deliver the spooled lines as another tenant, give the endpoint a tenant block "
+            + "for each valid tenant, reload, and follow `weir status`]]",
         Runbook = Section,
     };
 

@@ -33,6 +33,7 @@ public sealed partial class RemedyTests
         Assert.Equal(
             "`weir cluster forget w2 --addr web-1:9 --token-file '/a b'`, `weir cluster create`",
             options.AddTo(problem with { Remedy = "`weir cluster forget w2`, `weir cluster create`" }).Remedy);
+        Assert.Equal("`weir config resume --addr web-1:9 --token-file '/a b'`", options.AddTo("`weir config resume`"));
         Assert.Equal(
             "`weir status` on a writer", options.AddTo(problem with { Remedy = "`weir status` on a writer" }).Remedy);
     }

@@ -89,6 +89,23 @@ public sealed class WriteComponentTests
         Assert.Equal(2, _fixture.Metric("weir_reconcile_lookups_total", "refused"));
     });
 
+    [Theory]
+    [InlineData(401, 1)]
+    [InlineData(429, 0)]
+    public void A_reload_retries_rejected_credentials_at_once(int status, int pushes) => Run(async component =>
+    {
+        await component.ApplyAsync((object)Options(Endpoint("http://one/loki/api/v1/push")), default);
+        for (var i = 0; i < 100; i++) _answers.Enqueue(ScriptedPushClient.Status(status));
+        await _fixture.SendAsync("line");
+        await Task.Delay(TimeSpan.FromMinutes(1), _fixture.Time);
+        var before = _answers.Count;
+
+        component.Reloaded();
+        await Task.Delay(TimeSpan.FromMilliseconds(1), _fixture.Time);
+
+        Assert.Equal(pushes, before - _answers.Count);
+    });
+
     [Fact]
     public void Endpoints_that_only_their_credentials_tell_apart_are_numbered_and_keep_their_numbers() =>
         Run(async component =>
