@@ -11,6 +11,7 @@ public sealed class HostInspectionTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_socket_is_fine_only_while_something_listens_on_it()
     {
         var path = Path.Combine(_folder.FullName, "engine.sock");
@@ -32,6 +33,7 @@ public sealed class HostInspectionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_journal_needs_a_folder_with_a_file_that_opens()
     {
         var absent = _host.JournalProblem(Path.Combine(_folder.FullName, "none"));

@@ -128,6 +128,7 @@ public sealed class ObjectDataTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task What_runs_is_not_stopped_for_a_secret_that_cannot_be_read()
     {
         Assert.Empty(await _rig.LoadAsync("loki.write \"w\" { }"));

@@ -202,6 +202,7 @@ public sealed class OperatorCommandTests : OperatorTrial
     [InlineData("n", 1, "for gone? This cannot be undone. [y/N] weir: nothing was discarded")]
     [InlineData("y", 0, "Discard 1 fragments")]
     [InlineData(null, 0, "", "--yes")]
+    [Trait("Kind", "Wording")]
     public async Task Orphaned_lanes_are_discarded_after_a_confirmation_and_show_in_the_health_until_then(
         string? answer, int expected, string said, params string[] options)
     {

@@ -31,6 +31,7 @@ public sealed class FaultTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void An_unknown_code_keeps_the_senders_text_and_a_note_leaves_the_level_unchanged()
     {
         var node = NodeNamed("a");

@@ -23,6 +23,7 @@ public sealed class BrokenConfigurationTests : CommandTrial
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("Kind", "Wording")]
     public async Task Every_mistake_is_told_with_place_caret_cause_and_remedy(string name)
     {
         var (configuration, extra) = name.StartsWith("promtail", StringComparison.Ordinal)

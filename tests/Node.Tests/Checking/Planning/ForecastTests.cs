@@ -65,6 +65,7 @@ public sealed class ForecastTests : IDisposable
     [InlineData("// source", "loki.source.file \"n\" {\ntargets = [{ __path__ = \"FOLDER/no\" }]" + Forward, "/no")]
     [InlineData("// source", "loki.source.journal \"n\" {\npath = \"FOLDER/no\"" + Forward, "/no")]
     [InlineData("// source", "loki.source.docker \"n\" {\nhost = \"unix://FOLDER/no\"\ntargets = []" + Forward, "/no")]
+    [Trait("Kind", "Wording")]
     public async Task An_input_that_cannot_be_read_is_named(string old, string next, string path)
     {
         var fault = (await ForecastAsync(old, next)).Objection;

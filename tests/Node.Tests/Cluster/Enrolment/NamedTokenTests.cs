@@ -50,6 +50,7 @@ public sealed class NamedTokenTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void An_older_writer_blocks_named_tokens_and_revocation_by_role_until_it_is_forgotten()
     {
         var older = new KnownWriter { Id = "old", Name = "writer-1" };

@@ -27,6 +27,7 @@ public sealed class ModuleReloadTests
     private static string ModuleWith(string name) => Module.Replace("NAME", name, StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_changed_module_is_taken_over_and_a_bad_one_is_not()
     {
         await using var rig = new RunningModules();

@@ -11,6 +11,7 @@ namespace Weir.Node.Tests.Operations.Tenants;
 public sealed class TenantsCommandTests : OperatorTrial
 {
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task It_lists_configured_and_held_tenants_with_their_limits_and_without_secrets()
     {
         await using var rig = await ClusterRig.StartAsync(

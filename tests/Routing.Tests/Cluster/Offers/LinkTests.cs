@@ -132,6 +132,7 @@ public sealed class LinkTests
     });
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_host_whose_clock_is_an_hour_behind_is_told_and_heard() => Play(async () =>
     {
         var (host, state) = (Attend("host"), StateOf("host"));

@@ -32,6 +32,7 @@ public sealed class FleetOverviewTests
     [Theory]
     [InlineData("a", "correct its arguments, then `weir reload`; `weir nodes a` shows its details")]
     [InlineData("b", "correct its arguments, then `weir reload` (on b); `weir nodes b` shows its details")]
+    [Trait("Kind", "Wording")]
     public void A_remedy_names_its_node(string name, string remedy)
     {
         Member[] members = [Node("a"), Node("b")];
@@ -57,6 +58,7 @@ public sealed class FleetOverviewTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void What_waited_on_a_node_that_went_silent_is_told()
     {
         var gone = Node("b") with { Condition = MemberCondition.Gone };
@@ -100,6 +102,7 @@ public sealed class FleetOverviewTests
     [Theory]
     [InlineData(1, "its clock differs")]
     [InlineData(3, "it is 5 min behind that of n1")]
+    [Trait("Kind", "Wording")]
     public void A_wrong_clock_of_a_host_is_named_once(int nodesInView, string cause)
     {
         Member[] members = [.. Enumerable.Range(0, nodesInView).Select(number => Node($"n{number}"))];

@@ -10,6 +10,7 @@ public sealed class RemedyTests
     [InlineData("cannot listen: Address already in use; it is tried again", "another process uses this port")]
     [InlineData("cannot watch the Docker engine at tcp://a; retrying: timed out", "check that Docker is running")]
     [InlineData("logs: broker error; retrying; check the broker's log", "check the broker's log")]
+    [Trait("Kind", "Wording")]
     public void A_retry_is_not_shown_as_the_remedy(string message, string remedy)
     {
         var node = NodeNamed("a");

@@ -195,6 +195,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_full_spool_stops_sources_and_recovers()
     {
         var isUp = false;

@@ -51,6 +51,7 @@ public sealed class LaneFaultTests
         Assert.EndsWith($"status {status}: {expected}", Push(status, text).LastError);
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public void A_code_of_a_later_release_keeps_the_last_error_as_its_cause()
     {
         var fault = LaneErrors.Read(new FaultState { Code = "endpoint.new", Level = 2 }, "status 599");

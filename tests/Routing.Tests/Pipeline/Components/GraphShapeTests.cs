@@ -48,6 +48,7 @@ public sealed class GraphShapeTests
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task A_change_that_is_a_mistake_leaves_all_as_it_was_and_says_why()
     {
         await using var rig = new GraphRig();
