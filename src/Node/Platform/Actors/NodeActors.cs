@@ -15,6 +15,7 @@ internal sealed class NodeActors : ISupervision, IAsyncDisposable
         akka.actor.serializers.json = "{ActorSystems.NameOf<RefusingSerializer>()}"
         akka.actor.serializers.bytes = "{ActorSystems.NameOf<RefusingSerializer>()}"
         akka.actor.serializers.akka-stream-ref = "{ActorSystems.NameOf<RefusingSerializer>()}"
+        akka.actor.default-mailbox.mailbox-type = "{ActorSystems.NameOf<LinkedMailbox>()}"
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         """;
 

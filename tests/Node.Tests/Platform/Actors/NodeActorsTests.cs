@@ -35,6 +35,19 @@ public sealed class NodeActorsTests : IAsyncLifetime
     public async Task DisposeAsync() => await _actors.DisposeAsync();
 
     [Fact]
+    public void Actors_have_a_small_mailbox_that_keeps_the_order()
+    {
+        var queue = Assert.IsType<LinkedMessages>(
+            _actors.System.Mailboxes.Lookup("akka.actor.default-mailbox").Create(ActorRefs.Nobody, _actors.System));
+
+        foreach (var message in "abc") queue.Enqueue(ActorRefs.Nobody, new Envelope(message, ActorRefs.Nobody));
+        var taken = "";
+        while (queue.TryDequeue(out var envelope)) taken += envelope.Message;
+
+        Assert.Equal(("abc", false), (taken, queue.HasMessages));
+    }
+
+    [Fact]
     public async Task A_loop_is_an_actor_below_its_parents_while_it_runs()
     {
         var graph = new Supervisor("graph", "graph", _events, _time);
