@@ -4,7 +4,19 @@ namespace Weir.Protocol.Batches;
 
 /// <summary>Identifies the position of a source: the id of the component, and what it reads (a path, a container id, a
 /// journal).</summary>
-public readonly record struct SourceKey(string Component, string Key);
+public readonly record struct SourceKey(string Component, string Key)
+{
+    // Computed once, because a batch looks its key up six times on the way to the spool.
+    private readonly int _componentHash = Hash(Component), _keyHash = Hash(Key);
+
+    public string Component { get; init => (field, _componentHash) = (value, Hash(value)); } = Component;
+
+    public string Key { get; init => (field, _keyHash) = (value, Hash(value)); } = Key;
+
+    public override int GetHashCode() => _componentHash * 31 + _keyHash;
+
+    private static int Hash(string? text) => text?.GetHashCode(StringComparison.Ordinal) ?? 0;
+}
 
 /// <summary>A place at which a source can resume.</summary>
 /// <param name="Source">The source that it belongs to.</param>

@@ -71,13 +71,16 @@ public sealed unsafe class FileWatches : IDisposable
 
     /// <summary>Watches for a name that appears in a directory.</summary>
     /// <param name="name">Null: any name.</param>
+    /// <param name="before">The result of the same call earlier. It is returned if it still watches the directory at
+    /// this path; otherwise the caller disposes it.</param>
     /// <returns>Null: it must be polled.</returns>
-    internal IDisposable? TryWatch(string directory, string? name, Action<FileChange> changed) =>
+    internal IDisposable? TryWatch(
+        string directory, string? name, Action<FileChange> changed, IDisposable? before = null) =>
         _inotify < 0 ? null : TryAdd(directory, DirectoryMask, name ?? "", change =>
         {
             changed(change);
             return true;
-        });
+        }, before as Watch);
 
     public void Dispose()
     {
@@ -100,7 +103,7 @@ public sealed unsafe class FileWatches : IDisposable
         _ => "inotify is not available: all files are polled",
     };
 
-    private Watch? TryAdd(string path, uint mask, string? name, Func<FileChange, bool> changed)
+    private Watch? TryAdd(string path, uint mask, string? name, Func<FileChange, bool> changed, Watch? before = null)
     {
         lock (_lock)
         {
@@ -113,6 +116,8 @@ public sealed unsafe class FileWatches : IDisposable
                 return null;
             }
 
+            if (before is { IsRemoved: false } && before.Descriptor == descriptor && _watches.ContainsKey(descriptor))
+                return before;
             var watch = new Watch(this, descriptor, name, changed);
             if (!_watches.TryGetValue(descriptor, out var sharing)) _watches[descriptor] = sharing = new Sharing();
             sharing.Add(watch);

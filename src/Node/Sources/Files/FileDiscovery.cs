@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Weir.Node.Platform.Linux;
 using Weir.Protocol.Time;
 
@@ -30,7 +31,14 @@ internal sealed class FileDiscovery(FileWatches watches, TimeProvider time, Wake
             var found = FileMatcher.Match(patterns, youngerThan);
             return Watch(found.Folders) ? FileMatcher.Match(patterns, youngerThan) : found; // names may have appeared
         });
-        if (_last is { } last && ReferenceEquals(last.Patterns, patterns)) matches.KeepUnlisted(last.Matches);
+        if (_last is { } last && ReferenceEquals(last.Patterns, patterns))
+        {
+            matches.KeepUnlisted(last.Matches);
+            // Equal targets are reused, so that no scan leaves thousands of objects to the older generations.
+            if (matches.HasSameTargets(last.Matches))
+                last.Matches.Targets.CopyTo(CollectionsMarshal.AsSpan(matches.Targets));
+        }
+
         _last = (patterns, matches);
         _scannedAt = time.GetTimestamp();
         var gap = time.GetElapsedTime(started, _scannedAt) * GapFactor;

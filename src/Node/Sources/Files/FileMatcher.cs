@@ -109,6 +109,7 @@ internal sealed class FileMatches
         for (var i = 0; i < Targets.Count; i++)
         {
             var (mine, others) = (Targets[i], other.Targets[i]);
+            if (ReferenceEquals(mine, others)) continue;
             if (mine.Count != others.Count) return false;
             foreach (var (name, value) in mine)
                 if (!others.TryGetValue(name, out var same) || same != value) return false;

@@ -37,6 +37,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
     private FileSourceOptions? _applied;
+    private Assignment? _assigned;
     private bool _lacksLegacy; // this process began without positions, and cannot see legacy_positions_file
     private LegacyPositions? _legacy;
 
@@ -141,9 +142,11 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             matches.Faults.RemoveAll(fault => fault.Subject.Length > 0 && isExcluded(fault.Subject));
         }
 
-        var wanted = AssignSlots(matches.Targets);
+        if (_assigned is null || !_assigned.Matches.HasSameTargets(matches))
+            _assigned = new Assignment(matches, AssignSlots(matches.Targets));
+        var wanted = _assigned.Slots;
         _targets.AreMatched = options.FileMatch.Enabled;
-        _targets.Set(wanted.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal));
+        _targets.Set(_assigned.Paths);
         Folders.Clear();
         Alloy.Label(Id, () => wanted.Select(one => KeyValuePair.Create(
             FileKeys.ReaderOf(one.Key.Path, one.Key.Slot),
@@ -323,7 +326,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         var tails = _tails.Values.ToList();
         _tails.Clear();
-        _shown = [];
+        (_shown, _assigned) = ([], null);
         foreach (var tail in tails) tail.Cancel();
         foreach (var tail in tails) await tail.DisposeAsync();
     }
@@ -331,4 +334,10 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private static bool ReadsAlike(FileSourceOptions a, FileSourceOptions b) =>
         a.Encoding == b.Encoding && a.Decompression == b.Decompression && a.FileWatch == b.FileWatch
         && a.FlushAfter == b.FlushAfter;
+
+    /// <summary>The tails that some targets need. It is kept until the targets change.</summary>
+    private sealed record Assignment(FileMatches Matches, Dictionary<(string Path, int Slot), LabelSet> Slots)
+    {
+        public HashSet<string> Paths { get; } = Slots.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
+    }
 }

@@ -31,6 +31,7 @@ internal sealed class CommitCut(PositionLedger ledger)
         // repeated until nothing changes.
         var waiting = new bool[sealedFragments.Count];
         while (MarkWaiting(sealedFragments, waiting)) { }
+        _held.Clear(); // or the checkpoints would survive the garbage collection after the commit
 
         var kept = 0;
         for (var i = 0; i < waiting.Length; i++)

@@ -32,9 +32,13 @@ public sealed class MetricFamily
     {
         if (labelValues.Length != LabelNames.Count)
             throw new ArgumentException($"{Name} has {LabelNames.Count} labels, not {labelValues.Length}");
-        if (_series.TryGetValue(labelValues, out var known)) return known;
-        return _series.GetOrAdd([.. labelValues], static (values, bounds) => new Metric(values, bounds), Bounds);
+        return _series.TryGetValue(labelValues, out var known) ? known : GetOrAdd([.. labelValues]);
     }
+
+    /// <summary>Like <see cref="With"/>, but keeps the array, so that families can share one.</summary>
+    /// <param name="labelValues">Must not change afterwards.</param>
+    internal Metric GetOrAdd(string[] labelValues) =>
+        _series.GetOrAdd(labelValues, static (values, bounds) => new Metric(values, bounds), Bounds);
 
     /// <summary>Forgets the series whose values of these two labels are among the pairs; none where the family has
     /// other labels.</summary>

@@ -25,7 +25,8 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
     public async ValueTask SendAsync(TBatch batch, CancellationToken cancel)
     {
         Sample(batch);
-        await FollowAsync(batch, cancel);
+        if (receivers() is var current && !ReferenceEquals(current, _receivers))
+            await FollowAsync(current, batch, cancel);
         if (_inlets.Length == 0)
         {
             batch.Dispose();
@@ -33,17 +34,17 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         }
 
         // All copies are made first, because the first receiver owns the batch afterwards.
-        var batches = new TBatch[_inlets.Length];
-        batches[0] = batch;
-        for (var i = 1; i < batches.Length; i++) batches[i] = batch.Copy();
+        var copies = _inlets.Length == 1 ? [] : new TBatch[_inlets.Length - 1];
+        for (var i = 0; i < copies.Length; i++) copies[i] = batch.Copy();
         var sent = 0;
         try
         {
-            for (; sent < batches.Length; sent++) await _inlets[sent].SendAsync(batches[sent], cancel);
+            for (; sent <= copies.Length; sent++)
+                await _inlets[sent].SendAsync(sent == 0 ? batch : copies[sent - 1], cancel);
         }
         finally
         {
-            for (var i = sent + 1; i < batches.Length; i++) FanOut.Abandon(batches[i]);
+            for (var i = sent; i < copies.Length; i++) FanOut.Abandon(copies[i]);
         }
     }
 
@@ -71,10 +72,9 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         // Only log lines are sampled.
     }
 
-    private async ValueTask FollowAsync(TBatch batch, CancellationToken cancel)
+    private async ValueTask FollowAsync(
+        IReadOnlyList<IReceiver<TBatch>> current, TBatch batch, CancellationToken cancel)
     {
-        var current = receivers();
-        if (ReferenceEquals(current, _receivers)) return;
         var before = _inlets;
         var inlets = new IInlet<TBatch>[current.Count];
         var kept = new bool[before.Length];

@@ -40,6 +40,26 @@ public sealed class FileWatchesTests : IDisposable
         Assert.Equal(FileWatches.ToldAtOnceMax, await renamed.Task.WaitAsync(Signals.Patience));
     }
 
+    [Fact]
+    public async Task The_watch_of_a_folder_is_reused_until_the_folder_is_replaced()
+    {
+        var folder = Directory.CreateDirectory(PathOf("logs")).FullName;
+        var appeared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = Renew(null);
+        Assert.Same(first, Renew(first));
+
+        Directory.Move(folder, PathOf("old"));
+        Directory.CreateDirectory(folder);
+        Assert.NotSame(first, Renew(first));
+        first!.Dispose();
+        Write("logs/a.log");
+
+        await appeared.Task.WaitAsync(Signals.Patience);
+
+        IDisposable? Renew(IDisposable? before) =>
+            _watches.TryWatch(folder, "a.log", _ => appeared.TrySetResult(), before);
+    }
+
     private string PathOf(string name) => Path.Combine(_folder, name);
 
     private void Write(string name) => File.AppendAllText(PathOf(name), "x");

@@ -63,12 +63,22 @@ internal readonly record struct FilePlace(
     private const string Open = "open";
     private const string Done = "done";
     private const int Fields = 12;
+    private const int CharsTypical = 128; // without the marks
 
     /// <summary>The form that a position's context keeps.</summary>
-    public string Format() => string.Create(CultureInfo.InvariantCulture,
-        $"{Version} {Identity.Device:x} {Identity.Inode} {Born} {Modified}"
-        + $" {Head.Length} {Head.Crc:x} {Tail.Length} {Tail.Crc:x} {Started}"
-        + $" {MarksPrefix}{Convert.ToHexStringLower(MemoryMarshal.AsBytes(Marks.Span))} {(IsDone ? Done : Open)}");
+    public string Format()
+    {
+        // Not Convert.ToHexString: its vector code is emulated in the native build, and this runs for every batch.
+        const string digits = "0123456789abcdef";
+        var bytes = MemoryMarshal.AsBytes(Marks.Span);
+        Span<char> marks = stackalloc char[2 * bytes.Length];
+        for (var i = 0; i < bytes.Length; i++)
+            (marks[2 * i], marks[2 * i + 1]) = (digits[bytes[i] >> 4], digits[bytes[i] & 0xf]);
+        return string.Create(Invariant, stackalloc char[CharsTypical + marks.Length],
+            $"{Version} {Identity.Device:x} {Identity.Inode} {Born} {Modified}"
+            + $" {Head.Length} {Head.Crc:x} {Tail.Length} {Tail.Crc:x} {Started}"
+            + $" {MarksPrefix}{marks} {(IsDone ? Done : Open)}");
+    }
 
     /// <summary>Byte before which a mark was taken.</summary>
     public static long MarkEnd(int mark) => (long)MarkBytes << mark;

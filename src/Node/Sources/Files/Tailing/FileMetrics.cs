@@ -47,8 +47,8 @@ internal sealed class FileMetrics
 
     public FileCounters For(string path)
     {
-        var metrics = new Metric[_byPath.Length];
-        for (var i = 0; i < metrics.Length; i++) metrics[i] = _byPath[i].With(_component, path);
+        string[] values = [_component, path];
+        var metrics = Array.ConvertAll(_byPath, family => family.GetOrAdd(values));
         return new FileCounters(
             metrics[0], metrics[1], metrics[2], metrics[3], metrics[4], metrics[5], metrics[6], metrics[7], metrics[8],
             metrics[9], metrics[10], metrics[11]);

@@ -153,9 +153,13 @@ internal sealed class FileTail : IAsyncDisposable
         for (;;)
         {
             cancel.ThrowIfCancellationRequested();
-            _path.Hangs.SetAccessing(true);
-            _follower.FollowIfDue();
-            _path.Hangs.SetAccessing(false);
+            if (_watch.IsCheckDue(_files.AreWatched))
+            {
+                _path.Hangs.SetAccessing(true);
+                _follower.Follow();
+                _path.Hangs.SetAccessing(false);
+            }
+
             _follower.RestartIfAsked();
             var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();

@@ -26,12 +26,6 @@ internal sealed class PathFollower(
     private bool _hasExisted;
     private long? _missingSince;
 
-    /// <summary>Opens what the path names now, if it may be another file than at the last check.</summary>
-    public void FollowIfDue()
-    {
-        if (watch.IsCheckDue(files.AreWatched)) Follow();
-    }
-
     /// <summary>Opens what the path names now, if that is another file than before.</summary>
     public void Follow()
     {
@@ -81,7 +75,7 @@ internal sealed class PathFollower(
             ShowState(sending, from);
             path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
             await watch.WaitAsync(watch.GetPeriod(files.AreWatched));
-            FollowIfDue();
+            if (watch.IsCheckDue(files.AreWatched)) Follow();
         }
 
         await done;

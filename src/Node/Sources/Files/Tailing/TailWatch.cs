@@ -94,9 +94,9 @@ internal sealed class TailWatch(FileTailSetting setting, string path) : IDisposa
 
     private void RenewFolderWatch()
     {
-        // The folder may be another one by now. The new watch goes first: it is the same one where nothing changed.
+        // The folder may be another one by now.
         var before = _folderWatch;
-        _folderWatch = setting.Watches.TryWatch(_folder, Path.GetFileName(path), change => OnChange(change));
-        before?.Dispose();
+        _folderWatch = setting.Watches.TryWatch(_folder, Path.GetFileName(path), change => OnChange(change), before);
+        if (_folderWatch != before) before?.Dispose();
     }
 }
