@@ -56,7 +56,9 @@ internal class GarbagePace(TimeProvider time)
         _seen = (Count, Allocated, time.GetTimestamp());
     }
 
-    protected virtual void Collect() => GC.Collect(0);
+    /// <summary>Includes generation 1. The position of each quiet source survives one collection and is then replaced,
+    /// which with 3,000 files would leave 40 MB of garbage there.</summary>
+    protected virtual void Collect() => GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
 
     protected virtual void Compact() =>
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
