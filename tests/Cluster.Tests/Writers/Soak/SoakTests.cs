@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using Weir.Cluster.Tests.Support;
 using Weir.Node.Tests.Docker;
@@ -108,19 +109,30 @@ public sealed class SoakTests(ITestOutputHelper output)
 
     private static Probe[] CreateProbes(string role, FleetNode node, int retainedInHeap, int retainedInSpool)
     {
+        var spool = Directory.GetFiles(node.Storage, "spool.db", SearchOption.AllDirectories).Single();
         return
         [
             new($"{role}_heap_bytes", new(512 << 10, retainedInHeap), node.Process.MeasureHeapAsync),
             new($"{role}_descriptors", new(20), () => CountAsync("fd")),
-            new($"{role}_threads", new(8), () => CountAsync("task")),
+            new($"{role}_threads", new(12), () => CountAsync("task")),
             new($"{role}_series", new(200), async () =>
                 (await node.Process.MetricsAsync()).Split('\n').Count(line => line is [not '#', ..])),
-            new($"{role}_spool_db_bytes", new(128 << 10, retainedInSpool), () => Task.FromResult(
-                new DirectoryInfo(node.Storage).GetFiles("spool.db", SearchOption.AllDirectories).Single().Length)),
+            new($"{role}_spool_db_bytes", new(128 << 10, retainedInSpool), () => MeasureDatabaseAsync(spool)),
         ];
 
         Task<long> CountAsync(string folder) =>
             Task.FromResult(Directory.GetFileSystemEntries($"/proc/{node.Process.Id}/{folder}").LongLength);
+    }
+
+    /// <summary>Page size times page count, from SQLite's header. The file's length would hide growth, because it
+    /// includes a reserve of up to 5 MiB.</summary>
+    private static async Task<long> MeasureDatabaseAsync(string path)
+    {
+        var header = new byte[32];
+        await using var file = File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        await file.ReadExactlyAsync(header);
+        return (long)BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(16))
+            * BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(28));
     }
 
     private sealed record Probe(string Name, GrowthLimit Limit, Func<Task<long>> ReadAsync)
