@@ -6,8 +6,8 @@ using Weir.Protocol.Time;
 
 namespace Weir.Cluster.Tests.Writers.Soak;
 
-/// <summary>Each round adds a container, a file and a label value, and every third round a tenant. No name is
-/// reused. One file stays for the whole test, and has lines with all of those tenants and label values.</summary>
+/// <summary>Each round adds a container, a file and a label value, and every third round a tenant.
+/// One file stays for the whole test, and has lines with all of those tenants and label values.</summary>
 internal sealed class ChurnLoad
 {
     private const int RoundsPerTenant = 3, RoundsPerJob = 5;
@@ -33,6 +33,9 @@ internal sealed class ChurnLoad
             };
         }
     }
+
+    /// <summary>After this many rounds, the same names return.</summary>
+    public required int NamePeriod { get; init; }
 
     public int Lines { get; private set; }
 
@@ -68,7 +71,7 @@ internal sealed class ChurnLoad
 
     public async Task RunRoundAsync(int round)
     {
-        var added = new Job(round, $"{round:x64}", $"{_folder}/{round}.log");
+        var added = new Job(round, $"{round % NamePeriod:x64}", $"{_folder}/{round % NamePeriod}.log");
         _jobs[added.Container] = added;
         _engine.Put(added.Container);
         await _engine.EventAsync("start", added.Container);
@@ -93,8 +96,8 @@ internal sealed class ChurnLoad
 
     private string CreateLine(Job job)
     {
-        var tenant = $"team-{job.Round / RoundsPerTenant}";
-        var line = $"tenant={tenant} job=job-{job.Round} line={Lines++} msg=failed";
+        var tenant = $"team-{job.Round % NamePeriod / RoundsPerTenant}";
+        var line = $"tenant={tenant} job=job-{job.Round % NamePeriod} line={Lines++} msg=failed";
         foreach (var sink in _sinks) _pending[(sink, tenant, line)] = job.Round;
         return line + "\n";
     }

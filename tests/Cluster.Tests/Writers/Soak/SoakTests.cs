@@ -18,7 +18,10 @@ public sealed class SoakTests(ITestOutputHelper output)
     /// <summary>A shorter run checks only delivery, alerts and sampling.</summary>
     private const int JudgedRoundsMin = 20 * 60;
 
-    // What a round leaves behind by design, for longer than the test. CONTRIBUTING.md lists the limits.
+    /// <summary>Long enough for a tenant to expire before it returns, and within the warm-up.</summary>
+    private const int NamePeriod = 12 * 60;
+
+    // What a round of new names leaves behind by design, beyond the test. CONTRIBUTING.md lists the limits.
     private const int PositionsHeap = 1500, LabelSetsHeap = 3000, OutcomesHeap = 1000;
     private const int PositionRows = 500, StreamAndLedgerRows = 1100;
 
@@ -29,23 +32,28 @@ public sealed class SoakTests(ITestOutputHelper output)
     private static readonly int CycleRounds = Rounds < 60 ? 12 : 52;
 
     [Fact]
-    public Task Resources_level_off_and_every_line_arrives_while_names_come_and_go() =>
-        TrialFleet.TryAsync(output, SoakAsync);
+    public Task Resources_level_off_and_every_line_arrives_while_names_come_and_go() => Task.WhenAll(
+        TrialFleet.TryAsync(output, fleet => SoakAsync(fleet, namesReturn: false)),
+        Rounds > NamePeriod
+            ? TrialFleet.TryAsync(output, fleet => SoakAsync(fleet, namesReturn: true)) : Task.CompletedTask);
 
-    private static async Task SoakAsync(TrialFleet fleet)
+    /// <param name="namesReturn">Then retention explains no growth at all.</param>
+    private static async Task SoakAsync(TrialFleet fleet, bool namesReturn)
     {
         await using var engine = await FakeEngine.StartAsync();
         using var receiver = new WebhookSink();
         await fleet.StartAsync(writers: 1, hosts: 1);
-        var (host, writer, load) = (fleet.Hosts[0], fleet.Writers[0], new ChurnLoad(fleet, engine));
+        var (host, writer, names) = (fleet.Hosts[0], fleet.Writers[0], namesReturn ? "returning" : "new");
+        var load = new ChurnLoad(fleet, engine) { NamePeriod = namesReturn ? NamePeriod : int.MaxValue };
         writer.Machine.LetOut(receiver.Port);
         Probe[] probes =
         [
             .. CreateProbes("host", host, PositionsHeap + LabelSetsHeap, PositionRows + StreamAndLedgerRows),
             .. CreateProbes("writer", writer, OutcomesHeap, retainedInSpool: 0),
         ];
+        if (namesReturn) probes = [.. probes.Select(probe => probe with { Limit = new(probe.Limit.Noise) })];
         var results = Directory.CreateDirectory(Path.Combine(Repository.Root, "TestResults"));
-        await using var file = new StreamWriter($"{results.FullName}/soak.csv") { AutoFlush = true };
+        await using var file = new StreamWriter($"{results.FullName}/soak-{names}-names.csv") { AutoFlush = true };
         await file.WriteLineAsync($"round,{string.Join(',', probes.Select(probe => probe.Name))}");
 
         var start = TimeProvider.System.GetTimestamp();
