@@ -58,7 +58,7 @@ public sealed class NativeBuildTests : IDisposable
     {
         var headers = await ReadElfAsync();
 
-        Assert.Contains("Elf file type is DYN", headers);
+        Assert.Matches("Type: +DYN", headers);
         Assert.Contains("GNU_RELRO", headers);
         Assert.Contains("BIND_NOW", headers);
         Assert.DoesNotContain("TEXTREL", headers);
