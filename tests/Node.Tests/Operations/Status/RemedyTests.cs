@@ -3,6 +3,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Terminal;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Operations.Status;
 
@@ -13,7 +14,9 @@ public sealed partial class RemedyTests
     [Trait("Kind", "Wording")]
     public void Every_command_in_the_text_of_a_problem_is_complete()
     {
-        var commands = FaultCatalogue.All.Select(kind => FaultText.Render(kind.Remedy, _ => "1"))
+        var commands = Directory.GetFiles(Path.Combine(Repository.Root, "src/Routing/Cluster/Overview"))
+            .SelectMany(File.ReadLines).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+            .Concat(FaultCatalogue.All.Select(kind => FaultText.Render(kind.Remedy, _ => "1")))
             .SelectMany(line => Command().Matches(line)).Select(match => match.Groups[1].Value).Distinct().ToList();
 
         Assert.Contains("reload", commands);
