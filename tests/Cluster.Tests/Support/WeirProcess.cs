@@ -79,8 +79,8 @@ public sealed class WeirProcess : IAsyncDisposable
     public async Task<Uri> AddressAsync()
     {
         var exited = _process.WaitForExitAsync();
-        var first = await Task.WhenAny(_listening.Task, exited).WaitAsync(Patience);
-        Assert.True(first == _listening.Task, $"weir ended before it listened:\n{Log}");
+        await Task.WhenAny(_listening.Task, exited).WaitAsync(Patience);
+        Assert.True(_listening.Task.IsCompleted, $"weir ended before it listened:\n{Log}");
         return await _listening.Task;
     }
 
@@ -115,8 +115,9 @@ public sealed class WeirProcess : IAsyncDisposable
         }
 
         var exited = _process.WaitForExitAsync();
-        var first = await Task.WhenAny(said.Task, exited, Task.Delay(Patience));
-        Assert.True(first == said.Task, $"weir did not say \"{text}\":\n{Log}");
+        // After a last line, WhenAny can see the exit first, although both have completed.
+        await Task.WhenAny(said.Task, exited, Task.Delay(Patience));
+        Assert.True(said.Task.IsCompleted, $"weir did not say \"{text}\":\n{Log}");
     }
 
     /// <summary>Waits until it has ended by itself.</summary>
