@@ -182,9 +182,9 @@ internal sealed class ConfigurationReader
     {
         var diagnostics = new DiagnosticBag();
         var loaded = _loader.Load(trees, diagnostics, exportsOf, out _);
-        return loaded is null
-            ? new GraphPlan([], [], [], ReadConfiguration.Of(null, diagnostics.Sorted()).Errors)
-            : new GraphPlan(PlansOf(loaded), loaded.ShapedBy, loaded.Awaited, []);
+        if (loaded is not null) return new GraphPlan(PlansOf(loaded), loaded.ShapedBy, loaded.Awaited, []);
+        var read = ReadConfiguration.Of(null, diagnostics.Sorted());
+        return new GraphPlan([], [], [], read.Errors) { Findings = read.Findings };
     }
 
     // Settings come last, because logging.write_to may refer to components.
@@ -235,7 +235,8 @@ internal sealed class ConfigurationReader
     {
         var diagnostics = new DiagnosticBag();
         var options = block.Evaluate(exportsOf, diagnostics);
-        return new PlanResult(options, ReadConfiguration.Of(null, diagnostics.Sorted()).Errors);
+        var read = ReadConfiguration.Of(null, diagnostics.Sorted());
+        return new PlanResult(options, read.Errors) { Findings = read.Findings };
     }
 
     public static HostFacts FactsOfHost(bool isChecking) => new()

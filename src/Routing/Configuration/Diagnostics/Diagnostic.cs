@@ -27,6 +27,13 @@ public sealed record Diagnostic(DiagnosticSeverity Severity, SourcePlace Place, 
     /// <summary>Lines of a configuration that do what the hint says; null for none.</summary>
     internal string? Example { get; init; }
 
+    /// <summary>The same mistake before its message named an instance of its module; null if it names none.</summary>
+    internal Diagnostic? WithoutInstance { get; private init; }
+
+    /// <summary>Appends the instance of the module to the message, unless it already names one.</summary>
+    internal Diagnostic WithInstance(string suffix) => suffix.Length == 0 || WithoutInstance is not null
+        ? this : this with { Message = Message + suffix, WithoutInstance = this };
+
     /// <summary>One line: <c>file:line:column: error: message (hint)</c>.</summary>
     public override string ToString()
     {

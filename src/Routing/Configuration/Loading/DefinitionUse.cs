@@ -38,7 +38,6 @@ internal sealed class DefinitionUse
             };
         }
 
-        var isNamed = found.Message.Contains(Module.MadeIn, StringComparison.Ordinal);
-        return isNamed ? found : found with { Message = found.Message + user };
+        return found.WithInstance(user);
     }
 }

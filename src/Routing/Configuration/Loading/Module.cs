@@ -17,9 +17,6 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
     // A module that imports itself would never end.
     public const int DepthMax = 32;
 
-    /// <summary>In each message that names what makes the module that a mistake stands in.</summary>
-    public const string MadeIn = ", instantiated at ";
-
     private readonly Dictionary<string, Module?> _custom = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Module?> _namespaces = new(StringComparer.Ordinal);
 
@@ -97,14 +94,13 @@ internal sealed class Module(LoadContext load, ModuleDefinition definition, stri
     {
         foreach (var problem in problems.Items)
         {
-            if (found.Items.Any(item => item.Place == problem.Place && item.Message.StartsWith(
-                problem.Message, StringComparison.Ordinal))) continue;
-            found.Add(problem with { Message = problem.Message + Maker() });
+            if (!found.Items.Any(item => (item.WithoutInstance ?? item) == problem))
+                found.Add(problem.WithInstance(Maker()));
         }
     }
 
     /// <summary>What makes it, as it stands behind a message; empty for what no block makes.</summary>
-    public string Maker() => MadeBy() is { } block ? $" (in {path}{MadeIn}{block.HeaderPlace})" : "";
+    public string Maker() => MadeBy() is { } block ? $" (in {path}, instantiated at {block.HeaderPlace})" : "";
 
     private BlockSyntax? MadeBy()
     {

@@ -1,3 +1,4 @@
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Pipeline.Components;
@@ -28,6 +29,9 @@ public sealed record GraphPlan(
     IReadOnlyList<ComponentPlan> Components, IReadOnlyCollection<string> ShapedBy, IReadOnlyList<string> Awaited,
     IReadOnlyList<string> Errors)
 {
+    /// <summary>The diagnostics behind <see cref="Errors"/>.</summary>
+    internal IReadOnlyList<Diagnostic> Findings { get; init; } = [];
+
     /// <summary>A configuration that depends on nothing.</summary>
     public static GraphPlan Of(IReadOnlyList<ComponentPlan> components) => new(components, [], [], []);
 }
@@ -37,7 +41,11 @@ public delegate GraphPlan PlanGraph(Func<string, object?> exportsOf);
 
 /// <param name="Options">The typed options; null when there are errors.</param>
 /// <param name="Errors">Rendered diagnostics, one an element.</param>
-public sealed record PlanResult(object? Options, IReadOnlyList<string> Errors);
+public sealed record PlanResult(object? Options, IReadOnlyList<string> Errors)
+{
+    /// <summary>The diagnostics behind <see cref="Errors"/>.</summary>
+    internal IReadOnlyList<Diagnostic> Findings { get; init; } = [];
+}
 
 /// <summary>A component of the configuration in force.</summary>
 /// <param name="Component">Null while it waits for the exports of another.</param>

@@ -57,7 +57,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         {
             var errors = await ReplaceAsync(plan, cancel);
             if (errors.Count == 0) _plan = plan;
-            return errors;
+            return LoadError.Render(errors);
         }
         finally
         {
@@ -67,7 +67,11 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
     /// <summary>Creates the components of a configuration and removes them again. None of them runs.</summary>
     /// <returns>The errors with which <see cref="LoadAsync(PlanGraph, CancellationToken)"/> would refuse it.</returns>
-    public async Task<IReadOnlyList<string>> TryOutAsync(PlanGraph plan, CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> TryOutAsync(PlanGraph plan, CancellationToken cancel) =>
+        LoadError.Render(await FindErrorsAsync(plan, cancel));
+
+    /// <inheritdoc cref="TryOutAsync"/>
+    internal async Task<IReadOnlyList<LoadError>> FindErrorsAsync(PlanGraph plan, CancellationToken cancel)
     {
         await _gate.WaitAsync(cancel);
         try
@@ -159,7 +163,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         {
             var errors = await ReplaceAsync(_plan, cancel);
             isTaken = errors.Count == 0;
-            return errors;
+            return LoadError.Render(errors);
         }
         finally
         {
@@ -172,7 +176,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     /// <returns>False: it has a mistake now; those who brought it say so, and all stays as it was.</returns>
     private async Task<bool> TryReshapeAsync(HashSet<string> changed, CancellationToken cancel)
     {
-        var errors = await ReplaceAsync(_plan, cancel);
+        var errors = LoadError.Render(await ReplaceAsync(_plan, cancel));
         if (errors.Count == 0) return true;
         foreach (var node in _nodes.Where(node => changed.Contains(node.Id) && _shapedBy.Contains(node.Id)))
         {
@@ -185,7 +189,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         return false;
     }
 
-    private async Task<IReadOnlyList<string>> ReplaceAsync(
+    private async Task<IReadOnlyList<LoadError>> ReplaceAsync(
         PlanGraph planGraph, CancellationToken cancel, bool isTrial = false)
     {
         var change = new Change();
@@ -197,7 +201,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             do
             {
                 plan = planGraph(id => change.Next.GetValueOrDefault(id)?.Exports);
-                change.Errors.AddRange(plan.Errors);
+                change.Errors.AddRange(LoadError.Combine(plan.Errors, plan.Findings));
                 foreach (var component in plan.Components)
                 {
                     if (change.Next.ContainsKey(component.Id)) continue;
@@ -207,7 +211,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
                 }
             }
             while (change.Errors.Count == 0 && change.TakeRound() > 0);
-            if (change.Errors.Count == 0) change.Errors.AddRange(plan.Awaited);
+            if (change.Errors.Count == 0) change.Errors.AddRange(LoadError.Combine(plan.Awaited, []));
             if (change.Errors.Count > 0 || isTrial) return change.Errors;
             isComplete = true;
             await SwitchAsync(change, plan);
@@ -228,7 +232,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         // What refers to a component that cannot be made has no mistake of its own.
         var isOrphan = plan.References.Any(id => change.Next.TryGetValue(id, out var other) && other is null);
         var result = isOrphan ? null : plan.Evaluate(id => change.Next.GetValueOrDefault(id)?.Exports);
-        change.Errors.AddRange(result?.Errors ?? []);
+        if (result is not null) change.Errors.AddRange(LoadError.Combine(result.Errors, result.Findings));
         if (result?.Options is not { } options)
         {
             change.Next.Add(plan.Id, null);
@@ -262,7 +266,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         change.Delayed.Add(plan.Id, late);
         // What runs is not stopped for it. A block without a label, such as http, may hold the node's own password.
         if (_byId.ContainsKey(plan.Id) || plan.Id == plan.Name)
-            change.Errors.Add($"{plan.Id}: depends on {late.Id}: {late.State.Health.Message}");
+            change.Errors.Add(new($"depends on {late.Id}: {late.State.Health.Message}", plan.Id));
         return true;
     }
 
@@ -314,7 +318,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
     /// <returns>False when the component refuses its arguments; the reason is added to the errors.</returns>
     private async Task<bool> TryMakeAsync(
-        GraphNode node, object options, List<string> errors, CancellationToken cancel)
+        GraphNode node, object options, List<LoadError> errors, CancellationToken cancel)
     {
         try
         {
@@ -323,7 +327,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         }
         catch (ComponentException refusal)
         {
-            errors.Add($"{node.Id}: {refusal.Message}");
+            errors.Add(new(refusal.Message, node.Id));
             return false;
         }
     }
@@ -369,7 +373,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         public List<(GraphNode Node, object Options)> Kept { get; } = [];
 
-        public List<string> Errors { get; } = [];
+        public List<LoadError> Errors { get; } = [];
 
         /// <summary>By id, those that are left out for now, with the component whose exports they wait for.</summary>
         public Dictionary<string, GraphNode> Delayed { get; } = new(StringComparer.Ordinal);
