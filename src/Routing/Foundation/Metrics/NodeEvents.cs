@@ -9,6 +9,11 @@ namespace Weir.Routing.Foundation.Metrics;
 /// log line and its counter.</summary>
 public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
 {
+    /// <summary>Containers and files come and go, so only the actors that faulted last keep their series.</summary>
+    internal const int FaultedActorsMax = 10_000;
+
+    private readonly List<string> _faultedActors = [];
+
     private readonly MetricFamily _actorFaults =
         metrics.Counter("weir_actor_faults_total", "Actor failures, each followed by a restart.", "actor");
 
@@ -61,7 +66,18 @@ public sealed class NodeEvents(IProcessLog log, MetricRegistry metrics)
     /// <param name="cause">Type and message of the exception.</param>
     public void ActorFaulted(string actor, int faults, string cause)
     {
-        _actorFaults.With(actor).Increment();
+        lock (_faultedActors)
+        {
+            if (!_faultedActors.Remove(actor) && _faultedActors.Count == FaultedActorsMax)
+            {
+                _actorFaults.Remove(_faultedActors[0]);
+                _faultedActors.RemoveAt(0);
+            }
+
+            _faultedActors.Add(actor);
+            _actorFaults.With(actor).Increment();
+        }
+
         Log.Write(LogSeverity.Error, actor, "faulted; restarting from the last committed position",
             new("faults_in_a_row", faults), new("error", cause));
     }

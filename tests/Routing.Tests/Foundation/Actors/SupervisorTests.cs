@@ -17,6 +17,19 @@ public sealed class SupervisorTests
     public SupervisorTests() => _host = new Supervisor("host", "host", new NodeEvents(_log, _metrics), _time);
 
     [Fact]
+    public void Only_the_actors_that_faulted_last_keep_their_series()
+    {
+        var events = new NodeEvents(_log, _metrics);
+
+        for (var i = 0; i < NodeEvents.FaultedActorsMax; i++) events.ActorFaulted($"{i}", 1, "cause");
+        events.ActorFaulted("0", 2, "cause");
+        events.ActorFaulted("new", 1, "cause");
+
+        var faults = _metrics.Counter("weir_actor_faults_total", "", "actor");
+        Assert.Equal([2, 0, 1, 1], "0 1 2 new".Split(' ').Select(actor => (int)faults.With(actor).Value));
+    }
+
+    [Fact]
     public async Task A_fault_restarts_its_own_branch_and_shows_its_cause()
     {
         using var stop = new CancellationTokenSource();
