@@ -67,6 +67,12 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
             SetProblem(fault);
     }
 
+    public void NoteSuccess()
+    {
+        ClearProblem();
+        Backlog.NoteContact();
+    }
+
     public void ClearProblem()
     {
         _failingSince = null;

@@ -26,6 +26,13 @@ internal sealed class LogProbe(LogContext context, string id)
 
     private static readonly TimeSpan OpenTimeMax = TimeSpan.FromSeconds(30);
 
+    private enum ScanEnd : byte
+    {
+        Complete,
+        NoLog,
+        Silence,
+    }
+
     /// <summary>Opens the log, and gives up if the server hangs. Some proxies send no headers before the first line,
     /// so a request that follows the log may wait for as long as the log has no new line.</summary>
     /// <param name="hasNewAsync">Null: the log is not followed.</param>
@@ -45,7 +52,7 @@ internal sealed class LogProbe(LogContext context, string id)
             while (!opening.IsCompleted && hasNewAsync is not null && !await hasNewAsync());
 
             if (opening.IsCompleted) return await opening;
-            throw new IOException($"no response within {OpenTimeMax.TotalSeconds} s", new TimeoutException());
+            throw CreateTimeout(OpenTimeMax);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
@@ -62,8 +69,24 @@ internal sealed class LogProbe(LogContext context, string id)
     {
         var end = 0L;
         using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
-        await TryScanAsync(reader, isTerminal, LogContext.LastLine, line => (end = line.Timestamp) > 0, cancel);
-        return end;
+        var scan = await ScanAsync(
+            reader, isTerminal, LogContext.LastLine, line => (end = line.Timestamp) > 0, SilenceMax, cancel);
+        return scan == ScanEnd.Silence ? throw CreateTimeout(SilenceMax) : end;
+    }
+
+    /// <summary>Whether a new connection would bring lines that are later than this place.</summary>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<bool> HasLinesAfterAsync(ContainerPlace place, bool isTerminal, CancellationToken cancel)
+    {
+        var (latest, isFound) = (Math.Max(place.Stdout.Latest, place.Stderr.Latest), false);
+        if (await FindEndAsync(isTerminal, cancel) <= latest) return false;
+        // The last line is cheap to get but no proof. It can be the end of a long line, with a timestamp of its own.
+        // And a server can search a large log for minutes, so the reader's request is repeated without a time limit.
+        var since = place.Since(isTerminal, UnixNanoseconds.Of(context.Host.Time.GetUtcNow()));
+        using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
+        await ScanAsync(
+            reader, isTerminal, since, line => isFound |= line.Timestamp > latest, Timeout.InfiniteTimeSpan, cancel);
+        return isFound;
     }
 
     /// <summary>Checks a place after the clock was set back, when timestamps cannot tell new lines from old ones. If
@@ -73,7 +96,7 @@ internal sealed class LogProbe(LogContext context, string id)
     {
         var (stdout, stderr) = (new Search(place.Stdout), new Search(place.Stderr));
         using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
-        if (!await TryScanAsync(reader, isTerminal, since: 0, Visit, cancel)) return place;
+        if (await ScanAsync(reader, isTerminal, since: 0, Visit, SilenceMax, cancel) == ScanEnd.NoLog) return place;
         while (reader.TryFlush(out var last)) Visit(last);
         return place with { Resume = 0, Stdout = stdout.Found, Stderr = stderr.Found };
 
@@ -89,7 +112,7 @@ internal sealed class LogProbe(LogContext context, string id)
     {
         var isContinued = false;
         using var reader = new DockerLogReader(isTerminal: true, ContainerLines.LineBytesMax);
-        await TryScanAsync(reader, isTerminal: true, timestamp, Visit, cancel);
+        await ScanAsync(reader, isTerminal: true, timestamp, Visit, SilenceMax, cancel);
         if (reader.CopyUnfinished(out var found) is var last && found == timestamp && last.Length > 0)
             return last.Length == text.Length ? UnfinishedState.Unchanged : UnfinishedState.Continued;
         return isContinued ? UnfinishedState.Continued : UnfinishedState.Gone;
@@ -101,20 +124,23 @@ internal sealed class LogProbe(LogContext context, string id)
         }
     }
 
+    private static IOException CreateTimeout(TimeSpan limit) =>
+        new($"no response within {limit.TotalSeconds} s", new TimeoutException());
+
     /// <param name="visit">Returns true to end the scan.</param>
-    /// <returns>False: there is no log.</returns>
-    private async Task<bool> TryScanAsync(
-        DockerLogReader reader, bool isTerminal, long since, Func<DockerLine, bool> visit, CancellationToken cancel)
+    private async Task<ScanEnd> ScanAsync(
+        DockerLogReader reader, bool isTerminal, long since, Func<DockerLine, bool> visit, TimeSpan silenceMax,
+        CancellationToken cancel)
     {
         using var answer = await OpenAsync(since, hasNewAsync: null, cancel);
-        if (answer is null) return false;
+        if (answer is null) return ScanEnd.NoLog;
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         reader.Origin = await context.ReadOriginAsync(id, answer, isTerminal, cancel);
-        using var silent = new CancellationTokenSource(SilenceMax, context.Host.Time);
+        using var silent = new CancellationTokenSource(silenceMax, context.Host.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, silent.Token);
         try
         {
-            for (var isDone = false; !isDone; silent.CancelAfter(SilenceMax))
+            for (var isDone = false; !isDone; silent.CancelAfter(silenceMax))
             {
                 var read = await stream.ReadAsync(reader.Reserve(SourceMemory.UnreservedReadBytes), either.Token);
                 reader.Advance(read);
@@ -125,10 +151,10 @@ internal sealed class LogProbe(LogContext context, string id)
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            // See SilenceMax.
+            return ScanEnd.Silence;
         }
 
-        return true;
+        return ScanEnd.Complete;
     }
 
     /// <summary>The search for the place of one stream.</summary>

@@ -29,6 +29,7 @@ internal sealed class LogPump(
 
     private readonly MemoryReservation _memory = new(context.Host.Events.Memory.GetAccount(source.Component));
     private readonly LogProbe _probe = new(context, progress.Id);
+    private readonly StallGuard _stall = new(new(context, progress.Id), context.Host.Time, progress.NoteSuccess);
     private (LinePrefix Line, long Since) _unfinished;
     private IOException? _fault;
     private long _serverAhead;
@@ -62,7 +63,9 @@ internal sealed class LogPump(
         if (lines.Place.IsClockSetBack(Now)) lines.MoveTo(await _probe.VerifyAsync(lines.Place, isTerminal, cancel));
         var now = Now;
         var since = lines.Place.Since(isTerminal, now);
-        await using var clock = new ClockGuard(since, context.Host.Time, cancel);
+        using var connection = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await using var clock = new ClockGuard(since, context.Host.Time, connection.Token);
+        var watching = _stall.WatchAsync(lines.Place, isTerminal, connection);
         try
         {
             return await FollowAsync(isTerminal, since, now, clock, cancel);
@@ -71,6 +74,11 @@ internal sealed class LogPump(
         {
             lines.MoveTo(lines.Place with { Resume = 0 });
             return Ending.More;
+        }
+        finally
+        {
+            await connection.CancelAsync();
+            await watching;
         }
     }
 
@@ -107,15 +115,14 @@ internal sealed class LogPump(
         async Task<bool> HasNewAsync()
         {
             if (await findEndAsync() > lines.Place.Resume) return true;
-            NoteSuccess();
+            progress.NoteSuccess();
             return false;
         }
     }
 
     private void NoteSuccess()
     {
-        progress.ClearProblem();
-        progress.Backlog.NoteContact();
+        if (!_stall.IsStalled) progress.NoteSuccess();
     }
 
     /// <summary>The status 200 proves nothing, because engines and kubelets send it before they open the log.</summary>
@@ -184,6 +191,7 @@ internal sealed class LogPump(
             {
                 // A read of no bytes waits for data without holding memory: most containers are quiet most of the time.
                 ready ??= stream.ReadAsync(Memory<byte>.Empty, clock.Token).AsTask();
+                _stall.NoteWaiting(ready);
                 await ReleaseUntilAsync(ready, cancel);
                 await ((Task)ready).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 var isReserved = _memory.TryResize(ReadMemoryBytes, isOptional: true);
@@ -245,6 +253,11 @@ internal sealed class LogPump(
         {
             return -1;
         }
+        catch (OperationCanceledException) when (_stall.Failure is { } stall)
+        {
+            _fault = stall;
+            return -1;
+        }
         catch (IOException fault)
         {
             _fault = new IOException($"the log stream of {progress.Id} was interrupted: {fault.Message}", fault);
@@ -295,6 +308,7 @@ internal sealed class LogPump(
         context.Count(lines.TakeCounts());
         if (lines.TakeComplaint() is { Length: > 0 } complaint) ReportComplaint(complaint);
         var place = lines.Place;
+        if (lines.HasNew) _stall.NoteNewLines(place);
         if (batch.Count == 0 && !evenIfEmpty)
         {
             batch.Dispose();

@@ -14,6 +14,9 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     private FakeEngine _engine = null!;
     private string _host = "";
     private volatile string _fault = "";
+    private volatile int _connections, _stalledUpTo;
+    private volatile bool _checksStall;
+    private Task _search = Task.CompletedTask;
 
     protected override string Source => $$"""
         discovery.docker "d" { host = "{{_host}}" }
@@ -82,6 +85,60 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     }
 
     [Fact]
+    public async Task A_connection_that_stalls_is_replaced_without_an_alarm()
+    {
+        await StartHealthyAsync();
+
+        _stalledUpTo = _connections;
+        await WriteAsync(1);
+        await UntilAsync("the line", async () =>
+        {
+            Assert.Equal(0, await CheckAsync());
+            return Lines.Count == 3;
+        });
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connections_that_keep_stalling_are_a_problem_until_one_delivers(bool checksStallToo)
+    {
+        await StartHealthyAsync();
+
+        (_stalledUpTo, _checksStall) = (int.MaxValue, checksStallToo);
+        await WriteAsync(1);
+        await ExpectProblemsAsync("docker.log_unreadable");
+        var connections = _connections;
+        await UntilAsync("two more connections", async () =>
+        {
+            Assert.Equal(1, await CheckAsync());
+            return _connections > connections + 1;
+        });
+        (_stalledUpTo, _checksStall) = (0, false);
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Fact]
+    public async Task An_engine_that_searches_a_large_log_for_minutes_is_not_interrupted()
+    {
+        Step = TimeSpan.FromSeconds(0.5); // a check that times out would replace the connection
+        var search = new TaskCompletionSource();
+        _search = search.Task;
+        await WriteAsync(1);
+        await StartSourceAsync();
+        await UntilAsync("a check", () => _engine.Requests.Any(request => request.Contains("tail=1")));
+
+        await StayHealthyAsync(2 * AlarmTime);
+        search.SetResult();
+
+        await ExpectRecoveryAsync();
+        Assert.Equal(1, _connections);
+    }
+
+    [Fact]
     public async Task A_quiet_log_without_headers_and_a_removed_container_raise_no_alarm()
     {
         await StartSourceAsync();
@@ -120,8 +177,12 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     private async Task SendLogAsync(HttpContext context, CancellationToken closed)
     {
         var (query, fault) = (context.Request.Query, _fault);
+        var connection = query["follow"] == "1" ? Interlocked.Increment(ref _connections) : 0;
+        if (query["tail"] != "1" && !_search.IsCompleted) await WaitSilentlyAsync(_search);
         for (var sent = query["tail"] == "1" ? _log.Count - 1 : 0; _fault == fault;)
         {
+            if (connection == 0 ? _checksStall : connection <= _stalledUpTo)
+                await WaitSilentlyAsync(Task.Delay(Timeout.Infinite, closed));
             var messages = _log.Skip(sent).ToList();
             sent += messages.Count;
             if (LogText.Frames(LogText.SinceOf(query), messages) is { Length: > 0 } frames)
@@ -129,6 +190,12 @@ public sealed class DockerMatrixTests : TailMatrixTrial
             if (query["follow"] != "1") return;
             await _engine.Signals.UntilAsync(
                 () => _fault != "frozen" && (_log.Count > sent || _fault != fault) ? "" : null, closed);
+        }
+
+        async Task WaitSilentlyAsync(Task end)
+        {
+            await context.Response.Body.FlushAsync(closed);
+            await end.WaitAsync(closed);
         }
     }
 }

@@ -72,6 +72,7 @@ public sealed class KubernetesMatrixTests : TailMatrixTrial
     [InlineData("watch hangs", "kubernetes.unreachable")]
     [InlineData("no log", "kubernetes.log_unreadable")]
     [InlineData("error in log", "kubernetes.log_unreadable")]
+    [InlineData("log stalls", "kubernetes.log_unreadable")]
     [InlineData("log hangs", "kubernetes.log_unreadable")]
     [Provokes("kubernetes.unauthorized", "kubernetes.forbidden", "kubernetes.log_forbidden", "kubernetes.unreachable",
         "kubernetes.resource_unknown", "kubernetes.api_failed", "kubernetes.log_unreadable")]
@@ -86,6 +87,31 @@ public sealed class KubernetesMatrixTests : TailMatrixTrial
         _fault = "";
 
         await ExpectRecoveryAsync();
+    }
+
+    [Fact]
+    public async Task A_connection_that_stalls_is_replaced()
+    {
+        await StartHealthyAsync();
+
+        _cluster.RotateLogs();
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Fact]
+    public async Task A_quiet_log_keeps_its_connection_although_its_last_line_has_a_later_part()
+    {
+        await StartHealthyAsync();
+        Step = TimeSpan.FromSeconds(0.5); // a check that times out would replace the connection
+        var later = $"{Time.GetUtcNow().AddSeconds(1).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss}.000000000Z the rest\n";
+        _cluster.Intercept = (context, closed) =>
+            context.Request.Query["tailLines"] == "1" ? context.Response.WriteAsync(later, closed) : null;
+
+        await StayHealthyAsync(2 * AlarmTime);
+
+        Assert.Contains(_cluster.Asked, request => request.Contains("/log?timestamps") && request.Contains("since"));
+        Assert.Single(_cluster.Asked, request => request.Contains("follow=true"));
     }
 
     [Fact]
@@ -115,6 +141,8 @@ public sealed class KubernetesMatrixTests : TailMatrixTrial
             ("cut", _) => throw new OperationCanceledException(),
             ("no pods", "pods") or ("no log", "log") => Task.FromResult(context.Response.StatusCode = 404),
             ("watch hangs", "pods") or ("log hangs", "log") => Task.Delay(Timeout.Infinite, closed),
+            ("log stalls", "log") when context.Request.Query["follow"] == "true" =>
+                Task.WhenAll(context.Response.Body.FlushAsync(closed), Task.Delay(Timeout.Infinite, closed)),
             ("error in watch", "pods") =>
                 context.Response.WriteAsync("""{"type":"ERROR","object":{"code":500}}""", closed),
             ("error in log", "log") => context.Response.WriteAsync("failed to create fsnotify watcher", closed),

@@ -68,7 +68,7 @@ internal static class DockerFaults
     public static readonly FaultKind LogUnreadable = new("docker.log_unreadable", FaultLevel.Error)
     {
         Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
-            + "body.",
+            + "body. Or two connections in a row stayed silent although the log has new lines.",
         Cause = "cannot read the logs of {subject}: {error}",
         Remedy = "check `docker logs {subject}`",
         Summary = "{count:container log} cannot be read",

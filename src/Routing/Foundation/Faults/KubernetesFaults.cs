@@ -58,7 +58,7 @@ internal static class KubernetesFaults
     public static readonly FaultKind LogUnreadable = new("kubernetes.log_unreadable", FaultLevel.Error)
     {
         Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
-            + "body.",
+            + "body. Or two connections in a row stayed silent although the log has new lines.",
         Cause = "cannot read the logs of {subject}: {error}",
         Remedy = "check `kubectl logs` for this container",
         Summary = "{count:container log} cannot be read",
