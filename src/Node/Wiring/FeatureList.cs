@@ -44,7 +44,7 @@ internal static class FeatureList
         new RemoteConfigFeature(ties.Facts),
         new RabbitMqFeature(ties.Cluster),
 
-        new FilesFeature(ties.Alloy, ties.IsBuiltIn),
+        new FilesFeature(ties.Alloy, ties.IsBuiltIn, ties.FileSystem),
         new FileLogFeature(ties.Alloy),
         new JournalFeature(ties.Alloy),
         new SyslogFeature(),

@@ -3,6 +3,7 @@ using Weir.Node.Cluster;
 using Weir.Node.RabbitMq;
 using Weir.Node.RemoteConfig;
 using Weir.Node.Sources;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Wiring;
@@ -15,6 +16,8 @@ internal sealed record NodeTies
 
     /// <summary>Whether the node runs the built-in configuration. A reload can change that.</summary>
     public Func<bool> IsBuiltIn { get; init; } = () => false;
+
+    public LogFileSystem FileSystem { get; init; } = LogFileSystem.Default;
 
     /// <summary>Ends the run, as SIGTERM does.</summary>
     public Action Stop { get; init; } = () => { };

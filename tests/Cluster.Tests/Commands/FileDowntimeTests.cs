@@ -1,4 +1,5 @@
 using Weir.Cluster.Tests.Support;
+using Weir.Support;
 
 namespace Weir.Cluster.Tests.Commands;
 
@@ -26,6 +27,7 @@ public sealed class FileDowntimeTests : SinkTrial
     }
 
     [Fact]
+    [Provokes("loss.file_removed")]
     public async Task A_file_that_was_rotated_out_of_reach_shows_in_status_and_ledger()
     {
         await RunOnceAsync();

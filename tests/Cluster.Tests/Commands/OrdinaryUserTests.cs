@@ -51,6 +51,17 @@ public sealed class OrdinaryUserTests : SinkTrial
               targets    = [{__path__ = "/var/log/secret.txt"}]
               forward_to = [loki.echo.e.receiver]
             }
+            prometheus.exporter.unix "u" {
+              set_collectors = ["textfile"]
+              textfile { directory = "/var/log/private" }
+            }
+            prometheus.scrape "s" {
+              targets         = prometheus.exporter.unix.u.targets
+              scrape_interval = "2s"
+              scrape_timeout  = "2s"
+              forward_to      = [prometheus.echo.e.receiver]
+            }
+            prometheus.echo "e" { }
             loki.source.journal "j" {
               path       = "/var/log/private"
               forward_to = [loki.echo.e.receiver]
@@ -60,7 +71,8 @@ public sealed class OrdinaryUserTests : SinkTrial
         await using var weir = StartAsUser(
             Configure(Sources + """discovery.docker "d" { host = "unix:///var/run/docker.sock" }"""));
         await UntilAsync(weir, "status --check", 1,
-            "file.denied", "file.folder_unreadable", "journal.denied", "docker.socket_denied");
+            "file.denied", "file.folder_unreadable", "journal.denied", "docker.socket_denied",
+            "exporter.collector_denied");
         var findings = await UntilAsync(weir, "doctor", 1, "path-unreadable", "journal-access", "docker-socket");
         Assert.DoesNotContain("path-matches-nothing", findings, StringComparison.Ordinal);
 

@@ -117,6 +117,7 @@ public sealed class JournalTests(JournaldFixture journald, ITestOutputHelper out
     }
 
     [Fact]
+    [Provokes("loss.journal_removed")]
     public async Task Entries_that_journald_removed_before_they_were_read_are_counted_and_the_rest_is_read()
     {
         var configuration = WriteConfiguration(journald.Folder, "TEST=vacuum");
@@ -138,7 +139,7 @@ public sealed class JournalTests(JournaldFixture journald, ITestOutputHelper out
             Sink.Arrivals.OrderBy(arrival => arrival.Timestamp).Select(arrival => arrival.Line));
         // journald may have written entries of its own into the gap.
         Assert.InRange(await after.MetricAsync("weir_source_journal_lost_entries_total"), 40, 60);
-        await after.SaidAsync("journald removed entries before they were read");
+        await after.ShowsProblemAsync("loss.journal_removed");
     }
 
     [Fact]

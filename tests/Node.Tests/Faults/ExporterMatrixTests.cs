@@ -1,10 +1,11 @@
+using System.Diagnostics;
 using Weir.Node.Tests.Metrics.Exporters;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
 
-/// <summary>The fault matrix of exporters. ExporterPermissionTests and the package's tests have denied files, which
-/// need another user, and ScrapeProgressTests has an exporter that hangs.</summary>
+/// <summary>The fault matrix of exporters. Denied files need another user, and are in <c>OrdinaryUserTests</c>.
+/// </summary>
 public sealed class ExporterMatrixTests : InputTrial
 {
     private ProcTree Proc { get; } = new();
@@ -43,6 +44,19 @@ public sealed class ExporterMatrixTests : InputTrial
         await ExpectProblemsAsync("exporter.collector_failed");
 
         Proc.Write("text/a.prom", "a 1\n");
+        await ExpectHealthyAsync();
+    }
+
+    [Fact]
+    public async Task A_collector_that_hangs_in_a_system_call()
+    {
+        var path = $"{Proc.Folder}/loadavg";
+        using (var mkfifo = Process.Start("mkfifo", path)) await mkfifo.WaitForExitAsync();
+        await StartAsync(Exporter("unix", "set_collectors = [\"loadavg\"]"));
+        await ExpectProblemsAsync("scrape.hung"); // opening a pipe blocks until it has a writer
+
+        using (File.OpenHandle(path, access: FileAccess.ReadWrite, share: FileShare.ReadWrite)) File.Delete(path);
+        Proc.Write("loadavg", "0.1 0.2 0.3 1/2 3\n");
         await ExpectHealthyAsync();
     }
 

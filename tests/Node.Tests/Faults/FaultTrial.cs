@@ -2,10 +2,12 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Weir.Node.Configuration;
 using Weir.Node.Features;
+using Weir.Node.Platform.Http.Server;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Spool;
 using Weir.Node.Tests.Operations;
 using Weir.Node.Tests.Platform.Http.Server;
+using Weir.Node.Tests.Sources.Files;
 using Weir.Node.Wiring;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
@@ -45,6 +47,8 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
 
     protected string SpoolPath => Path.Combine(Folder.FullName, "spool");
 
+    private protected FaultyFileSystem FileSystem { get; } = new();
+
     private protected BuiltNode Running { get; private set; } = null!;
 
     private protected AdminRig Admin { get; private set; } = null!;
@@ -67,14 +71,17 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
         var builder = new NodeBuilder(log, new NodeEvents(Log, metrics), new SpoolOptions { Directory = SpoolPath })
         {
             Time = Time,
+            Ties = new() { FileSystem = FileSystem },
             OpenEndpoint = (id, _) => OpenEndpoint(id),
         };
         _running = Task.Run(() => builder.BuildAsync(async node =>
         {
             var context = new AdminContext(log, metrics, Time, node.Delivery, node.Host, node.Running, node.Running,
                 () => "", _ => Task.FromResult<IReadOnlyList<string>>([]));
+            // Its rate limit follows the skipping clock, because checks come as fast as the machine allows.
+            var access = new AdminAccess(new HttpBlockOptions(), AdminToken.None(), isPublic: false, Time);
             await using var admin =
-                await AdminRig.StartAsync([.. node.Factory.CreateRoutes(context), .. node.Cluster.Routes]);
+                await AdminRig.StartAsync(access, [.. node.Factory.CreateRoutes(context), .. node.Cluster.Routes]);
             (Running, Admin) = (node, admin);
             await node.Delivery.StartAsync(stop);
             await ReloadAsync(configuration);

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
 
@@ -43,6 +44,23 @@ public sealed class FileMatrixTests : TailMatrixTrial
         File.CreateSymbolicLink(LogPath, LogPath);
         await ExpectProblemsAsync("file.unreadable");
         File.Delete(LogPath);
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Theory]
+    [InlineData(false, "file.unreadable")]
+    [InlineData(true, "file.unresponsive")]
+    public async Task A_read_that_fails_or_hangs_is_a_problem_until_one_succeeds(bool hangs, string code)
+    {
+        var repaired = new ManualResetEventSlim();
+        await StartHealthyAsync();
+
+        FileSystem.Delay = hangs ? () => repaired.Wait(Signals.Patience) : () => throw new IOException("EIO", 5);
+        await WriteAsync(1);
+        await ExpectProblemsAsync(code);
+        FileSystem.Delay = () => { };
+        repaired.Set();
 
         await ExpectRecoveryAsync();
     }

@@ -4,7 +4,7 @@ using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
 
-/// <summary>The fault matrix of <c>prometheus.scrape</c>. ScrapeProgressTests has the slow pipeline.</summary>
+/// <summary>The fault matrix of <c>prometheus.scrape</c>. BlockedScrapeTests has the slow pipeline.</summary>
 public sealed class ScrapeMatrixTests : InputTrial
 {
     private const string Page = "a 1\n";

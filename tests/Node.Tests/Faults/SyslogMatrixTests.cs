@@ -84,6 +84,36 @@ public sealed class SyslogMatrixTests : ReceiverTrial
         await ExpectContactAsync();
     }
 
+    [Fact]
+    [Provokes("loss.incomplete")]
+    public async Task A_message_that_lacks_a_chunk_is_a_loss()
+    {
+        await ListenAsync(Source("gelf"));
+        using var sender = Connect("gelf");
+        byte[] firstOfTwo = [0x1e, 0x0f, .. "12345678"u8, 0, 2, (byte)'{'];
+
+        await sender.SendAsync(firstOfTwo);
+
+        await ExpectProblemsAsync("loss.incomplete");
+    }
+
+    [Fact]
+    [Provokes("loss.udp_overflow")]
+    public async Task Datagrams_that_overflow_behind_a_stuck_pipeline_are_a_loss()
+    {
+        await ListenAsync(Source("gelf"), Stuck);
+        using var sender = Connect("gelf");
+        var message = Encoding.UTF8.GetBytes($$"""{"short_message":"{{new string('x', 60_000)}}"}""");
+
+        EachStep = async () =>
+        {
+            for (var i = 0; i < 50; i++) await sender.SendAsync(message);
+        };
+
+        await ExpectProblemsAsync("source.lagging", "loss.udp_overflow");
+        await ReloadAsync(Source("gelf") + Pipeline());
+    }
+
     private static SocketType TypeOf(string protocol) => protocol == "tcp" ? SocketType.Stream : SocketType.Dgram;
 
     private static async Task WriteAsync(Socket sender, string protocol, int lines)

@@ -20,8 +20,6 @@ public sealed class LossTableTests : IAsyncLifetime
     [InlineData("journal_removed", "loss.journal_removed")]
     [InlineData("udp_socket_full", "loss.udp_overflow")]
     [InlineData("given_up", "loss.not_collected")]
-    [Provokes("loss.incomplete", "loss.file_removed", "loss.journal_removed")]
-    [Provokes("loss.udp_overflow", "loss.not_collected")]
     public async Task Missed_lines_add_up_and_survive_a_crash(string reason, string code)
     {
         await MissAsync("source", reason);

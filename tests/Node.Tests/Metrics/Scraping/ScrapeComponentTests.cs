@@ -239,20 +239,6 @@ public sealed class ScrapeComponentTests
     }
 
     [Fact]
-    public async Task Samples_that_are_given_up_on_their_way_are_counted()
-    {
-        var losing = new LosingReceiver();
-        await using var rig = await ScrapeRig.StartAsync(
-            "a 1\nb 2\n", options => options with { ForwardTo = [losing] });
-
-        await rig.TurnAsync();
-        var lost = await losing.Lost.Task;
-
-        Assert.InRange(lost, 2, int.MaxValue);
-        Assert.Equal(lost, rig.Host.Metrics.Sum("weir_scrape_samples_given_up_total"));
-    }
-
-    [Fact]
     public async Task More_targets_than_the_limit_fail_all_scrapes()
     {
         await using var rig = await ScrapeRig.StartAsync(
@@ -351,25 +337,6 @@ public sealed class ScrapeComponentTests
         {
             Reached.TrySetResult();
             return Next?.SendAsync(batch, cancel) ?? throw new InvalidOperationException("broken");
-        }
-
-        public void Dispose()
-        {
-        }
-    }
-
-    private sealed class LosingReceiver : ISamplesReceiver, ISamplesInlet
-    {
-        public TaskCompletionSource<int> Lost { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public ISamplesInlet Open() => this;
-
-        public ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
-        {
-            batch.Losses!.GiveUp(batch.Count);
-            Lost.TrySetResult(batch.Count);
-            batch.Dispose();
-            return ValueTask.CompletedTask;
         }
 
         public void Dispose()

@@ -2,12 +2,13 @@ using System.Threading.Channels;
 using Weir.Node.Metrics.Exporters;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Metrics.Scraping;
 
-/// <summary>Scrapes that are stuck in an exporter or in the pipeline.</summary>
+/// <summary>Scrapes that are stuck in an exporter, or stuck or lost in the pipeline.</summary>
 public sealed class ScrapeProgressTests
 {
     private readonly Gate _gate = new();
@@ -57,6 +58,44 @@ public sealed class ScrapeProgressTests
         }
 
         Assert.Equal(["", "scrape.blocked", ""], afterSends);
+    }
+
+    [Fact]
+    [Provokes("loss.not_collected")]
+    public async Task Samples_that_are_given_up_on_their_way_are_counted()
+    {
+        var losing = new LosingReceiver();
+        await using var rig = await ScrapeRig.StartAsync(
+            "a 1\nb 2\n", options => options with { ForwardTo = [losing] });
+
+        await rig.TurnAsync();
+        var lost = await losing.Lost.Task;
+
+        Assert.InRange(lost, 2, int.MaxValue);
+        Assert.Equal(lost, rig.Host.Metrics.Sum("weir_scrape_samples_given_up_total"));
+        List<LedgerNote> notes = [];
+        rig.Host.Events.Ledger.TakeTo(notes);
+        var reason = Assert.Single(notes.Select(note => Losses.FindReason("", note.Outcome)).OfType<string>());
+        Assert.Equal("loss.not_collected", Losses.CreateFault("", reason, lost).Code);
+    }
+
+    private sealed class LosingReceiver : ISamplesReceiver, ISamplesInlet
+    {
+        public TaskCompletionSource<int> Lost { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ISamplesInlet Open() => this;
+
+        public ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
+        {
+            batch.Losses!.GiveUp(batch.Count);
+            Lost.TrySetResult(batch.Count);
+            batch.Dispose();
+            return ValueTask.CompletedTask;
+        }
+
+        public void Dispose()
+        {
+        }
     }
 
     /// <summary>Holds each call until the test completes it.</summary>
