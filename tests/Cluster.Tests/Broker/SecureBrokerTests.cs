@@ -51,7 +51,7 @@ public sealed class SecureBrokerTests(BrokerFixture fixture)
             Username = "keeper",
             PasswordFile = file,
         });
-        await client.UntilAsync(status => status.LastError.Contains("password", StringComparison.Ordinal), "a refusal");
+        await client.UntilAsync(status => status.ConnectionFault?.Code == "broker.credentials_rejected", "a refusal");
 
         await File.WriteAllTextAsync(file, "second-password\n");
         await client.UntilAsync(status => status.IsConnected, "a connection");

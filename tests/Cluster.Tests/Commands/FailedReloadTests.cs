@@ -36,6 +36,7 @@ public sealed class FailedReloadTests : SinkTrial
     }
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task What_reads_nothing_is_shown_while_it_runs()
     {
         var path = Path.Combine(Folder, "config.alloy");

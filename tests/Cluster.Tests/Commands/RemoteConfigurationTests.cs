@@ -82,7 +82,8 @@ public sealed class RemoteConfigurationTests : SinkTrial
         await ArrivedAsync("one", "first");
 
         _text = ConfigurationOf("two");
-        await weir.HealthSaysAsync("it is not signed");
+        await weir.ShowsProblemAsync("config.load_failed");
+        await weir.SaidAsync("it is not signed");
         // Another file: its line has to be read by the configuration that came last.
         await File.WriteAllTextAsync(Path.Combine(Folder, "b.log"), "second\n");
         _text = await SignAsync(

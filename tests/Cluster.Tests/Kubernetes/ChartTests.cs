@@ -75,7 +75,7 @@ public sealed class ChartTests : SinkTrial
     /// <summary>Step by step: the node says each time what is still missing.</summary>
     private static async Task AddWhatIsMissingAsync(ApiServer server, WeirProcess weir)
     {
-        await weir.SaidAsync("the Secret weir/weir-settings does not exist");
+        await weir.SaidAsync("code=discovery.object_missing");
         await server.CreateAsync(
             Settings, """{"metadata":{"name":"weir-settings"},"stringData":{"token":"first-word"}}""");
         await weir.SaidAsync("code=kubernetes.resource_unknown");
@@ -85,7 +85,7 @@ public sealed class ChartTests : SinkTrial
             "spec":{"selector":{"matchLabels":{"app":"pay"}},
             "endpoints":[{"port":"http","authorization":{"credentials":{"name":"metrics","key":"token"}}}]}}
             """);
-        await weir.SaidAsync("namespaces/shop/secrets/metrics: 403");
+        await weir.ShowsProblemAsync("kubernetes.forbidden");
         await server.GrantAsync("""
             apiVersion: rbac.authorization.k8s.io/v1
             kind: RoleBinding

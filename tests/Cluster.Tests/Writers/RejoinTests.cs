@@ -51,7 +51,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
 
         (await idle.ClusterAsync("leave", "--force")).Expect(0, "is not revoked");
         await running.StartAsync();
-        await running.Process.SaidAsync("a storage folder was copied");
+        await running.Process.SaidAsync("reason=copied_storage");
         await Task.WhenAll(running.StopAsync(), host.StopAsync());
         (await running.ClusterAsync("leave", "--force")).Expect(0, "is not revoked");
 
@@ -129,7 +129,7 @@ public sealed class RejoinTests(ITestOutputHelper output)
         await host.StopAsync();
         host.Flags.Add($"--cluster.proxy-url=http://weir:wrong-{ConnectProxy.Password}@127.0.0.1:{proxy.Port}");
         await host.StartAsync();
-        var status = await DeadEndpointTests.SaysAsync(host, "status code");
+        var status = await DeadEndpointTests.SaysAsync(host, "link.unreachable");
         await host.StopAsync();
         var invalid = await host.ClusterAsync("leave", $"--cluster.proxy-url=http://a:1/{ConnectProxy.Password}@b");
         (await host.ClusterAsync("leave", "--force")).Expect(0, "has left");

@@ -14,6 +14,7 @@ public sealed class LifecycleTests(ITestOutputHelper output)
     private const int ActionsPerRound = 3;
 
     [Fact]
+    [Trait("Kind", "Wording")]
     public async Task Every_line_arrives_or_the_status_names_a_remedy_that_works()
     {
         int[]? seeds = Environment.GetEnvironmentVariable("WEIR_SEEDS") is { Length: > 0 } given
