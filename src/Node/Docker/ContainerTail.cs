@@ -1,3 +1,4 @@
+using System.Net;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Docker;
@@ -241,7 +242,9 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         // A logging driver that cannot be read (none, syslog, …) will not be able to in a second either.
         var isUnreadable = problem.Kind == DockerFaults.DriverUnreadable;
         var isPermanent = problem.Kind != DockerFaults.LogUnreadable || fault.InnerException is TimeoutException;
-        if (!_keepsNoLog) _progress.NoteFailure(problem, isPermanent);
+        // The engine answers 409 while it removes a container, which can take minutes.
+        if (_finishing && fault is DockerException { Status: HttpStatusCode.Conflict }) _progress.ClearProblem();
+        else if (!_keepsNoLog) _progress.NoteFailure(problem, isPermanent);
         context.Metrics.Reconnections.Increment();
         if (_progress.LastError != fault.Message)
         {

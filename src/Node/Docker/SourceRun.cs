@@ -99,8 +99,12 @@ internal sealed class SourceRun(
             if (!wanted.ContainsKey(id) && !tail.Cancel.IsCancellationRequested) await LeaveAsync(tail, cancel);
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
+        // A stopped container is no target, but the rest of its log is still due.
         var problems = Fault.Merge(
-            _shown.Where(tail => wanted.ContainsKey(tail.Id)).Select(tail => tail.Progress.Problem).OfType<Fault>());
+            from tail in _shown
+            let problem = tail.Progress.Problem
+            where problem is not null && (wanted.ContainsKey(tail.Id) || problem.Kind == DockerFaults.LogUnreadable)
+            select problem);
         if (!Interlocked.Exchange(ref _problems, problems).SequenceEqual(problems)) ReportHealth();
     }
 

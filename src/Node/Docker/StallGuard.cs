@@ -62,7 +62,7 @@ internal sealed class StallGuard(LogProbe probe, TimeProvider time, Action confi
     {
         await Task.Delay(Period * Random.Shared.NextDouble(), time, cancel); // spreads the requests of many containers
         if (read.IsCompleted) return;
-        var (reason, isStalled) = ("the log has new lines", true);
+        var (reason, isStalled) = ("the log stream has stalled", true);
         try
         {
             if (!await probe.HasLinesAfterAsync(_place, isTerminal, cancel))
@@ -74,11 +74,11 @@ internal sealed class StallGuard(LogProbe probe, TimeProvider time, Action confi
         catch (IOException failure)
         {
             // An error may concern only the check. The next connection shows whether the log can be read.
-            (reason, isStalled) = (failure.Message, failure.InnerException is TimeoutException);
+            (reason, isStalled) = ($"a check failed: {failure.Message}", failure.InnerException is TimeoutException);
         }
 
         await Task.Delay(TransferTimeMax, time, cancel);
-        if (!read.IsCompleted) (_isStalled, _failure) = (isStalled, new($"the log stream is silent: {reason}"));
+        if (!read.IsCompleted) (_isStalled, _failure) = (isStalled, new IOException(reason));
     }
 
     private void Confirm()

@@ -122,6 +122,24 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     }
 
     [Fact]
+    public async Task The_unread_log_of_a_stopped_container_is_a_problem_until_the_container_is_removed()
+    {
+        await StartHealthyAsync();
+        _stalledUpTo = int.MaxValue;
+        await WriteAsync(1);
+
+        _engine.Put("web", "exited")["FinishedAt"] = $"{Time.GetUtcNow():O}";
+        await _engine.EventAsync("die", "web");
+        var dropped = Time.GetUtcNow() + 4 * AlarmTime;
+        await UntilAsync("discovery to drop the target", () => Time.GetUtcNow() > dropped);
+        await ExpectProblemsAsync("docker.log_unreadable");
+        _fault = "being removed";
+
+        await ExpectHealthyAsync();
+        await StayHealthyAsync(AlarmTime);
+    }
+
+    [Fact]
     public async Task An_engine_that_searches_a_large_log_for_minutes_is_not_interrupted()
     {
         Step = TimeSpan.FromSeconds(0.5); // a check that times out would replace the connection
@@ -165,6 +183,7 @@ public sealed class DockerMatrixTests : TailMatrixTrial
         {
             ("denied", _) => Task.FromResult(context.Response.StatusCode = 403),
             ("failing", _) => Task.FromResult(context.Response.StatusCode = 500),
+            ("being removed", "logs") => Task.FromResult(context.Response.StatusCode = 409),
             ("cut", _) => throw new OperationCanceledException(),
             ("frozen", _) or ("log hangs", "logs") => Task.Delay(Timeout.Infinite, closed),
             ("error in events", "events") => context.Response.WriteAsync("""{"message":"broken"}""", closed),

@@ -70,7 +70,7 @@ internal static class DockerFaults
         Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
             + "body. Or two connections in a row stayed silent although the log has new lines.",
         Cause = "cannot read the logs of {subject}: {error}",
-        Remedy = "check `docker logs {subject}`",
+        Remedy = "check `docker logs {subject} --follow`, and any proxy between Weir and the engine",
         Summary = "{count:container log} cannot be read",
     };
 

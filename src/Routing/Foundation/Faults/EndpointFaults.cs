@@ -147,9 +147,10 @@ internal static class EndpointFaults
 
     public static readonly FaultKind QueriesRejected = new("endpoint.queries_rejected", FaultLevel.Warning)
     {
-        Meaning = "The endpoint's credentials can push, but cannot query.",
+        Meaning = "The endpoint accepts pushes, but denies queries or has no query API at that address.",
         Cause = "the endpoint rejects queries, so pushes with an unknown outcome are resent and may be duplicated",
-        Remedy = "add credentials with read access to the reconcile block",
+        Remedy = "add credentials with read access to the endpoint's reconcile block, or set its url if queries use "
+            + "another address; the node's log has the response",
         Runbook = "An endpoint has lines twice",
     };
 }

@@ -60,7 +60,7 @@ internal static class KubernetesFaults
         Meaning = "For 30 seconds, requests for a container's log have failed, hung, or returned only errors in their "
             + "body. Or two connections in a row stayed silent although the log has new lines.",
         Cause = "cannot read the logs of {subject}: {error}",
-        Remedy = "check `kubectl logs` for this container",
+        Remedy = "check `kubectl logs --follow` for this container, and any proxy in front of the API server",
         Summary = "{count:container log} cannot be read",
     };
 
