@@ -147,7 +147,6 @@ public abstract partial class FaultTrial : OperatorTrial, IAsyncLifetime
     protected Task<int> AskAsync(params string[] arguments)
     {
         Output.GetStringBuilder().Clear();
-        Running.Cluster.Participation.Presence.Changed();
         return InvokeAsync(Root(), [.. arguments, "--addr", Admin.Address.Authority]);
     }
 

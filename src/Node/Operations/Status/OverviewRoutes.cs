@@ -33,6 +33,8 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     public async Task<ClusterOverview> ReadAsync(TimeSpan linesKeptFor)
     {
         var lines = await ReadLinesAsync(linesKeptFor);
+        // A description from before the ledger was read could lack the problem of a loss that the ledger shows.
+        cluster.Presence.RefreshNow();
         var facts = new ClusterFacts(cluster.Members.All, cluster.Pauses, time.GetUtcNow())
         {
             Ledger = lines, AbsentHosts = cluster.Members.Inventory?.FindProblems() ?? [],

@@ -70,6 +70,16 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         }
     }
 
+    /// <summary>Like <see cref="Refresh"/>, but never reuses a recent description. It sends nothing.</summary>
+    internal void RefreshNow()
+    {
+        lock (_gate)
+        {
+            _isOutdated = true;
+            Refresh();
+        }
+    }
+
     /// <summary>Tells all that this node ends. Best effort.</summary>
     public async ValueTask LeaveAsync()
     {
