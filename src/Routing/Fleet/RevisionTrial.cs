@@ -41,6 +41,13 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 
     public HostTraffic ReadTraffic() => read().Traffic;
 
+    /// <summary>The routes of failed revisions that still have a backlog, and so outlive a restart.</summary>
+    public List<(string Destination, string Tenant)> ListLeftovers() =>
+        [.. read().Lanes.Where(lane => lane.BacklogFragments > 0).Select(GetRoute).Intersect(_blamedRoutes)];
+
+    public void RestoreLeftovers(IEnumerable<(string Destination, string Tenant)> routes) =>
+        _blamedRoutes.UnionWith(routes);
+
     /// <summary>Notes a new dead letter if its content caused it. Any thread.</summary>
     public void NoteDeadLetter(DeadLetter letter)
     {

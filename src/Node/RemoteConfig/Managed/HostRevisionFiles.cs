@@ -9,8 +9,7 @@ namespace Weir.Node.RemoteConfig.Managed;
 /// <summary>The stored form of a host's last good revision.</summary>
 internal sealed record StoredRevision(long Rollout, string Revision, string File, string Text);
 
-/// <summary>A managed host's last good revision, and the markers of a trial and of an untested revision.
-/// </summary>
+/// <summary>A managed host's last good revision, and the state of its trials.</summary>
 /// <param name="folder">The folder of the host's membership.</param>
 /// <remarks>Every method throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</remarks>
 internal sealed class HostRevisionFiles(string folder)
@@ -20,6 +19,7 @@ internal sealed class HostRevisionFiles(string folder)
     private readonly string _good = Path.Combine(folder, "revision");
     private readonly string _trial = Path.Combine(folder, "revision-trial");
     private readonly string _untested = Path.Combine(folder, "revision-untested");
+    private readonly string _leftovers = Path.Combine(folder, "revision-leftovers");
 
     /// <summary>The host had no lines to plan its revision with, and none has passed it since.</summary>
     public bool IsUntested => File.Exists(_untested);
@@ -54,4 +54,21 @@ internal sealed class HostRevisionFiles(string folder)
     public Task MarkUntestedAsync() => WholeFile.ReplaceAsync(_untested, "", Private);
 
     public void MarkTested() => File.Delete(_untested);
+
+    public IEnumerable<(string Destination, string Tenant)> ReadLeftovers()
+    {
+        foreach (var line in File.Exists(_leftovers) ? File.ReadAllLines(_leftovers) : [])
+        {
+            if (line.Split(' ') is [var destination, var tenant])
+                yield return (Uri.UnescapeDataString(destination), Uri.UnescapeDataString(tenant));
+        }
+    }
+
+    public async Task StoreLeftoversAsync(List<(string Destination, string Tenant)> routes)
+    {
+        var text = string.Concat(routes.ConvertAll(route =>
+            $"{Uri.EscapeDataString(route.Destination)} {Uri.EscapeDataString(route.Tenant)}\n"));
+        if (routes.Count > 0) await WholeFile.ReplaceAsync(_leftovers, text, Private);
+        else File.Delete(_leftovers);
+    }
 }

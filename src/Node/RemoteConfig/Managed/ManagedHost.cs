@@ -130,6 +130,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             await EndTrialAsync(node, stop);
         }
 
+        node.Trial.RestoreLeftovers(files.ReadLeftovers());
         if (files.IsUntested) _watch ??= new DropWatch(default);
         while (true)
         {
@@ -201,6 +202,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         var fault = !hasTrial ? await LoadAsync(node, order, cancel) : await node.Trial.RunAsync(
             TimeSpan.FromMilliseconds(order.TrialMs), () => LoadAsync(node, order, cancel),
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
+        await files.StoreLeftoversAsync(node.Trial.ListLeftovers());
         if (fault is not null) return fault;
         // Without a trial, another canary would prove no more than this one.
         _hadLines = !hasTrial || node.Trial.ReadTraffic().SpooledLines > before.SpooledLines;

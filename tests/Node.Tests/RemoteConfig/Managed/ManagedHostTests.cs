@@ -2,9 +2,11 @@ using Weir.Node.RemoteConfig.Managed;
 using Weir.Node.RemoteConfig.Planning;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Faults;
 using Weir.Support;
+using LaneState = Weir.Routing.Delivery.Lanes.LaneState;
 
 namespace Weir.Node.Tests.RemoteConfig.Managed;
 
@@ -15,6 +17,8 @@ public sealed class ManagedHostTests : IAsyncLifetime
     private RevisionForecast _forecast = new(null, HasLines: true);
     private IReadOnlyList<string> _errors = [];
     private HostTraffic _traffic;
+    private LaneStatus[] _lanes = [];
+    private Action _loading = () => { };
     private ManagedHost _host = null!;
     private Func<Task> _stopAsync = () => Task.CompletedTask;
 
@@ -43,6 +47,34 @@ public sealed class ManagedHostTests : IAsyncLifetime
         Assert.Null(_host.File);
         Assert.Equal(3, (await OrderAsync(3, consentMs: 0)).Rollout);
         Assert.Equal(1, (await OrderAsync(1)).Rollout);
+    }
+
+    [Theory]
+    [InlineData("shpo")]
+    [InlineData("")]
+    [InlineData("a b\n%20ä")]
+    public async Task A_mistyped_tenant_fails_again_after_a_restart_and_its_correction_passes(string tenant)
+    {
+        _loading = () => HoldLine(tenant);
+        Assert.Equal("revision.undeliverable", (await OrderAsync(1)).Fault?.Code);
+
+        await RestartAsync();
+
+        Assert.Equal("revision.undeliverable", (await OrderAsync(2)).Fault?.Code);
+        _loading = () => { };
+        Assert.Equal(3, (await OrderAsync(3)).Rollout);
+    }
+
+    [Fact]
+    public async Task A_held_tenant_of_the_running_configuration_fails_no_trial_after_a_restart()
+    {
+        HoldLine("old");
+        _loading = () => HoldLine("old");
+        Assert.Equal(1, (await OrderAsync(1)).Rollout);
+
+        await RestartAsync();
+
+        Assert.Equal(2, (await OrderAsync(2)).Rollout);
     }
 
     [Fact]
@@ -113,14 +145,28 @@ public sealed class ManagedHostTests : IAsyncLifetime
         _host.Restore();
         var stop = new CancellationTokenSource();
         var running = _host.RunAsync(new ManagedNode(
-            _ => Task.FromResult(_errors), (_, _) => Task.FromResult(_forecast),
-            new RevisionTrial(() => new([], [], _traffic), _time), () => { }), stop.Token);
+            _ => LoadAsync(), (_, _) => Task.FromResult(_forecast),
+            new RevisionTrial(() => new([], _lanes, _traffic), _time), () => { }), stop.Token);
         _stopAsync = async () =>
         {
             await stop.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
         };
     }
+
+    private Task<IReadOnlyList<string>> LoadAsync()
+    {
+        _loading();
+        return Task.FromResult(_errors);
+    }
+
+    private void HoldLine(string tenant) => _lanes =
+    [
+        new(new("loki.write.default", "e", tenant, 0), LaneState.Misconfigured, 1, 1, default, 0, 0, "", null)
+        {
+            Fault = LaneFaults.TenantHeld.Create(), BacklogBytes = _lanes.Sum(lane => lane.BacklogBytes) + 1,
+        },
+    ];
 
     private async Task<ManagedState> OrderAsync(long rollout, int consentMs = 1000)
     {
