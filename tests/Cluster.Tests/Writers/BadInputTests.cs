@@ -156,6 +156,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         await odd.Process.HealthSaysAsync(
             "the writer w0 has the endpoint e1 in loki.write.default, but this one does not");
         await FleetNode.RefusalAsync([odd], "writer", "different_endpoints", "give all writers the same endpoints");
+        await DeadEndpointTests.SaysAsync(whole, "give all writers the same endpoints");
         (await whole.AskAsync("status")).Expect(0, "give all writers the same endpoints", "clock");
         await CallActorPortAsync(fleet.Hosts[0], whole);
 
