@@ -47,7 +47,7 @@ using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Fleet;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Ports;

@@ -1,5 +1,5 @@
 using Weir.Protocol.Batches;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Store;
 

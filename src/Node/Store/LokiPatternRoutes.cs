@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Grouping;
 using Weir.Routing.Expressions.LogQl;

@@ -3,6 +3,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Indexing;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

@@ -5,6 +5,7 @@ using Weir.Node.Store;
 using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Tests.Store;

@@ -3,7 +3,7 @@ using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
 

@@ -3,6 +3,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
 

@@ -10,6 +10,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Tailing;
 using Weir.Routing.Delivery.Tailing;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Weir.Node.Operations.Search;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Grouping;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Foundation.Text;

@@ -6,6 +6,7 @@ using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Operations.Search;

@@ -6,7 +6,7 @@ using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
 using Weir.Node.Terminal;
 using Weir.Protocol.Time;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Operations.Search;
 

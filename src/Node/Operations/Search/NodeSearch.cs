@@ -3,7 +3,7 @@ using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Operations.Search;

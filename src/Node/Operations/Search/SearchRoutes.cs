@@ -5,7 +5,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.Search;

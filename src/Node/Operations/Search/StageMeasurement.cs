@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Grouping;
 using Weir.Routing.Expressions.Patterns;

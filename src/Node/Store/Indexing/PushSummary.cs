@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Node.Store.Indexing;
 

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;

@@ -3,6 +3,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

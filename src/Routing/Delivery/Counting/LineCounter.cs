@@ -1,4 +1,5 @@
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

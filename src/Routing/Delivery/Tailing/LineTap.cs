@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Routing.Delivery.Tailing;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Filters;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Expressions.Filters;

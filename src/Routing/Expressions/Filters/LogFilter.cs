@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Routing.Expressions.Filters;

@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Expressions.Patterns;
 

@@ -1,3 +1,5 @@
+using Weir.Routing.Expressions.Entries;
+
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary>A word or phrase of a filter. It is searched for in the stored line and in its

@@ -1,4 +1,4 @@
-using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Grouping;
 

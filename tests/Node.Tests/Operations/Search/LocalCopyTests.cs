@@ -5,6 +5,7 @@ using Weir.Node.Store.Search;
 using Weir.Node.Tests.Cluster;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Support;

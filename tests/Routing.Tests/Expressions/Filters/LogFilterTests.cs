@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Weir.Routing.Expressions.Filters;
+namespace Weir.Routing.Expressions.Entries;
 
 /// <summary>A line as a person reads it: without ANSI sequences, or with its escapes decoded.</summary>
 /// <remarks>Memory is rented only for a line that changes. The store's index depends on these rules, so changing them

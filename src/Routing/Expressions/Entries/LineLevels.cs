@@ -3,7 +3,7 @@ using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 
-namespace Weir.Routing.Expressions.Filters;
+namespace Weir.Routing.Expressions.Entries;
 
 /// <summary>How severe a line is. The numbers are stored: add new ones at the end.</summary>
 internal enum LineLevel : byte { Unknown, Trace, Debug, Info, Warn, Error, Critical, Fatal }
