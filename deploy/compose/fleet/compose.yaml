@@ -18,9 +18,9 @@ x-node: &node
   depends_on:
     tokens: {condition: service_completed_successfully}
 
+# The services have no `image`: builds that share a tag can fail with containerd's image store. They share all layers.
 x-writer-image: &writer-image
   build: {context: ../../.., target: writer}
-  image: weir-writer
 
 x-writer: &writer
   <<: [*node, *writer-image]
@@ -35,7 +35,6 @@ x-writer: &writer
 x-host: &host
   <<: *node
   build: ../../..
-  image: weir
   command: [run, /etc/weir/config.alloy, --storage.path=/var/lib/weir, --cluster.token-file=/tokens/token]
 
 services:

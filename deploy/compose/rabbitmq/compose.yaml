@@ -9,8 +9,8 @@
 #   docker compose exec writer-1 /usr/lib/weir/weir status --token-file /etc/weir/token
 # On further hosts run the agent service alone; brokers that are reached over a network belong behind TLS (amqps://).
 x-weir: &weir
+  # The services have no `image`: builds that share a tag can fail with containerd's image store. They share all layers.
   build: ../../..
-  image: weir
   command:
     - run
     - /etc/weir/config.alloy

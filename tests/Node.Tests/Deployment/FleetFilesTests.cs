@@ -23,6 +23,13 @@ public sealed partial class FleetFilesTests
         Assert.All(services, service => Assert.Empty(WeirCommand.Create().Parse(service.Command).Errors));
     }
 
+    /// <summary>With containerd's image store, the second build can fail with "image already exists".</summary>
+    [Fact]
+    public void No_two_services_build_the_same_tag() => Assert.All(
+        Directory.GetDirectories(Path.Combine(Repository.Root, "deploy", "compose")),
+        folder => Assert.Distinct(Services(Path.GetFileName(folder)).Values
+            .Where(service => service.Build is not null && service.Image.Length > 0).Select(service => service.Image)));
+
     [Theory]
     [InlineData("fleet")]
     [InlineData("tenants")]
@@ -34,7 +41,7 @@ public sealed partial class FleetFilesTests
         Assert.Equal(
             writers.Select(one => $"--address={one.Value.Environment["WEIR_CLUSTER_ADVERTISE_ADDR"]}"),
             services["tokens"].Command.Where(word => word.StartsWith("--address", StringComparison.Ordinal)));
-        Assert.All(writers, one => Assert.Equal("weir-writer", one.Value.Image));
+        Assert.All(writers, one => Assert.Equal("writer", ((Dictionary<object, object>)one.Value.Build!)["target"]));
         Assert.Equal(
             writers.Select(one => one.Key).Prepend("tokens"),
             services.Keys.Where(name => services[name].Volumes.Exists(
