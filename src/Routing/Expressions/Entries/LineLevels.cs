@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
@@ -8,8 +7,9 @@ namespace Weir.Routing.Expressions.Entries;
 /// <summary>How severe a line is. The numbers are stored: add new ones at the end.</summary>
 internal enum LineLevel : byte { Unknown, Trace, Debug, Info, Warn, Error, Critical, Fatal }
 
-/// <summary>The one rule for the level of a line: its metadata, else its labels, else a field of its text, else the
-/// first word that names a level. Allocates nothing.</summary>
+/// <summary>The one rule for the level of a line: its metadata, else its labels, else its text, as
+/// <see cref="LineShape"/> reads it. Unknown is better than wrong. Allocates nothing.</summary>
+/// <remarks>The store's index depends on this rule, so changing it needs a new summary version.</remarks>
 internal static class LineLevels
 {
     /// <summary>The metadata in which Loki stores it.</summary>
@@ -17,25 +17,13 @@ internal static class LineLevels
 
     public const int Count = (int)LineLevel.Fatal + 1;
 
+    /// <summary>Characters of a value that are read. No name of a level is longer.</summary>
+    private const int ValueLengthMax = 16;
+
     private static readonly string[] Names =
         ["unknown", "trace", "debug", "info", "warn", "error", "critical", "fatal"];
 
     private static readonly string[] Fields = ["level", "severity", "lvl", "severity_text", "severitytext", Detected];
-
-    private static readonly string[] Words =
-        ["trace", "debug", "info", "warn", "warning", "error", "err", "critical", "fatal", "panic"];
-
-    // Values of a field, by their beginnings.
-    private static readonly (string Beginning, LineLevel Level)[] Values =
-    [
-        ("inf", LineLevel.Info), ("notice", LineLevel.Info), ("err", LineLevel.Error), ("warn", LineLevel.Warn),
-        ("wrn", LineLevel.Warn), ("debug", LineLevel.Debug), ("dbg", LineLevel.Debug), ("trace", LineLevel.Trace),
-        ("trc", LineLevel.Trace), ("crit", LineLevel.Critical), ("fatal", LineLevel.Fatal), ("panic", LineLevel.Fatal),
-        ("emerg", LineLevel.Fatal), ("alert", LineLevel.Fatal),
-    ];
-
-    private static readonly SearchValues<byte> WordBytes =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"u8);
 
     public static string NameOf(LineLevel level) => Names[(int)level];
 
@@ -49,89 +37,56 @@ internal static class LineLevels
 
     /// <param name="ofStream">What <see cref="OfStream"/> says: ask it once a stream.</param>
     /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
-    public static LineLevel Of(LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    /// <param name="line">A line, or a joined entry.</param>
+    public static LineLevel Of(LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
+        OfMetadata(metadata) ?? ofStream ?? OfText(line);
+
+    /// <returns>Null when no metadata tells it.</returns>
+    public static LineLevel? OfMetadata(ReadOnlySpan<byte> metadata)
     {
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
-            if (!pairs.Value.IsEmpty && IsAny(pairs.Name, Fields)) return Parse(pairs.Value);
-        return ofStream ?? OfText(line);
+            if (!pairs.Value.IsEmpty && IsField(pairs.Name)) return LevelNames.OfValue(pairs.Value);
+        return null;
     }
 
     /// <returns>Null when no label tells it.</returns>
     public static LineLevel? OfStream(LabelSet stream)
     {
         foreach (var (name, value) in stream.Labels)
-            if (IsField(name)) return Parse(value);
+            if (IsField(name)) return OfValue(value);
         return null;
     }
 
-    /// <summary>The level that the value of a label names.</summary>
-    public static LineLevel Parse(string value)
-    {
-        foreach (var (beginning, level) in Values)
-            if (value.StartsWith(beginning, StringComparison.OrdinalIgnoreCase)) return level;
-        return value is [var tens, '0'] ? OfNumber(tens) : LineLevel.Unknown;
-    }
+    /// <summary>The level that the value of a label or of metadata names, in any logger's spelling.</summary>
+    public static LineLevel OfValue(string value) => LevelNames.OfValue(Narrow(value, stackalloc byte[ValueLengthMax]));
 
-    public static LineLevel OfText(ReadOnlySpan<byte> line)
-    {
-        using var uncoloured = PlainText.StripColours(line);
-        return OfWords(uncoloured.Bytes);
-    }
+    /// <summary>The level that a person names in a filter, or another node in an answer.</summary>
+    public static LineLevel Parse(string name) => LevelNames.OfBeginning(Narrow(name, stackalloc byte[ValueLengthMax]));
 
-    private static LineLevel OfWords(ReadOnlySpan<byte> line)
+    /// <param name="text">A line, or a joined entry.</param>
+    public static LineLevel OfText(ReadOnlySpan<byte> text)
     {
-        LineLevel? named = null;
-        for (var word = TakeWord(ref line); !word.IsEmpty; word = TakeWord(ref line))
+        var joiner = default(EntryJoiner);
+        var length = text.IndexOf((byte)'\n');
+        if (length >= 0 && !LineShape.IsJson(text))
         {
-            if (word.Length is < 3 or > 14) continue;
-            if (IsAny(word, Fields) && ValueAt(line) is { IsEmpty: false } value) return Parse(value);
-            if (named is null && IsAny(word, Words)) named = Parse(word);
+            joiner.Add(text[..length]);
+            if (joiner.Level != LineLevel.Unknown) return joiner.Level;
+            joiner = default;
         }
 
-        return named ?? LineLevel.Unknown;
+        joiner.Add(text);
+        return joiner.Level;
     }
 
-    private static LineLevel Parse(ReadOnlySpan<byte> value)
-    {
-        foreach (var (beginning, level) in Values)
-            if (value.Length >= beginning.Length && Ascii.EqualsIgnoreCase(value[..beginning.Length], beginning))
-                return level;
-        return value is [var tens, (byte)'0'] ? OfNumber((char)tens) : LineLevel.Unknown;
-    }
+    /// <returns>The start of the text, as ASCII.</returns>
+    private static ReadOnlySpan<byte> Narrow(string text, Span<byte> buffer) =>
+        buffer[..Encoding.ASCII.GetBytes(text.AsSpan(0, Math.Min(text.Length, buffer.Length)), buffer)];
 
-    /// <summary>Pino and Bunyan write 10 to 60.</summary>
-    private static LineLevel OfNumber(char tens) => tens switch
+    private static bool IsField(ReadOnlySpan<byte> name)
     {
-        >= '1' and <= '5' => (LineLevel)(tens - '0'),
-        '6' => LineLevel.Fatal,
-        _ => LineLevel.Unknown,
-    };
-
-    private static ReadOnlySpan<byte> TakeWord(scoped ref ReadOnlySpan<byte> rest)
-    {
-        var start = rest.IndexOfAny(WordBytes);
-        if (start < 0) return default;
-        var word = rest[start..];
-        if (word.IndexOfAnyExcept(WordBytes) is >= 0 and var length) word = word[..length];
-        rest = rest[(start + word.Length)..];
-        return word;
-    }
-
-    /// <summary>The word behind <c>=</c> or <c>": "</c>; empty when something else follows the name.</summary>
-    private static ReadOnlySpan<byte> ValueAt(ReadOnlySpan<byte> rest)
-    {
-        if (rest is [(byte)'"', ..]) rest = rest[1..];
-        rest = rest.TrimStart(" \t"u8);
-        if (rest is not [(byte)'=' or (byte)':', ..]) return default;
-        rest = rest[1..].TrimStart(" \t"u8);
-        if (rest is [(byte)'"', ..]) rest = rest[1..];
-        return rest.IndexOfAnyExcept(WordBytes) is >= 0 and var length ? rest[..length] : rest;
-    }
-
-    private static bool IsAny(ReadOnlySpan<byte> word, string[] names)
-    {
-        foreach (var name in names)
-            if (word.Length == name.Length && Ascii.EqualsIgnoreCase(word, name)) return true;
+        foreach (var field in Fields)
+            if (name.Length == field.Length && Ascii.EqualsIgnoreCase(name, field)) return true;
         return false;
     }
 }

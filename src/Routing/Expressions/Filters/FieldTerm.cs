@@ -7,7 +7,7 @@ using Weir.Routing.Expressions.LogQl;
 namespace Weir.Routing.Expressions.Filters;
 
 /// <summary><c>name=value</c> or <c>name&gt;=5</c>: tests the label of that name, else the metadata, else the field of
-/// a JSON or logfmt line. A missing field has the empty value. Thread-safe.</summary>
+/// a JSON, logfmt or access log line. A missing field has the empty value. Thread-safe.</summary>
 /// <param name="asWord">The whole term as a word, when a line that contains it literally matches too.</param>
 internal sealed class FieldTerm(string name, FieldCondition condition, bool isNegated, TextPattern? asWord = null)
 {
@@ -15,6 +15,7 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
 
     private readonly byte[] _name = Encoding.UTF8.GetBytes(name);
     private readonly string _label = LineFields.NameOf(name);
+    private readonly bool _namesRequest = name is "status" or "method" or "path";
     private readonly FieldFinder _finder = new(condition.Accepts);
 
     /// <summary>Text that the metadata or the line of every match contains, unless a label decides.</summary>
@@ -42,7 +43,23 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
             if (IsNamed(pairs.Name)) return condition.Accepts(pairs.Value);
         using var uncoloured = PlainText.StripColours(line);
-        return _finder.Test(uncoloured.Bytes, _name) ?? condition.Accepts([]);
+        return TestRequest(uncoloured.Bytes) ?? _finder.Test(uncoloured.Bytes, _name) ?? condition.Accepts([]);
+    }
+
+    /// <summary>The fields of an access log win over pairs in the line, because a client can put those in its
+    /// URL.</summary>
+    /// <returns>Null for other names and other lines.</returns>
+    private bool? TestRequest(ReadOnlySpan<byte> line)
+    {
+        if (!_namesRequest) return null;
+        var access = AccessLine.ReadCommon(line);
+        if (!access.IsFound) return null;
+        return name switch
+        {
+            "status" => condition.Accepts(access.StatusText),
+            "method" => condition.Accepts(access.Method),
+            _ => condition.Accepts(access.Path) || condition.Accepts(access.Target),
+        };
     }
 
     /// <summary><c>trace.id</c> and <c>trace_id</c> name the same metadata, as in Loki.</summary>

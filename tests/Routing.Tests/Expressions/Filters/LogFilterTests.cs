@@ -88,7 +88,7 @@ public sealed class LogFilterTests
     [InlineData("error|fatal", "errors", false)]
     [InlineData("-error|fatal", "fatal", false)]
     [InlineData("a||b", "a", false)]
-    [InlineData("level=warning|fatal", "panic: nil", true)]
+    [InlineData("level=warning|fatal", "PANIC: nil", true)]
     [InlineData("level>=warn", "error", true)]
     [InlineData("level>=warn", "info", false)]
     [InlineData("status=5*", "status=503", true)]

@@ -1,0 +1,221 @@
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>The one rule for which lines of a stream form an entry. A line continues an entry only on evidence: it is
+/// indented, or it belongs to the grammar of a stack trace. Allocates nothing.</summary>
+/// <remarks>It decides at each line, without looking ahead. <c>default</c> is the start of a stream.</remarks>
+internal struct EntryJoiner
+{
+    /// <summary>Lines of an entry. The rest starts another.</summary>
+    public const int LinesMax = 1000;
+
+    /// <summary>Bytes of a joined entry. The rest starts another.</summary>
+    public const int BytesMax = 64 * 1024;
+
+    /// <summary>A logger writes a message and its trace at once. A trace that starts this many nanoseconds later is a
+    /// crash, and must not hide under an earlier warning.</summary>
+    public const long AnnouncementAgeMax = 2_000_000_000;
+
+    /// <summary>Lines of an exception's message that are accepted before its first frame.</summary>
+    private const int MessageLinesMax = 20;
+
+    private const int BlankLinesMax = 2;
+
+    private Grammar _grammar;
+    private long _timestamp; // of the last line; 0 if it is unknown
+    private int _lines;
+    private int _bytes;
+    private int _messageLines;
+    private int _blankLines;
+    private bool _announces;
+    private bool _hasTime;
+    private bool _isIndented;
+
+    /// <summary>What the entry's next line may be, besides an indented one.</summary>
+    private enum Grammar : byte
+    {
+        /// <summary>Nothing: the entry is complete.</summary>
+        Closed,
+
+        /// <summary>The start of a trace, if the entry announces one.</summary>
+        Plain,
+
+        /// <summary>More of an exception's message, or its frames.</summary>
+        Message,
+
+        Frames,
+        Ruby,
+        Go,
+
+        /// <summary>The exception that ends a Python traceback.</summary>
+        Python,
+
+        /// <summary>The next traceback of a chain.</summary>
+        PythonChain,
+
+        RustMessage,
+
+        /// <summary>The line of source code that Node.js quotes.</summary>
+        NodeSource,
+
+        /// <summary>The carets under that line, and then what was thrown.</summary>
+        NodeThrown,
+    }
+
+    /// <summary>The level that the text of the current entry states: that of its first line, else of its
+    /// trace.</summary>
+    public LineLevel Level { readonly get; private set; }
+
+    /// <summary>A later line could still continue the entry.</summary>
+    public readonly bool IsOpen => _grammar != Grammar.Closed;
+
+    /// <summary>Whether the line continues no entry, whatever precedes it.</summary>
+    public static bool BeginsEntry(ReadOnlySpan<byte> line)
+    {
+        if (LineShape.IsJson(line)) return true;
+        using var plain = PlainText.StripColours(TakeLine(ref line));
+        return LineShape.Read(plain.Bytes).BeginsEntry;
+    }
+
+    /// <summary>Takes the stream's next line. If it has line breaks, its first line decides.</summary>
+    /// <param name="timestamp">Nanoseconds; 0 if it is unknown.</param>
+    /// <returns>True if the line continues the current entry, false if it begins a new one.</returns>
+    public bool Add(ReadOnlySpan<byte> line, long timestamp = 0)
+    {
+        if (_timestamp != 0 && timestamp - _timestamp > AnnouncementAgeMax) _announces = false;
+        _timestamp = timestamp;
+        if (LineShape.IsJson(line))
+        {
+            _grammar = Grammar.Closed;
+            Level = LineShape.OfJson(line);
+            return false;
+        }
+
+        var bytes = line.Length;
+        var fits = _lines < LinesMax && _bytes + 1L + bytes <= BytesMax;
+        var continues = Step(TakeLine(ref line), out var level) && fits;
+        if (!continues)
+        {
+            _lines = 0;
+            _bytes = -1;
+            Level = level;
+        }
+
+        _bytes += 1 + bytes;
+        for (_lines++; ; _lines++)
+        {
+            if (Level == LineLevel.Unknown) Level = level;
+            if (line.IsEmpty || _lines >= LinesMax) return continues;
+            Step(TakeLine(ref line), out level);
+        }
+    }
+
+    /// <summary>The time until the next line says nothing about the writer, because the reader may have
+    /// waited.</summary>
+    public void ForgetTime() => _timestamp = 0;
+
+    private static ReadOnlySpan<byte> TakeLine(scoped ref ReadOnlySpan<byte> text)
+    {
+        var length = text.IndexOf((byte)'\n');
+        var line = length < 0 ? text : text[..length];
+        text = length < 0 ? default : text[(length + 1)..];
+        return line.TrimEnd((byte)'\r');
+    }
+
+    /// <param name="level">What the line says about the entry that it belongs to.</param>
+    /// <returns>Whether the grammar lets the line continue the entry.</returns>
+    private bool Step(ReadOnlySpan<byte> coloured, out LineLevel level)
+    {
+        using var plain = PlainText.StripColours(coloured);
+        var line = plain.Bytes;
+        var shape = LineShape.Read(line);
+        var next = shape.BeginsEntry || !IsOpen ? null : Follow(shape, line);
+        var isStart = shape.Part >= TracePart.Traceback && _grammar == Grammar.Plain;
+        level = next is null || isStart ? shape.Level : LineLevel.Unknown;
+        if (next is null)
+        {
+            _announces = shape.Part == TracePart.None && !shape.IsRecord
+                && (shape.Level >= LineLevel.Warn || MentionsFailure(line));
+            _hasTime = shape.HasTime;
+        }
+
+        _grammar = next ?? Start(shape, line);
+        _announces &= _grammar == Grammar.Plain;
+        _messageLines = shape.Part == TracePart.None ? _messageLines + 1 : 0;
+        _blankLines = shape.Part == TracePart.Blank ? _blankLines + 1 : 0;
+        _isIndented = shape.Part is TracePart.Indented or TracePart.Frame;
+        return next is not null;
+    }
+
+    private static Grammar Start(LineShape shape, ReadOnlySpan<byte> line) => shape.Part switch
+    {
+        _ when shape.IsRecord => Grammar.Closed,
+        TracePart.Traceback => Grammar.Python,
+        TracePart.Exception or TracePart.Uncaught or TracePart.Cause => Grammar.Message,
+        TracePart.GoPanic or TracePart.Goroutine => Grammar.Go,
+        TracePart.RustPanic => line[^1] == ':' ? Grammar.RustMessage : Grammar.Frames,
+        TracePart.NodeSource => Grammar.NodeSource,
+        TracePart.RubyException => Grammar.Ruby,
+        TracePart.Chain => Grammar.PythonChain,
+        TracePart.BareException or TracePart.GroupTraceback or TracePart.Frame or TracePart.Heading => Grammar.Frames,
+        _ => Grammar.Plain,
+    };
+
+    /// <returns>Null if the line does not continue the entry.</returns>
+    private readonly Grammar? Follow(LineShape shape, ReadOnlySpan<byte> line)
+    {
+        var isInTrace = _grammar != Grammar.Plain;
+        var expectsTrace = _announces || _grammar is Grammar.Message or Grammar.PythonChain;
+        if (_grammar == Grammar.RustMessage) return Grammar.Frames;
+        if (_grammar == Grammar.NodeSource)
+            return line is [<= (byte)' ', ..] || line.IndexOfAny("(;= "u8) >= 0 ? Grammar.NodeThrown : null;
+        return shape.Part switch
+        {
+            TracePart.Blank => (isInTrace || _announces) && _blankLines < BlankLinesMax ? _grammar : null,
+            TracePart.Indented => _grammar != Grammar.Python && line.IndexOf(".go:"u8) > 0 ? Grammar.Go : _grammar,
+            TracePart.Frame => _grammar is Grammar.Python or Grammar.Ruby ? _grammar : Grammar.Frames,
+            TracePart.Cause => line.EndsWith("by:"u8) ? Grammar.Frames : Grammar.Message,
+            TracePart.Heading => Grammar.Frames,
+            TracePart.Chain => Grammar.PythonChain,
+            TracePart.Goroutine => _grammar == Grammar.Go || expectsTrace ? Grammar.Go : null,
+            TracePart.Trailer => isInTrace ? _grammar : null,
+            TracePart.Closer => isInTrace || _isIndented ? _grammar : null,
+            TracePart.End => isInTrace ? Grammar.Closed : null,
+            TracePart.Traceback => expectsTrace ? Grammar.Python : null,
+            TracePart.GroupTraceback => expectsTrace ? Grammar.Frames : null,
+            TracePart.None => FollowText(shape, line),
+            _ => FollowException(shape.Part),
+        };
+    }
+
+    private readonly Grammar? FollowException(TracePart part) => _grammar switch
+    {
+        Grammar.Python => Grammar.Frames,
+        Grammar.NodeThrown or Grammar.Message => Grammar.Message,
+        Grammar.Ruby when part == TracePart.RubyException && _isIndented => Grammar.Ruby,
+        // Where lines have no timestamps, "Error: …" is an ordinary message.
+        Grammar.Plain when _announces && part == TracePart.RubyException => Grammar.Ruby,
+        Grammar.Plain when _announces && (part == TracePart.Exception || _hasTime) => Grammar.Message,
+        _ => null,
+    };
+
+    private readonly Grammar? FollowText(LineShape shape, ReadOnlySpan<byte> line) => _grammar switch
+    {
+        Grammar.Python when StackTraces.IsPythonException(line) => Grammar.Frames,
+        Grammar.Go when StackTraces.IsGoFunction(line) => Grammar.Go,
+        Grammar.Plain when _announces && StackTraces.IsFirstGoFunction(line) => Grammar.Go,
+        Grammar.NodeThrown => line[0] == '^' ? Grammar.NodeThrown : Grammar.Frames,
+        Grammar.Message when shape.Level == LineLevel.Unknown && _messageLines < MessageLinesMax => Grammar.Message,
+        _ => null,
+    };
+
+    /// <summary>Whether a line below the level warn may have a trace: "Retrying after an exception".</summary>
+    private static bool MentionsFailure(ReadOnlySpan<byte> line) =>
+        line is [.., (byte)':'] || HasWordEnd(line, "rror"u8) || HasWordEnd(line, "xception"u8)
+        || HasWordEnd(line, "ailed"u8);
+
+    private static bool HasWordEnd(ReadOnlySpan<byte> line, ReadOnlySpan<byte> ending)
+    {
+        var at = line.IndexOf(ending);
+        return at >= 0 && line[(at + ending.Length)..] is [] or [(byte)' ' or (byte)':' or (byte)',', ..];
+    }
+}

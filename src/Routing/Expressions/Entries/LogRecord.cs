@@ -1,0 +1,262 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Text;
+
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>The fields of a JSON or logfmt line that say how severe it is. Reading stops at the level field, and
+/// accepts truncated and malformed lines.</summary>
+internal ref struct LogRecord
+{
+    /// <summary>Of "http.response.status_code".</summary>
+    private const int KeyLengthMax = 25;
+
+    /// <summary>Objects are entered this deep, for <c>record.level.name</c> and <c>http.response.status</c>.</summary>
+    private const int DepthMax = 2;
+
+    private static readonly SearchValues<byte> KeyBytes =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@/"u8);
+
+    private static readonly SearchValues<byte> NestingBytes = SearchValues.Create("{}[]\""u8);
+
+    private LineLevel _level;
+    private LineLevel _fallback; // a severity may also be that of the line's subject, so a level field wins
+    private LineLevel _digit; // a level of one digit is syslog's only in GELF
+    private int _status;
+    private bool _hasRequest;
+    private bool _isGelf;
+    private bool _isCompact; // Serilog's compact format leaves out the level Information
+    private bool _isMongo;
+
+    private enum Key : byte
+    {
+        Other, Level, Severity, Word, OtelNumber, PythonNumber, Letter, Message, Log, Record, Name, Status, Request,
+        Http, Gelf, Template,
+    }
+
+    /// <summary>False if the text is not a record.</summary>
+    public bool IsFound { get; private set; }
+
+    public readonly LineLevel Level =>
+        _level != LineLevel.Unknown ? _level
+        : _fallback != LineLevel.Unknown ? _fallback
+        : _isGelf ? _digit
+        : _isCompact ? LineLevel.Info : LineLevel.Unknown;
+
+    /// <summary>Still escaped.</summary>
+    public ReadOnlySpan<byte> Message { get; private set; }
+
+    /// <summary>The HTTP status; 0 unless the record describes a request.</summary>
+    public readonly int Status => _hasRequest ? _status : 0;
+
+    /// <summary>Whether the text starts like a JSON object with a member.</summary>
+    public static bool StartsJson(ReadOnlySpan<byte> text) =>
+        text is [(byte)'{', ..] && text[SkipSpace(text, 1)..] is [(byte)'"', ..];
+
+    public static LogRecord ReadJson(ReadOnlySpan<byte> text)
+    {
+        var record = new LogRecord { IsFound = true, _isMongo = text.StartsWith("{\"t\":{\"$date\""u8) };
+        record.ReadObject(text, 1, Key.Other, 0);
+        return record;
+    }
+
+    /// <summary>A text is a record if all its words are pairs, or its leading pairs include the level.</summary>
+    public static LogRecord ReadLogfmt(ReadOnlySpan<byte> text)
+    {
+        var record = default(LogRecord);
+        var at = 0;
+        while (at < text.Length && record._level == LineLevel.Unknown)
+        {
+            var length = text[at..].IndexOfAnyExcept(KeyBytes);
+            if (length <= 0 || text[at + length] != '=') break;
+            var key = Classify(text.Slice(at, length));
+            at = ReadValue(text, at + length + 1, " \t"u8, out var value);
+            record.Take(key, value);
+            at = SkipSpace(text, at);
+        }
+
+        record.IsFound = at > 0 && (at >= text.Length || record.Level != LineLevel.Unknown);
+        return record;
+    }
+
+    /// <returns>The index of the next quote that is not escaped, or the length of the text.</returns>
+    public static int FindQuote(ReadOnlySpan<byte> text, int at)
+    {
+        while (at < text.Length)
+        {
+            var skipped = text[at..].IndexOfAny((byte)'"', (byte)'\\');
+            if (skipped < 0) break;
+            at += skipped;
+            if (text[at] == '"') return at;
+            at += 2;
+        }
+
+        return text.Length;
+    }
+
+    /// <param name="parent">The key of this object; <see cref="Key.Other"/> at the top.</param>
+    private void ReadObject(ReadOnlySpan<byte> text, int at, Key parent, int depth)
+    {
+        while (_level == LineLevel.Unknown)
+        {
+            at = SkipSpace(text, at);
+            if (at >= text.Length || text[at] != '"') return;
+            at = SkipSpace(text, ReadValue(text, at, default, out var name));
+            if (at >= text.Length || text[at] != ':') return;
+            at = SkipSpace(text, at + 1);
+            var key = Within(parent, Classify(name));
+            if (at < text.Length && text[at] is (byte)'{' or (byte)'[')
+            {
+                var isWanted = key is Key.Log or Key.Record or Key.Level or Key.Http or Key.Request;
+                _hasRequest |= key == Key.Request;
+                if (isWanted && depth < DepthMax && text[at] == '{') ReadObject(text, at + 1, key, depth + 1);
+                at = SkipNested(text, at);
+            }
+            else
+            {
+                at = ReadValue(text, at, ",} "u8, out var value);
+                Take(key, value);
+            }
+
+            at = SkipSpace(text, at);
+            if (at >= text.Length || text[at++] != ',') return;
+        }
+    }
+
+    /// <summary>What a key means inside another: only the level and the status are ever nested.</summary>
+    private static Key Within(Key parent, Key key) => (parent, key) switch
+    {
+        (Key.Other, _) => key,
+        (Key.Log or Key.Record, Key.Level) or (Key.Level, Key.Name) => Key.Level,
+        (Key.Http or Key.Request, Key.Status or Key.Request or Key.Http) => key,
+        _ => Key.Other,
+    };
+
+    private void Take(Key key, ReadOnlySpan<byte> value)
+    {
+        switch (key)
+        {
+            case Key.Level:
+                _level = LevelNames.OfValue(value);
+                if (_level != LineLevel.Unknown) break;
+                var number = ReadNumber(value);
+                _level = OfMonolog(number);
+                _digit = LevelNames.OfSyslog(number);
+                break;
+            case Key.Severity:
+                Suggest(LevelNames.OfValue(value));
+                Suggest(LevelNames.OfSyslog(ReadNumber(value)));
+                break;
+            case Key.Word: Suggest(LevelNames.Find(value).Level); break;
+            case Key.OtelNumber: Suggest(OfOtel(ReadNumber(value))); break;
+            case Key.PythonNumber: Suggest(OfPython(ReadNumber(value))); break;
+            case Key.Letter when _isMongo && value.Length is 1 or 2: _level = LevelNames.OfLetter(value[0]); break;
+            case Key.Message or Key.Log when Message.IsEmpty: Message = value; break;
+            case Key.Status when _status == 0: _status = AccessLine.ReadStatus(value); break;
+            case Key.Request: _hasRequest = true; break;
+            case Key.Gelf: _isGelf = true; break;
+            case Key.Template: _isCompact = true; break;
+        }
+    }
+
+    private void Suggest(LineLevel level)
+    {
+        if (_fallback == LineLevel.Unknown) _fallback = level;
+    }
+
+    private static Key Classify(ReadOnlySpan<byte> name)
+    {
+        if (name.SequenceEqual("level"u8)) return Key.Level;
+        if (name.SequenceEqual("PRIORITY"u8)) return Key.Severity; // the journal's; in lower case, that of a job
+        if (name.Length > KeyLengthMax) return Key.Other;
+        Span<char> lower = stackalloc char[KeyLengthMax];
+        if (Ascii.ToLower(name, lower, out var length) != OperationStatus.Done) return Key.Other;
+        return lower[..length] switch
+        {
+            "level" or "lvl" or "loglevel" or "log_level" or "log.level" or "levelname" or "level_name" or "@l"
+                or "@level" or "severity_text" or "severitytext" or "error_severity" or "detected_level" => Key.Level,
+            "severity" or "sev" => Key.Severity,
+            "l" or "at" => Key.Word,
+            "severity_number" or "severitynumber" => Key.OtelNumber,
+            "levelno" => Key.PythonNumber,
+            "s" => Key.Letter,
+            "msg" or "message" => Key.Message,
+            "log" => Key.Log,
+            "record" => Key.Record,
+            "name" => Key.Name,
+            "status" or "status_code" or "statuscode" or "response_code" or "response_status" or "http_status"
+                or "downstreamstatus" or "http.status_code" or "http.response.status_code" => Key.Status,
+            "method" or "request" or "req" or "path" or "uri" or "url" or "request_method" or "request_uri"
+                or "requestmethod" or "requestpath" or "http_method" or "http.method" or "http.request.method"
+                or "httprequest" => Key.Request,
+            "http" or "res" or "response" => Key.Http,
+            "short_message" => Key.Gelf,
+            "@mt" or "@m" => Key.Template,
+            _ => Key.Other,
+        };
+    }
+
+    private static LineLevel OfMonolog(int number) => number switch
+    {
+        100 => LineLevel.Debug,
+        200 or 250 => LineLevel.Info,
+        300 => LineLevel.Warn,
+        400 => LineLevel.Error,
+        500 => LineLevel.Critical,
+        550 or 600 => LineLevel.Fatal,
+        _ => LineLevel.Unknown,
+    };
+
+    /// <summary>Four numbers for each of trace, debug, info, warn, error and fatal.</summary>
+    private static LineLevel OfOtel(int number) => number switch
+    {
+        >= 1 and <= 20 => (LineLevel)((number + 3) / 4),
+        >= 21 and <= 24 => LineLevel.Fatal,
+        _ => LineLevel.Unknown,
+    };
+
+    private static LineLevel OfPython(int number) =>
+        number is >= 10 and <= 50 ? (LineLevel)(number / 10 + 1) : LineLevel.Unknown;
+
+    /// <returns>-1 unless the text is a whole number.</returns>
+    private static int ReadNumber(ReadOnlySpan<byte> text) =>
+        Utf8Parser.TryParse(text, out int number, out var length) && length == text.Length ? number : -1;
+
+    /// <param name="ends">Bytes that end a value without quotes.</param>
+    /// <returns>The index after the value.</returns>
+    private static int ReadValue(
+        ReadOnlySpan<byte> text, int at, scoped ReadOnlySpan<byte> ends, out ReadOnlySpan<byte> value)
+    {
+        if (at < text.Length && text[at] == '"')
+        {
+            var quote = FindQuote(text, at + 1);
+            value = text[(at + 1)..quote];
+            return Math.Min(quote + 1, text.Length);
+        }
+
+        var length = text[at..].IndexOfAny(ends);
+        value = length < 0 ? text[at..] : text.Slice(at, length);
+        return at + value.Length;
+    }
+
+    private static int SkipNested(ReadOnlySpan<byte> text, int at)
+    {
+        for (var depth = 0; at < text.Length; at++)
+        {
+            var skipped = text[at..].IndexOfAny(NestingBytes);
+            if (skipped < 0) break;
+            at += skipped;
+            if (text[at] == '"') at = FindQuote(text, at + 1);
+            else if (text[at] is (byte)'{' or (byte)'[') depth++;
+            else if (--depth == 0) return at + 1;
+        }
+
+        return text.Length;
+    }
+
+    private static int SkipSpace(ReadOnlySpan<byte> text, int at)
+    {
+        while (at < text.Length && text[at] <= ' ') at++;
+        return at;
+    }
+}

@@ -1,0 +1,255 @@
+using System.Buffers;
+using System.Text;
+
+namespace Weir.Routing.Expressions.Entries;
+
+/// <summary>The role that a line can have in a stack trace, judged without its neighbours.</summary>
+internal enum TracePart : byte
+{
+    None,
+    Blank,
+
+    /// <summary>Indented, and nothing more specific.</summary>
+    Indented,
+
+    Frame,
+
+    /// <summary>Names the next exception of a chain: <c>Caused by:</c>.</summary>
+    Cause,
+
+    /// <summary>Introduces frames: <c>Stack trace:</c>.</summary>
+    Heading,
+
+    /// <summary>Python's sentence between two tracebacks.</summary>
+    Chain,
+
+    Goroutine,
+
+    /// <summary>Belongs to a trace only if one precedes it: <c>#1 {main}</c>.</summary>
+    Trailer,
+
+    /// <summary>Only closing brackets.</summary>
+    Closer,
+
+    /// <summary>A runtime's last words: <c>Node.js v22.12.0</c>.</summary>
+    End,
+
+    // From here on, the line can be the first of a trace.
+    Traceback,
+
+    /// <summary>Python's traceback of an exception group, all of which is indented.</summary>
+    GroupTraceback,
+
+    /// <summary>An exception with a namespace: <c>java.io.IOException: …</c>.</summary>
+    Exception,
+
+    /// <summary>An exception without one, <c>Error: …</c>, which can also be an ordinary message.</summary>
+    BareException,
+
+    RubyException,
+
+    // From here on, only a runtime writes the line, and no log line announces it.
+    Uncaught,
+    GoPanic,
+    RustPanic,
+
+    /// <summary>The file and line that Node.js prints above an uncaught exception.</summary>
+    NodeSource,
+}
+
+/// <summary>The lines that the JVM, Python, Go, .NET, Node.js, PHP, Ruby and Rust print in a stack trace.</summary>
+internal static class StackTraces
+{
+    private static readonly SearchValues<byte> NameBytes =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$+`\\"u8);
+
+    private static readonly SearchValues<byte> CloserBytes = SearchValues.Create("}])[{\",; "u8);
+
+    /// <summary>Lines that are known by their beginnings, indexed by their first byte.</summary>
+    private static readonly (byte[] Beginning, TracePart Part)[][] Phrases = CreatePhrases(
+    [
+        ("Traceback (most recent call last)", TracePart.Traceback),
+        ("During handling of the above exception", TracePart.Chain),
+        ("The above exception was the direct cause", TracePart.Chain),
+        ("Exception in thread ", TracePart.Uncaught), ("Exception ignored ", TracePart.Uncaught),
+        ("Unhandled exception. ", TracePart.Uncaught), ("Unhandled Exception:", TracePart.Uncaught),
+        ("Stack overflow.", TracePart.Uncaught), ("Uncaught ", TracePart.BareException),
+        ("terminate called ", TracePart.BareException), ("Segmentation fault", TracePart.BareException),
+        ("panic: ", TracePart.GoPanic), ("panic serving ", TracePart.GoPanic), ("fatal error: ", TracePart.GoPanic),
+        ("SIGSEGV: ", TracePart.GoPanic), ("SIGABRT: ", TracePart.GoPanic), ("runtime stack:", TracePart.Goroutine),
+        ("Caused by:", TracePart.Cause), ("Wrapped by: ", TracePart.Cause), ("---> ", TracePart.Cause),
+        ("[previous exception] ", TracePart.Heading), ("[stacktrace]", TracePart.Heading),
+        ("Stack trace:", TracePart.Heading), ("PHP Stack trace:", TracePart.Heading),
+        ("stack backtrace:", TracePart.Heading), ("Stack backtrace:", TracePart.Heading),
+        ("--- End of ", TracePart.Heading), ("Emitted 'error' event", TracePart.Heading),
+        ("[signal SIG", TracePart.Trailer), ("created by ", TracePart.Trailer), ("PC=0x", TracePart.Trailer),
+        ("...", TracePart.Trailer), ("PHP  ", TracePart.Trailer), ("Did you mean?", TracePart.Trailer),
+        ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer), ("DETAIL:  ", TracePart.Trailer),
+        ("(Background on this error", TracePart.Trailer), ("(Use `node --trace", TracePart.Trailer),
+        ("Node.js v", TracePart.End), ("exit status ", TracePart.End), ("note: run with `RUST_", TracePart.End),
+        ("note: Some details are omitted", TracePart.End),
+    ]);
+
+    /// <param name="line">One line, without colours.</param>
+    public static TracePart Classify(ReadOnlySpan<byte> line)
+    {
+        var text = line.TrimStart(" \t"u8);
+        if (text.IsEmpty) return TracePart.Blank;
+        if (text.Length < line.Length) return ClassifyIndented(text);
+        var start = FindStart(text);
+        if (start != TracePart.None) return start;
+        switch ((char)text[0])
+        {
+            case '}' or ']' or ')' or '"' when !text.ContainsAnyExcept(CloserBytes): return TracePart.Closer;
+            case '#' when text is [_, >= (byte)'0' and <= (byte)'9', ..]: return TracePart.Trailer;
+            case 'g' when text.StartsWith("goroutine "u8) && text.EndsWith("]:"u8): return TracePart.Goroutine;
+            case 'N' when text.StartsWith("Next "u8) && IsException(text[5..], out _): return TracePart.Cause;
+            // Some senders trim the indentation.
+            case 'a' when text.StartsWith("at "u8) && IsCall(text[3..]): return TracePart.Frame;
+            default: return ClassifyLocation(text);
+        }
+    }
+
+    /// <summary>Whether a trace or a crash starts with this text.</summary>
+    public static bool IsStart(ReadOnlySpan<byte> text) => FindStart(text) >= TracePart.Traceback;
+
+    /// <summary>Whether a line is certainly a piece of a trace, and not a whole one.</summary>
+    public static bool IsInside(ReadOnlySpan<byte> line)
+    {
+        line = line.TrimEnd("\r\n"u8);
+        return !line.Contains((byte)'\n') && Classify(line) is TracePart.Frame or TracePart.Cause or TracePart.Heading
+            or TracePart.Chain or TracePart.Goroutine or TracePart.Traceback;
+    }
+
+    /// <summary>The line of an entry that names its exception: the first, or in a Python traceback the last.</summary>
+    /// <returns>Empty if there is none.</returns>
+    public static ReadOnlySpan<byte> FindException(ReadOnlySpan<byte> entry)
+    {
+        ReadOnlySpan<byte> found = default;
+        var isInTraceback = false;
+        foreach (var range in entry.Split((byte)'\n'))
+        {
+            var line = entry[range].TrimEnd((byte)'\r');
+            var text = line.TrimStart(" \t"u8);
+            using var plain = PlainText.StripColours(text);
+            var part = Classify(plain.Bytes);
+            var endsTraceback = text.Length == line.Length && !text.IsEmpty;
+            if (part == TracePart.Traceback) isInTraceback = true;
+            else if (isInTraceback ? endsTraceback : found.IsEmpty && NamesException(part))
+            {
+                found = text;
+                isInTraceback = false;
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>The last line of a Python traceback: any class name, alone or before a colon.</summary>
+    public static bool IsPythonException(ReadOnlySpan<byte> line)
+    {
+        var length = line.IndexOfAnyExcept(NameBytes);
+        var name = length < 0 ? line : line[..length];
+        return name is [>= (byte)'A', ..] && (char.IsAsciiLetterUpper((char)name[0]) || name.Contains((byte)'.'))
+            && (length < 0 || line[length] == ':' || line[length..].StartsWith("<locals>"u8));
+    }
+
+    /// <summary>The function of a Go frame, with its arguments or, as loggers print it, without.</summary>
+    public static bool IsGoFunction(ReadOnlySpan<byte> line)
+    {
+        var space = line.IndexOf((byte)' ');
+        var name = space < 0 ? line : line[..space];
+        var hasArguments = name.Contains((byte)'(') && line[^1] == ')';
+        if (hasArguments) return name.Contains((byte)'.') || name.StartsWith("panic("u8);
+        return space < 0 && name.LastIndexOf((byte)'.') > Math.Max(name.LastIndexOf((byte)'/'), 0)
+            && !name.Contains((byte)':') && name[0] >= 'a' && name[^1] != '.';
+    }
+
+    /// <summary>A Go function that no file name or host name resembles, so that it can be the first frame.</summary>
+    public static bool IsFirstGoFunction(ReadOnlySpan<byte> line) =>
+        IsGoFunction(line) && (line.IndexOf(".(*"u8) > 0 || line.StartsWith("github.com/"u8)
+            || line.StartsWith("runtime."u8) || (line.StartsWith("main."u8) && line.Length > "main.cpp".Length));
+
+    private static bool NamesException(TracePart part) => part >= TracePart.Exception && part != TracePart.NodeSource;
+
+    private static TracePart ClassifyIndented(ReadOnlySpan<byte> text)
+    {
+        if (text.StartsWith("at "u8) || text.StartsWith("File \""u8) || text.StartsWith("from "u8))
+            return TracePart.Frame;
+        if (text.StartsWith("---> "u8)) return TracePart.Cause;
+        return text.StartsWith("+ Exception Group Traceback"u8) ? TracePart.GroupTraceback : TracePart.Indented;
+    }
+
+    private static TracePart FindStart(ReadOnlySpan<byte> text)
+    {
+        if (text[0] < Phrases.Length)
+        {
+            foreach (var (beginning, part) in Phrases[text[0]])
+                if (text.StartsWith(beginning)) return part;
+        }
+
+        if (text.StartsWith("thread '"u8) && text.IndexOf(" panicked at "u8) > 0) return TracePart.RustPanic;
+        if (!IsException(text, out var isQualified)) return TracePart.None;
+        return isQualified ? TracePart.Exception : TracePart.BareException;
+    }
+
+    /// <summary>A class name that ends in Exception or Error, then a colon, a code in brackets, or nothing.</summary>
+    private static bool IsException(ReadOnlySpan<byte> text, out bool isQualified)
+    {
+        isQualified = false;
+        if (text.IsEmpty || !char.IsAsciiLetter((char)text[0])) return false;
+        var length = 0;
+        while (true)
+        {
+            var run = text[length..].IndexOfAnyExcept(NameBytes);
+            length = run < 0 ? text.Length : length + run;
+            if (!text[length..].StartsWith("::"u8)) break;
+            length += 2;
+        }
+
+        var name = text[..length];
+        var isException = name.EndsWith("Exception"u8) || name.EndsWith("Throwable"u8);
+        if (!isException && !name.EndsWith("Error"u8)) return false;
+        isQualified = name.IndexOfAny(".:\\"u8) > 0;
+        var after = text[length..];
+        if (after.IsEmpty) return isQualified || name.Length > "Exception".Length;
+        if (after[0] == ':') return !LevelWords.IsNothing(after[1..]);
+        // Node.js writes "Error [ERR_X]: text", .NET "X (0x80004005): text", and Rails "X (text):".
+        return (after.StartsWith(" ["u8) && after.IndexOf("]: "u8) > 0)
+            || (after.StartsWith(" ("u8) && after.IndexOf("):"u8) > 0);
+    }
+
+    /// <summary>Lines that start with a place in a source file: Ruby's, and the first of a crash of Node.js.</summary>
+    private static TracePart ClassifyLocation(ReadOnlySpan<byte> text)
+    {
+        if (text[0] is (>= (byte)'0' and <= (byte)'9') or (byte)'[') return TracePart.None;
+        var method = text.IndexOf(":in "u8);
+        if (method > 0 && char.IsAsciiDigit((char)text[method - 1])
+            && text[(method + 4)..] is [(byte)'`' or (byte)'\'', ..])
+        {
+            // Rails puts the gem and its version before the file.
+            var spaces = text[..method].Count((byte)' ');
+            if (spaces != 0 && (spaces != 2 || text.IndexOf(") "u8) < 0)) return TracePart.None;
+            return text[method..].IndexOf("': "u8) > 0 ? TracePart.RubyException : TracePart.Frame;
+        }
+
+        if (!char.IsAsciiDigit((char)text[^1]) || text.Contains((byte)' ')) return TracePart.None;
+        var file = text.TrimEnd("0123456789"u8);
+        var isScript = (file[0] == '/' || file.StartsWith("file://"u8))
+            && (file.EndsWith("js:"u8) || file.EndsWith(".ts:"u8));
+        var isBuiltIn = file[^1] == ':' && (file.StartsWith("node:"u8) || file.StartsWith("<anonymous_script>"u8));
+        return isScript || isBuiltIn ? TracePart.NodeSource : TracePart.None;
+    }
+
+    private static bool IsCall(ReadOnlySpan<byte> text)
+    {
+        var length = text.IndexOfAny((byte)'(', (byte)' ');
+        return length > 0 && text[length] == '(' && text[..length].Contains((byte)'.');
+    }
+
+    private static (byte[], TracePart)[][] CreatePhrases((string Text, TracePart Part)[] phrases) =>
+    [
+        .. Enumerable.Range(0, 128).Select(first => phrases.Where(phrase => phrase.Text[0] == first)
+            .Select(phrase => (Encoding.ASCII.GetBytes(phrase.Text), phrase.Part)).ToArray()),
+    ];
+}

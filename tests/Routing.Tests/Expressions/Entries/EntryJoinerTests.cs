@@ -1,0 +1,103 @@
+using System.Text;
+using Weir.Routing.Expressions.Entries;
+
+namespace Weir.Routing.Tests.Expressions.Entries;
+
+public sealed class EntryJoinerTests
+{
+    public static TheoryData<int> Samples => [.. Enumerable.Range(0, Traces.All.Length)];
+
+    [Theory]
+    [MemberData(nameof(Samples))]
+    public void A_trace_is_one_entry_with_one_level_between_any_log_lines(int sample)
+    {
+        var (level, exception, text) = Traces.All[sample];
+        var bytes = Encoding.UTF8.GetBytes(text);
+
+        foreach (var line in Traces.Logged) Assert.Equal([line, text, line], Join($"{line}\n{text}\n{line}"));
+        Assert.Equal([level], LevelsOf(text).Where(one => one != "unknown"));
+        Assert.Equal(level, LineLevels.NameOf(LineLevels.OfText(bytes)));
+        var found = Encoding.UTF8.GetString(StackTraces.FindException(bytes));
+        Assert.Equal(exception, found[..Math.Min(found.Length, Math.Max(exception.Length, 1))]);
+    }
+
+    [Theory]
+    [MemberData(nameof(Samples))]
+    public void A_trace_stays_whole_without_its_empty_lines_and_with_colours_and_carriage_returns(int sample)
+    {
+        var lines = Traces.All[sample].Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+        Assert.Single(Join(string.Join('\n', lines.Select(line => $"\e[31m{line}\e[0m\r"))));
+    }
+
+    [Theory]
+    [InlineData("started\nlistening on :80\n\nready")]
+    [InlineData("Warning: slow\nError: no disk\nError: no file\nretrying")]
+    [InlineData("2026-01-31 08:00:00 ERROR no disk\nplain text\nexample.com\n#5 DONE\n}")]
+    [InlineData("{\"level\":\"error\"}\n  indented")]
+    [InlineData("level=error msg=failed\njava.io.IOException: reset")]
+    [InlineData("2026-01-31 08:00:00 INFO 0 errors\nTraceback (most recent call last):")]
+    [InlineData("2026-01-31 08:00:00 WARN slow\npanic: boom\nlistening")]
+    [InlineData("2026-01-31 08:00:00 WARN slow\nException in thread \"main\" java.lang.Error")]
+    public void Lines_without_evidence_stay_apart(string text) => Assert.Equal(text.Split('\n'), Join(text));
+
+    [Theory]
+    [InlineData(Traces.Java, "java.io.IOException: another")]
+    [InlineData(Traces.Java, "served")]
+    [InlineData(Traces.Python, "Traceback (most recent call last):")]
+    [InlineData(Traces.Python, "Served: 3")]
+    [InlineData(Traces.Go, "  indented")]
+    public void A_finished_trace_takes_no_other_line(string trace, string next) =>
+        Assert.Equal([trace, next], Join($"{trace}\n{next}"));
+
+    [Theory]
+    [InlineData(EntryJoiner.AnnouncementAgeMax, true)]
+    [InlineData(EntryJoiner.AnnouncementAgeMax + 1, false)]
+    public void A_warning_announces_no_crash_that_comes_much_later(long delay, bool continues)
+    {
+        var joiner = default(EntryJoiner);
+        joiner.Add("WARNING:root:slow"u8, timestamp: 1);
+
+        Assert.Equal(continues, joiner.Add("Traceback (most recent call last):"u8, 1 + delay));
+    }
+
+    [Fact]
+    public void An_entry_ends_at_its_limits_and_the_rest_starts_another()
+    {
+        var frames = string.Concat(Enumerable.Repeat("\n  File \"a.py\", line 1", EntryJoiner.LinesMax));
+        var wide = "\n " + new string('x', EntryJoiner.BytesMax / 2 - 4);
+
+        var deep = Join($"Traceback (most recent call last):{frames}\nshop.Deep: end");
+
+        Assert.Equal([EntryJoiner.LinesMax, 2], deep.Select(entry => entry.Split('\n').Length));
+        Assert.Equal([EntryJoiner.BytesMax, 2], Join($"head{wide}{wide}\n x").Select(entry => entry.Length));
+    }
+
+    [Fact]
+    public void A_logged_line_begins_an_entry_and_a_frame_does_not()
+    {
+        Assert.All(Traces.Logged, line => Assert.True(EntryJoiner.BeginsEntry(Encoding.UTF8.GetBytes(line))));
+        Assert.All(Traces.All.SelectMany(trace => trace.Text.Split('\n').Skip(1)),
+            line => Assert.False(EntryJoiner.BeginsEntry(Encoding.UTF8.GetBytes(line))));
+    }
+
+    internal static List<string> Join(string text)
+    {
+        var joiner = default(EntryJoiner);
+        var entries = new List<string>();
+        foreach (var line in text.Split('\n'))
+        {
+            if (joiner.Add(Encoding.UTF8.GetBytes(line))) entries[^1] += "\n" + line;
+            else entries.Add(line);
+        }
+
+        return entries;
+    }
+
+    private static List<string> LevelsOf(string text)
+    {
+        var levels = default(EntryLevels);
+        var lines = text.Split('\n').Select(line => Encoding.UTF8.GetBytes(line));
+        return [.. lines.Select(line => LineLevels.NameOf(levels.Next(null, [], line)))];
+    }
+}
