@@ -23,5 +23,6 @@ public enum Need
     ProcessExporter,
     Prometheus,
     RabbitMq,
+    Release030,
     Tmux,
 }

@@ -51,6 +51,8 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.ProcessExporter => Package("prometheus-process-exporter", "prometheus-process-exporter"),
         Need.Prometheus => Package("prometheus", "promtool"),
         Need.RabbitMq => Package("rabbitmq-server", "/usr/lib/rabbitmq/lib"),
+        Need.Release030 => Environment.GetEnvironmentVariable("WEIR_OLD_0_3") is { Length: > 0 }
+            ? null : "release 0.3.0: WEIR_OLD_0_3 names its binary, and ./test.sh builds it from the git history",
         Need.Tmux => Package("tmux", "tmux"),
         _ => throw new ArgumentOutOfRangeException(nameof(need)),
     };

@@ -7,7 +7,7 @@ namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>The remedy that <c>weir status</c> prints delivers the lines of a mistyped tenant to the right one,
 /// once.</summary>
-[Needs(Need.Namespaces, Need.FormerRelease)]
+[Needs(Need.Namespaces)]
 [Trait("Kind", "Wording")]
 public sealed class MistypedTenantTests(ITestOutputHelper output)
 {
@@ -39,6 +39,7 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Needs(Need.Release030)]
     public Task A_fleet_names_the_hosts_that_keep_holding() => TrialFleet.TryAsync(output, async fleet =>
     {
         var writer = await fleet.AddWriterAsync();
@@ -46,7 +47,7 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
         await fleet.StartAsync(writers: 1, hosts: 0);
         await fleet.GrowAsync(writers: 1, hosts: 3);
         var (current, old, limited) = (fleet.Hosts[0], fleet.Hosts[1], fleet.Hosts[2]);
-        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        old.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
         var onlyT1 = (await writer.ClusterAsync("token", "--tenant", "t1")).Expect(0);
         await Task.WhenAll(fleet.Hosts.Select(async host =>
         {

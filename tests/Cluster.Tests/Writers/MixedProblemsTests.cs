@@ -7,10 +7,10 @@ using Xunit.Abstractions;
 namespace Weir.Cluster.Tests.Writers;
 
 /// <summary>A fleet shows its problems while hosts and writers run different releases.</summary>
-[Needs(Need.Namespaces, Need.FormerRelease)]
+[Needs(Need.Namespaces, Need.Release030)]
 public sealed class MixedProblemsTests(ITestOutputHelper output)
 {
-    /// <summary>An older node prints no codes, and reads the texts of newer ones.</summary>
+    /// <summary>A node of 0.3.0 prints no codes, and reads the texts of newer ones.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -21,7 +21,7 @@ public sealed class MixedProblemsTests(ITestOutputHelper output)
         await fleet.GrowAsync(writers: 1, hosts: 1);
         var (writer, host) = (fleet.Writers[0], fleet.Hosts[0]);
         var (older, newer) = isWriterOlder ? (writer, host) : (host, writer);
-        older.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        older.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
         await fleet.StartAsync(writers: 1, hosts: 1);
         var working = (writer.Configuration, host.Configuration);
 

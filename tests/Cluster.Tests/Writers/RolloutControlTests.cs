@@ -36,14 +36,15 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Needs(Need.FormerRelease)]
+    [Needs(Need.Release030)]
     public Task An_upgrade_finishes_a_rollout_and_old_hosts_take_more() => TrialFleet.TryAsync(output, UpgradeAsync);
 
     private static async Task UpgradeAsync(TrialFleet fleet)
     {
         await fleet.GrowAsync(writers: 1, hosts: 2);
         var (writer, upgraded) = (fleet.Writers[0], fleet.Hosts[0]);
-        foreach (var node in fleet.Hosts.Append(writer)) node.Program = Environment.GetEnvironmentVariable("WEIR_OLD")!;
+        foreach (var node in fleet.Hosts.Append(writer))
+            node.Program = Environment.GetEnvironmentVariable("WEIR_OLD_0_3")!;
         await fleet.StartManagedAsync(writers: 1, hosts: 2);
         (await fleet.ApplyAsync(fleet.Describe("one"), "0s", "--pause-after-canary")).Expect(1, "upgrade the writers");
 
