@@ -8,7 +8,7 @@ using YamlDotNet.Core.Events;
 namespace Weir.Routing.Configuration.Promtail;
 
 /// <summary>
-/// Reads the first document of a YAML text. Aliases and merge keys are followed; text, depth and number of values are
+/// Reads the documents of a YAML text. Aliases and merge keys are followed; text, depth and number of values are
 /// bounded, aliases counted as if they were written out.
 /// </summary>
 internal sealed class YamlDocument
@@ -35,9 +35,30 @@ internal sealed class YamlDocument
         _events = new GuardedParser(new YamlDotNet.Core.Parser(new StringReader(text.Text)));
     }
 
-    /// <summary>Reads the text.</summary>
+    /// <summary>Reads the first document.</summary>
     /// <returns>Null when it cannot be read; the reason has been reported.</returns>
-    public static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics)
+    public static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics) =>
+        Read(text, diagnostics, document => document.ReadFirst());
+
+    /// <returns>The documents before the first one that cannot be read, which has been reported.</returns>
+    public static List<YamlNode> ReadAll(ExpandedText text, DiagnosticBag diagnostics)
+    {
+        var roots = new List<YamlNode>();
+        Read(text, diagnostics, document =>
+        {
+            document._events.Consume<StreamStart>();
+            while (document._events.TryConsume<DocumentStart>(out _))
+            {
+                var root = document.ReadNode(0);
+                document._events.Consume<DocumentEnd>();
+                roots.Add(root);
+            }
+            return null;
+        });
+        return roots;
+    }
+
+    private static YamlNode? Read(ExpandedText text, DiagnosticBag diagnostics, Func<YamlDocument, YamlNode?> read)
     {
         if (text.Text.Length > LengthMax)
         {
@@ -49,7 +70,7 @@ internal sealed class YamlDocument
         var document = new YamlDocument(text, diagnostics);
         try
         {
-            return document.ReadFirst();
+            return read(document);
         }
         catch (YamlException wrong)
         {
