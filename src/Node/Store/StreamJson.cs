@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
-using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Store;
 
@@ -49,7 +49,8 @@ internal static class StreamJson
 
     private static Category CategoryOf(FoundEntry entry, string name, string value) =>
         entry.Stream!.TryGet(name, out var own) && own == value ? Category.Stream
-        : entry.Metadata.Contains(new Label(name, value)) ? Category.Metadata
+        : entry.Metadata.Any(one => one.Value == value && LogPipeline.NameMetadata(entry.Stream!, one.Name) == name)
+            ? Category.Metadata
         : Category.Parsed;
 
     private enum Category : byte { Stream, Metadata, Parsed }

@@ -40,12 +40,16 @@ public sealed class LogPipeline(LogQuery query)
         _labels.Clear();
         _given.Clear();
         foreach (var (name, value) in stream.Labels) _labels[name] = value;
-        foreach (var (name, value) in metadata) _labels[name] = value;
+        foreach (var (name, value) in metadata) _labels[NameMetadata(stream, name)] = value;
         foreach (var name in _labels.Keys) _given.Add(name);
         foreach (var stage in query.Stages)
             if (!Run(stage, LineOf(line))) return false;
         return true;
     }
+
+    /// <summary>As in Loki, metadata never replaces a label of the stream.</summary>
+    internal static string NameMetadata(LabelSet stream, string name) =>
+        stream.TryGet(name, out _) ? $"{name}_extracted" : name;
 
     private bool Run(LogStage stage, ReadOnlySpan<byte> line)
     {
