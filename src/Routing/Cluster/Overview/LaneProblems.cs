@@ -1,3 +1,4 @@
+using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Faults;
@@ -73,7 +74,23 @@ internal sealed class LaneProblems : IProblemKind
             Remedy = (lane.IsWriterError ? RemedyCommands.ReloadOnWriters(problem.Remedy) : problem.Remedy)
                 + FaultText.Render(LaneFaults.Alternatives, fault),
             Nodes = [.. parts.Select(part => facts.Names.Of(part.Node))],
+            Impact = DescribeImpact(lane, parts.Sum(part => part.BacklogBytes), oldest),
         };
+    }
+
+    private static string DescribeImpact(LaneView lane, long backlogBytes, TimeSpan oldest)
+    {
+        var signal = FragmentKinds.Of(lane.Destination) switch
+        {
+            FragmentKind.LokiPush or FragmentKind.OtlpLogs => "logs",
+            FragmentKind.OtlpTraces => "traces",
+            _ => "metrics",
+        };
+        if (!IsLate(lane)) return $"Some {signal} are being rejected.";
+        var isStopped = lane.IsPaused || lane.State is "misconfigured" or "retrying" or "orphaned";
+        var subject = lane.Key.IsSetAside ? $"Some {signal}" : char.ToUpperInvariant(signal[0]) + signal[1..];
+        return $"{subject} are {(isStopped ? "not being delivered" : "being delivered late")}: "
+            + $"{Amount.Bytes(backlogBytes)} waiting, the oldest for {Amount.Time(oldest)}.";
     }
 
     private static Fault Judge(LaneView lane, TimeSpan oldest, long rejected) => (lane.State, lane.Fault) switch

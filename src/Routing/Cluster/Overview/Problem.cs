@@ -32,6 +32,10 @@ public sealed record Problem(
     /// <summary>Null after the problem was read from JSON.</summary>
     internal Fault? Fault { get; init; }
 
+    /// <summary>A sentence on the effect on the data, for readers who do not see the rest of the status; "" if the
+    /// cause says it.</summary>
+    internal string Impact { get; init; } = "";
+
     internal static Problem Create(Fault fault, string node, string subject, string link, DateTimeOffset? since) =>
         new((ProblemLevel)fault.Level, node, subject, link, fault.Cause, fault.Remedy, since)
         {
