@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Loki;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
 using Weir.Routing.Delivery.Counting;
@@ -22,6 +23,13 @@ public sealed class RuleTests
     [InlineData("{{ humanizePercentage 0.125 }} {{ stripPort \"a:80\" }} {{ $externalURL }}", "12.5% a url")]
     [InlineData("{{ range $name, $_ := $labels }}{{ reReplaceAll \"p+\" \"x\" $name }}{{ end }}", "ax")]
     [InlineData("[{{ env \"PATH\" }}]", "[]")]
+    [InlineData("[{{ with $labels }}{{ .pod }}{{ end }}{{ index $labels \"a\" }}] {{ $labels }}", "[] map[app:shop]")]
+    [InlineData("{{ now | humanizeTimestamp }} {{ printf \"%v ago\" now }}", "1970-01-01 00:00:00 +0000 UTC 0 ago")]
+    [InlineData("{{ now | date \"2006\" }}", "1970")]
+    [InlineData("{{ now.Year }}", "1970")]
+    [InlineData("{{ stripDomain \"a.b.c:80\" }} {{ stripDomain \"10.0.0.1:80\" }}", "a:80 10.0.0.1:80")]
+    [InlineData("{{ parseDuration \"1d2h\" }} {{ toDuration 5400 }} {{ (args 1 \"b\").arg1 }}", "93600 1h30m0s b")]
+    [InlineData("{{ graphLink \"a b\" }}{{ pathPrefix }}", "/graph?g0.expr=a+b&g0.tab=0")]
     public void Templates_have_the_variables_and_functions_of_Prometheus(string text, string expected) => Assert.Equal(
         expected, AlertTemplate.Compile(text, out var error)?.Expand(
             new(new Dictionary<string, string> { ["app"] = "shop" }, 4000.25, "url"), 0) ?? error);
@@ -43,6 +51,7 @@ public sealed class RuleTests
     [Theory]
     [InlineData("alerting {\n receiver {\n match = {a = \"b\"}\n url = \"https://ntfy.sh/walrus\"\n }\n}")]
     [InlineData("alerting { receiver { ulr = \"https://ntfy.sh/walrus\" } }")]
+    [InlineData("alerting {\n receiver {\n body = `{\n \"id\": \"walrus\"\n }`\n }\n}")]
     public void The_shown_configuration_hides_the_URL_of_a_receiver_and_no_other(string block)
     {
         const string Other = "\nloki.write \"a\" {\n endpoint {\n url = \"http://loki/push\"\n }\n}";
@@ -51,6 +60,21 @@ public sealed class RuleTests
 
         Assert.DoesNotMatch("walrus", shown);
         Assert.Matches("http://loki/push", shown);
+    }
+
+    [Theory]
+    [InlineData("host=`outer` | host_extracted=`inner`", true)]
+    [InlineData("host=`inner`", false)]
+    [InlineData("peer=`inner` | peer_extracted=``", true)]
+    public void Metadata_with_the_name_of_a_label_gets_a_suffix(string stages, bool matches)
+    {
+        var labels = new LabelSets();
+        byte[] metadata =
+            [.. PushRequestWriter.MetadataOf("host", "inner"), .. PushRequestWriter.MetadataOf("peer", "inner")];
+
+        var matcher = new FilterMatcher(LogFilter.Parse("{} | " + stages));
+
+        Assert.Equal(matches, matcher.IsMatch(labels.With(labels.Empty, "host", "outer"), metadata, "a"u8));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Node.Alerting.Rules;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Faults;
@@ -11,9 +12,23 @@ internal static class ChatText
 {
     private const int AlertsShownMax = 5, LineLengthMax = 600;
 
+    private static readonly string[] SummaryNames =
+        ["summary", "description", "message", AlertRule.ConditionAnnotation];
+
     /// <summary>Contains nothing from a log line.</summary>
     public static string CreateTitle(Notification message) =>
         $"[{(message.IsFiring ? "FIRING" : "RESOLVED")}] {Flatten(FaultText.Cut(message.Name, 150))}";
+
+    /// <summary>One line with the name and the first alert's summary.</summary>
+    public static string CreateSummary(Notification message)
+    {
+        var summary = Summarize(message.Alerts[0].Annotations);
+        return Flatten(FaultText.Cut(summary.Length > 0 ? $"{message.Name}: {summary}" : message.Name, LineLengthMax));
+    }
+
+    /// <returns>The annotation that says best what an alert is about; "" if there is none.</returns>
+    public static string Summarize(IReadOnlyDictionary<string, string> annotations) =>
+        SummaryNames.Select(annotations.GetValueOrDefault).FirstOrDefault(text => text is not null) ?? "";
 
     public static string CreateBody(Notification message)
     {
@@ -44,7 +59,8 @@ internal static class ChatText
     /// <param name="shown">The annotations of earlier alerts, which are not repeated.</param>
     private static IEnumerable<string> Describe(AlertRecord alert, HashSet<string> shown)
     {
-        if (alert.Annotations.TryGetValue("summary", out var summary)) yield return summary;
+        if (alert.Annotations.TryGetValue("summary", out var summary))
+            yield return alert.ResolvedAt > 0 ? $"Resolved: {summary}" : summary;
         var labels = alert.Labels.Where(label => label.Key is not ("alertname" or "tenant"))
             .Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal).ToList();
         if (labels.Count > 0) yield return $"Labels: {string.Join(", ", labels)}";
@@ -56,7 +72,7 @@ internal static class ChatText
         foreach (var (name, text) in alert.Annotations)
         {
             if (name != "summary" && (name != "remedy" || alert.ResolvedAt == 0) && shown.Add(text))
-                yield return $"{char.ToUpperInvariant(name[0])}{name[1..]}: {text}";
+                yield return $"{char.ToUpperInvariant(name[0])}{name[1..].Replace('_', ' ')}: {text}";
         }
 
         if (alert.Example.Length > 0) yield return $"Example: {alert.Example}";

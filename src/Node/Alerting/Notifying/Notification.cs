@@ -8,11 +8,26 @@ namespace Weir.Node.Alerting.Notifying;
 /// <param name="Alerts">Copies, without the example lines that the receiver may not see.</param>
 internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string ExternalUrl, long Now)
 {
+    private static readonly string[] Severities = ["info", "warning", "error", "critical"];
+
     public string Name => Alerts[0].Name;
 
     public string Tenant => Alerts[0].Tenant;
 
-    public bool IsFiring => Alerts.Any(alert => alert.ResolvedAt == 0);
+    /// <summary>Also true if the firing alerts of the name and tenant are in other messages, because a receiver can
+    /// close an incident on a resolved one.</summary>
+    public bool IsFiring { get; init; } = Alerts.Any(alert => alert.ResolvedAt == 0);
+
+    /// <summary>The highest among the firing alerts, or among all if none fires: <c>critical</c>, <c>error</c>,
+    /// <c>warning</c> or <c>info</c>.</summary>
+    public string Severity
+    {
+        get
+        {
+            var firing = Alerts.Where(alert => alert.ResolvedAt == 0).ToList();
+            return Severities[(firing.Count > 0 ? firing : Alerts).Max(RankSeverity)];
+        }
+    }
 
     public static string FormatTime(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
@@ -26,4 +41,14 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
     /// <returns>"" without an external URL.</returns>
     public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
         : $"{ExternalUrl.TrimEnd('/')}/{(alert.Filter.Length > 0 ? CreateSearchLink(alert) : "#/alerts")}";
+
+    /// <summary>A missing or unknown severity counts as a warning.</summary>
+    private static int RankSeverity(AlertRecord alert) =>
+        alert.Labels.GetValueOrDefault("severity", "").ToLowerInvariant() switch
+        {
+            "critical" or "page" or "fatal" or "emergency" => 3,
+            "error" or "high" or "major" => 2,
+            "info" or "low" or "none" => 0,
+            _ => 1,
+        };
 }

@@ -1,5 +1,9 @@
+using System.Globalization;
+using System.Net.Http.Headers;
+using System.Text.RegularExpressions;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Platform.Http.Clients;
+using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -10,7 +14,7 @@ internal readonly record struct SendOutcome(Fault? Failure, TimeSpan RetryAfter 
 
 /// <summary>Posts messages to a receiver. A failure contains neither its URL nor its response, which may echo it.
 /// </summary>
-internal sealed class ReceiverClient(TimeProvider time) : IDisposable
+internal sealed partial class ReceiverClient(TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
@@ -29,7 +33,12 @@ internal sealed class ReceiverClient(TimeProvider time) : IDisposable
             (request.Content, request.Version) = (content, http.DefaultRequestVersion);
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             return response.IsSuccessStatusCode ? default
-                : new(fault.With("status", (int)response.StatusCode), response.Headers.RetryAfter?.Delta ?? default);
+                : new(fault.With("status", (int)response.StatusCode), ReadRetryAfter(receiver, response.Headers));
+        }
+        catch (TemplateException failed)
+        {
+            return new(NotificationFaults.BodyInvalid.Create(receiver.Name)
+                .With("error", failed.Message).With("template", true));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -46,4 +55,32 @@ internal sealed class ReceiverClient(TimeProvider time) : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>Reads seconds or a date. Discord's API gives milliseconds before version 8, and so does an address
+    /// without a version; its own header is always in seconds.</summary>
+    private TimeSpan ReadRetryAfter(AlertReceiver receiver, HttpResponseHeaders headers)
+    {
+        var isDiscord = receiver.Type == ReceiverType.Discord || DiscordHost().IsMatch(receiver.Url.Host);
+        var seconds = ReadNumber(headers, "Retry-After");
+        if (isDiscord)
+        {
+            if (!DiscordVersionInSeconds().IsMatch(receiver.Url.AbsolutePath)) seconds /= 1000;
+            seconds = Math.Max(seconds, ReadNumber(headers, "X-RateLimit-Reset-After"));
+        }
+
+        // The receiver's own Date makes the result independent of the two clocks.
+        if (headers.RetryAfter?.Date is { } date) seconds = (date - (headers.Date ?? time.GetUtcNow())).TotalSeconds;
+        return TimeSpan.FromSeconds(Math.Clamp(seconds, 0, TimeSpan.SecondsPerDay));
+    }
+
+    private static double ReadNumber(HttpResponseHeaders headers, string name) =>
+        headers.NonValidated.TryGetValues(name, out var values)
+        && double.TryParse(values.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number) ? number : 0;
+
+    [GeneratedRegex(@"(^|\.)discord(app)?\.com$")]
+    private static partial Regex DiscordHost();
+
+    [GeneratedRegex("/api/v([89]|[1-9][0-9]+)/")]
+    private static partial Regex DiscordVersionInSeconds();
 }

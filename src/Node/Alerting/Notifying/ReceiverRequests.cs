@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Templates;
 
 namespace Weir.Node.Alerting.Notifying;
 
@@ -14,6 +15,9 @@ internal static partial class ReceiverRequests
     /// recommended length.</summary>
     private const int DiscordLengthMax = 2000, NtfyBytesMax = 4095, SlackLengthMax = 4000;
 
+    /// <summary>Fits Telegram's 4,096 characters, with room for a template's own text.</summary>
+    private const int TemplateTextBytesMax = 4000;
+
     private const int LinkLengthMax = 800, DiscordSuppressEmbeds = 1 << 2;
     private const string AlertsPath = "/api/v2/alerts";
 
@@ -22,6 +26,7 @@ internal static partial class ReceiverRequests
     public static TimeSpan GetPause(ReceiverType type) =>
         type is ReceiverType.Alertmanager or ReceiverType.Webhook ? TimeSpan.Zero : TimeSpan.FromSeconds(1);
 
+    /// <exception cref="TemplateException">The receiver's body template fails on this message.</exception>
     public static (Uri Url, HttpContent Content) Create(AlertReceiver receiver, Notification message)
     {
         var url = new UriBuilder(UserInfo.Without(receiver.Url));
@@ -31,9 +36,17 @@ internal static partial class ReceiverRequests
         if (receiver.Type == ReceiverType.Discord) url.Query += $"{separator}wait=true";
         if (receiver.Type == ReceiverType.Ntfy)
         {
+            var priority = NtfyPriority().IsMatch(url.Query) ? "" : ChoosePriority(message);
             url.Query += $"{separator}title={Uri.EscapeDataString(ChatText.CreateTitle(message))}"
+                + (priority.Length > 0 ? $"&priority={priority}" : "")
                 + (link.Length > 0 ? $"&click={Uri.EscapeDataString(link)}" : "");
             return (url.Uri, new StringContent(ChatText.Fit(ChatText.CreateBody(message), NtfyBytesMax)));
+        }
+
+        if (receiver.Body is { } template)
+        {
+            var (text, isJson) = template.Expand(CreateForTemplate(receiver.Name, message, link), message.Now);
+            return (url.Uri, new StringContent(text, Encoding.UTF8, isJson ? "application/json" : "text/plain"));
         }
 
         if (receiver.Type == ReceiverType.Alertmanager && !url.Path.EndsWith(AlertsPath, StringComparison.Ordinal))
@@ -83,13 +96,45 @@ internal static partial class ReceiverRequests
             Write(select(message.Alerts[0]).Where(pair => message.Alerts.All(alert => select(alert).Contains(pair))));
     }
 
-    private static JsonObject CreateForSlack(Notification message, string link) => new()
+    /// <summary>The data of a body template: the webhook's fields, and ready-made texts.</summary>
+    private static JsonObject CreateForTemplate(string receiver, Notification message, string link)
     {
-        ["text"] = $"{CreateText(message, SlackLengthMax - LinkLengthMax - 1)}\n{link}".TrimEnd()
-            .Replace("&", "&amp;", StringComparison.Ordinal).Replace("<", "&lt;", StringComparison.Ordinal)
-            .Replace(">", "&gt;", StringComparison.Ordinal),
-        ["mrkdwn"] = false, ["unfurl_links"] = false, ["unfurl_media"] = false,
+        var data = CreateForWebhook(receiver, message);
+        var text = CreateText(message, TemplateTextBytesMax - LinkLengthMax - 1);
+        data["ID"] = AlertRule.Hash(message.Name, message.Tenant);
+        data["title"] = ChatText.CreateTitle(message);
+        data["summary"] = ChatText.CreateSummary(message);
+        data["text"] = $"{text}\n{link}".TrimEnd();
+        data["lines"] = new JsonArray([.. text.Split('\n').Skip(1).Where(line => line.Length > 0)
+            .Select(line => (JsonNode?)line)]);
+        data["link"] = link;
+        data["severity"] = message.Severity;
+        return data;
+    }
+
+    /// <returns>"" for ntfy's default, 3. Priority 2 makes no sound.</returns>
+    private static string ChoosePriority(Notification message) => (message.IsFiring, message.Severity) switch
+    {
+        (false, _) or (_, "info") => "2",
+        (_, "critical") => "5",
+        (_, "error") => "4",
+        _ => "",
     };
+
+    /// <summary>The limit applies to the escaped text, and a cut must not leave half an entity.</summary>
+    private static JsonObject CreateForSlack(Notification message, string link)
+    {
+        var last = link.Length > 0 ? $"\n{Escape(link)}" : "";
+        var text = ChatText.Fit(Escape(CreateText(message, SlackLengthMax)), SlackLengthMax - last.Length);
+        return new()
+        {
+            ["text"] = CutEntity().Replace(text, "…") + last,
+            ["mrkdwn"] = false, ["unfurl_links"] = false, ["unfurl_media"] = false,
+        };
+
+        static string Escape(string plain) => plain.Replace("&", "&amp;", StringComparison.Ordinal)
+            .Replace("<", "&lt;", StringComparison.Ordinal).Replace(">", "&gt;", StringComparison.Ordinal);
+    }
 
     /// <summary>Discord has no plain text, except in a code block.</summary>
     private static JsonObject CreateForDiscord(Notification message, string link) => new()
@@ -125,4 +170,11 @@ internal static partial class ReceiverRequests
 
     [GeneratedRegex("@(?=everyone|here|channel|all)", RegexOptions.IgnoreCase)]
     private static partial Regex Mention();
+
+    [GeneratedRegex("&[a-z]*…$")]
+    private static partial Regex CutEntity();
+
+    /// <summary>The names under which the URL can set a priority of its own.</summary>
+    [GeneratedRegex("[?&](x-priority|priority|prio|p)=", RegexOptions.IgnoreCase)]
+    private static partial Regex NtfyPriority();
 }

@@ -22,6 +22,16 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
     /// <summary>A secret.</summary>
     public Uri Url => url;
 
+    /// <summary>Null unless it is a webhook with a template.</summary>
+    public BodyTemplate? Body { get; private init; }
+
+    /// <summary>People read its messages.</summary>
+    public bool IsChat => type is not (ReceiverType.Alertmanager or ReceiverType.Webhook) || Body is not null;
+
+    /// <summary>The pause after a message: Slack and Telegram allow one a second. ntfy allows a burst of 60, and the
+    /// others announce their limits with status 429.</summary>
+    public TimeSpan Pause => TimeSpan.FromSeconds(IsChat ? 1 : 0);
+
     /// <returns>Null after adding a fault.</returns>
     public static AlertReceiver? Create(AlertReceiverOptions options, List<Fault> faults)
     {
@@ -29,6 +39,7 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
         if (options.Url.IsEmpty) faults.Add(fault.With("empty", true));
         else if (!HttpAddress.TryParse(options.Url.Reveal().Trim(), out var url, out var error))
             faults.Add(fault.With("error", error));
+        else if (!options.Body.IsEmpty) return CreateWithBody(options, url, faults);
         else if (FindType(options.Type, url.Host) is { } type) return new AlertReceiver(options, type, url);
         else faults.Add(fault.With("type", true));
         return null;
@@ -36,6 +47,27 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, ReceiverType t
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
         && _match.All(label => label.Value?.IsMatch(alert.Labels.GetValueOrDefault(label.Key, "")) == true);
+
+    /// <summary>Whether it accepts at least some alerts of a rule.</summary>
+    public bool MayAccept(AlertRule rule)
+    {
+        var named = rule.Expression.Scope.Tenants;
+        var tenants = named.Count == 0 ? options.Tenants
+            : [.. named.Where(tenant => options.Tenants.Count == 0 || options.Tenants.Contains(tenant))];
+        if (tenants.Count == 0 && named.Count > 0) return false;
+        return _match.All(label => label.Key == "tenant"
+            ? tenants.Count == 0 || tenants.Any(tenant => label.Value?.IsMatch(tenant) == true)
+            : RuleLabels.Predict(rule, label.Key) is not { } value || label.Value?.IsMatch(value) == true);
+    }
+
+    private static AlertReceiver? CreateWithBody(AlertReceiverOptions options, Uri url, List<Fault> faults)
+    {
+        var error = "only the type webhook takes a body";
+        if (options.Type is "" or "webhook" && BodyTemplate.Compile(options.Body.Reveal(), out error) is { } body)
+            return new AlertReceiver(options, ReceiverType.Webhook, url) { Body = body };
+        faults.Add(NotificationFaults.BodyInvalid.Create(options.Name).With("error", error));
+        return null;
+    }
 
     private static ReceiverType? FindType(string name, string host) => (name, host) switch
     {

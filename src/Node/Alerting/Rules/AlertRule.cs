@@ -6,8 +6,14 @@ namespace Weir.Node.Alerting.Rules;
 /// <summary>A compiled rule of a rule file or of the short form.</summary>
 internal sealed record AlertRule(string Name, RuleExpression Expression)
 {
+    /// <summary>The annotation that shows the expression of a rule that has no other annotation.</summary>
+    public const string ConditionAnnotation = "condition";
+
     /// <summary>Unique, and independent of the expression: a new threshold does not restart the alerts.</summary>
     public string Id { get; init; } = Name;
+
+    /// <summary>The path of its rule file; "" for the short form.</summary>
+    public string File { get; init; } = "";
 
     public TimeSpan For { get; init; }
 
@@ -17,10 +23,10 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
 
     public Dictionary<string, AlertTemplate> Annotations { get; init; } = [];
 
-    /// <summary>Changes with any part of the rule.</summary>
+    /// <summary>Changes with any part of the rule. Writers of different releases compare it.</summary>
     public string Digest => Hash([
         Id, Expression.Text, $"{For} {KeepFiringFor}", .. Expression.Counters.Select(counter => counter.Id),
-        .. Annotations.Select(one => one.Key + one.Value.Text)]);
+        .. Annotations.Where(one => one.Key != ConditionAnnotation).Select(one => one.Key + one.Value.Text)]);
 
     /// <returns>16 hexadecimal digits that are the same on every node.</returns>
     public static string Hash(params IEnumerable<string> parts) =>

@@ -1,5 +1,4 @@
 using Weir.Node.Platform.Linux;
-using Weir.Node.Sources.Files.Globbing;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
@@ -32,15 +31,17 @@ internal sealed class AlertSettings
         if (!url.IsEmpty) AddReceiver(new() { Name = UrlVariable, Url = url, Type = getVariable(TypeVariable) ?? "" });
         foreach (var receiver in Options.Receivers) AddReceiver(receiver);
         foreach (var rule in Options.Rules) AddShortRule(rule);
-        foreach (var path in Options.RuleFiles.SelectMany(FindFiles).Distinct())
-            AddFile(path, previous?._files.GetValueOrDefault(path));
+        foreach (var (path, tenant) in RuleFileFinder.Find(Options, Faults))
+            AddFile(path, tenant, previous?._files.GetValueOrDefault(path));
+        if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         CounterList.Specs.Add(Counters.Values.Select(counter => counter.Spec));
         if (Counters.Count > 0) CounterList.Digest = AlertRule.Hash(Counters.Keys);
         Digest = AlertRule.Hash([
             $"{Options.Problems} {Options.ProblemsFor}", .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
-                + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}")
+                + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"
+                + one.Options.Body.Reveal())
         ]);
     }
 
@@ -62,10 +63,25 @@ internal sealed class AlertSettings
 
     public List<Fault> Faults { get; } = [];
 
-    public IEnumerable<Fault> InvalidReceivers => Faults.Where(fault => fault.Kind == AlertFaults.ReceiverInvalid);
+    /// <summary>The rule files that exist, valid or not. An empty file is being replaced, and is left out.</summary>
+    public HashSet<string> Files { get; } = [];
+
+    /// <summary>The rules that were skipped. The name is "" if any rule of the file can be affected.</summary>
+    public HashSet<(string File, string Name)> InvalidRules { get; } = [];
+
+    public IEnumerable<Fault> InvalidReceivers => Faults.Where(fault =>
+        fault.Kind == AlertFaults.ReceiverInvalid || fault.Kind == NotificationFaults.BodyInvalid);
 
     /// <summary>The details of those faults that have a place in a rule file.</summary>
     public Dictionary<Fault, Diagnostic> Diagnostics { get; } = [];
+
+    /// <summary>For validation only.</summary>
+    public IEnumerable<Diagnostic> Warnings => _files.Values.SelectMany(file => file.Warnings);
+
+    /// <returns>Null for the short form.</returns>
+    public SourcePlace? FindPlace(AlertRule rule) =>
+        _files.TryGetValue(rule.File, out var file) && file.Places.TryGetValue(rule.Expression, out var place)
+            ? place : null;
 
     private void AddReceiver(AlertReceiverOptions options)
     {
@@ -92,48 +108,44 @@ internal sealed class AlertSettings
         catch (LogQlException invalid)
         {
             Reject(rule.Name, invalid.Message);
+            InvalidRules.Add(("", rule.Name));
         }
     }
 
-    private IReadOnlyCollection<string> FindFiles(string pattern)
+    /// <param name="tenant">"" unless its folder names one.</param>
+    private void AddFile(string path, string tenant, RuleFile? file)
     {
-        if (!pattern.AsSpan().ContainsAny("*?[{")) return [pattern];
-        try
-        {
-            var (files, walk) = GlobWalker.Find(GlobPattern.Parse(pattern));
-            foreach (var (folder, fault) in walk.Unreadable) Reject(folder, fault.Cause);
-            if (files.Count == 0) Faults.Add(AlertFaults.NoRuleFiles.Create(pattern));
-            return files;
-        }
-        catch (GlobException invalid)
-        {
-            Reject(pattern, invalid.Message);
-            return [];
-        }
-    }
-
-    private void AddFile(string path, RuleFile? file)
-    {
+        var scope = tenant.Length > 0 ? _scope.Override([tenant], "") : _scope;
         try
         {
             var source = TextFile.Read(path);
-            var read = file?.Source.Text == source.Text && file.Scope == _scope ? file : new RuleFile(source, _scope);
+            var isKnown = file?.Source.Text == source.Text && file.Scope.Tenants.SequenceEqual(scope.Tenants)
+                && file.Scope with { Tenants = scope.Tenants } == scope;
+            var read = isKnown ? file! : new RuleFile(source, scope);
             foreach (var error in read.Errors) Diagnostics[Reject($"{path}:{error.Place.Line}", error.Message)] = error;
+            if (!string.IsNullOrWhiteSpace(source.Text)) Files.Add(path);
+            InvalidRules.UnionWith(read.InvalidRules.Select(name => (path, name)));
             if (read.IsParsed) file = read;
         }
         catch (Exception unreadable)
             when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
             Reject(path, unreadable.Message);
+            if (unreadable is not (FileNotFoundException or DirectoryNotFoundException))
+            {
+                Files.Add(path);
+                InvalidRules.Add((path, ""));
+            }
         }
 
         if (file is null) return;
         _files[path] = file;
         Faults.AddRange(file.RecordingRules.Select(place => AlertFaults.RecordingRule.Create($"{path}:{place.Line}")));
-        file.Rules.ForEach(AddRule);
+        foreach (var rule in file.Rules) AddRule(rule, tenant);
     }
 
-    private void AddRule(AlertRule rule)
+    /// <param name="tenant">Part of the id, because the folders of several tenants can have the same rule.</param>
+    private void AddRule(AlertRule rule, string tenant = "")
     {
         var length = Counters.Values.Concat(rule.Expression.Counters).Sum(counter => counter.Spec.Text.Length);
         if (Rules.Count >= AlertLimits.RulesMax || length > AlertLimits.CounterTextMax)
@@ -143,9 +155,18 @@ internal sealed class AlertSettings
         }
 
         var id = AlertRule.Hash([rule.Name, .. rule.Labels.Select(label => $"{label.Key}={label.Value.Text}")]);
+        if (tenant.Length > 0) id = AlertRule.Hash(id, tenant);
         while (Rules.Exists(other => other.Id == id)) id = AlertRule.Hash(id);
         Rules.Add(rule with { Id = id });
         foreach (var counter in rule.Expression.Counters) Counters.TryAdd(counter.Id, counter);
+
+        var doubts = RuleLevels.Check(rule).ToList();
+        if (Receivers.Count > 0 && !Receivers.Exists(receiver => receiver.MayAccept(rule)))
+            doubts.Add(NotificationFaults.Unrouted.Create(rule.Name));
+        Faults.AddRange(doubts);
+        if (FindPlace(rule) is not { } place) return;
+        foreach (var doubt in doubts)
+            Diagnostics[doubt] = new Diagnostic(DiagnosticSeverity.Warning, place, doubt.Cause, doubt.Remedy);
     }
 
     private Fault Reject(string subject, string error)

@@ -24,9 +24,15 @@ public sealed record AlertingOptions : IValidated
     [Argument("problems_for"), Range(Min = "0s", Max = "24h")]
     public TimeSpan ProblemsFor { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Paths or globs of files in the format of Loki's ruler. They are read again every 10 seconds.</summary>
+    /// <summary>Files, globs or folders with rules in the format of Loki's ruler. They are read again every 10
+    /// seconds.</summary>
     [Argument("rule_files")]
     public IReadOnlyList<string> RuleFiles { get; init; } = [];
+
+    /// <summary>A folder with a subfolder of rule files for each tenant, as Loki's ruler has it. Each rule applies only
+    /// to the tenant of its subfolder.</summary>
+    [Argument("tenant_rules")]
+    public string TenantRules { get; init; } = "";
 
     /// <summary>The tenants of the rules that name none. Empty: each tenant.</summary>
     [Argument("tenants")]
@@ -56,6 +62,8 @@ public sealed record AlertingOptions : IValidated
     /// <summary>Where notifications go.</summary>
     [Block("receiver")]
     public IReadOnlyList<AlertReceiverOptions> Receivers { get; init; } = [];
+
+    internal bool HasRuleFiles => RuleFiles.Count > 0 || TenantRules.Length > 0;
 
     public void Validate(OptionProblems problems)
     {
@@ -118,6 +126,11 @@ public sealed record AlertReceiverOptions : IValidated
     /// <summary>The webhook, the ntfy topic, or the base URL of Alertmanager.</summary>
     [Argument("url", Required = true)]
     public Secret Url { get; init; } = new("");
+
+    /// <summary>For a <c>webhook</c>: a Go template of the request's body. Values are escaped for JSON strings.
+    /// </summary>
+    [Argument("body")]
+    public Secret Body { get; init; } = new("");
 
     /// <summary>Only alerts with these labels. Each value is a regular expression for the whole label.</summary>
     [Argument("match")]

@@ -6,18 +6,21 @@ using Weir.Routing.Expressions.Time;
 
 namespace Weir.Node.Alerting.Rules;
 
-/// <summary>Reads a file in the format of Loki's ruler. A rule with an error is skipped, and the others load.</summary>
+/// <summary>Reads a file in the format of Loki's ruler: one or more documents, each plain or a Kubernetes object. A
+/// rule with an error is skipped, and the others load.</summary>
 internal sealed class RuleFile
 {
     private readonly DiagnosticBag _diagnostics = new();
+    private int _groupLists, _ruleErrors;
 
     public RuleFile(SourceFile source, RuleScope scope)
     {
         (Source, Scope) = (source, scope);
-        var root = YamlDocument.Read(ExpandedText.Unchanged(source), _diagnostics);
-        var groups = ReadList(ReadMap(root, "groups", "namespace").GetValueOrDefault("groups"));
-        IsParsed = groups.Count > 0 || !_diagnostics.HasErrors;
-        foreach (var group in groups) ReadGroup(group);
+        var documents = ReadDocuments(source);
+        documents.ForEach(ReadObject);
+        if (_groupLists == 0 && !_diagnostics.HasErrors && documents is [var first, ..])
+            _diagnostics.Error(first.Place, "the file has no rule groups", "add groups, or spec.groups in an object");
+        if (_diagnostics.ErrorCount > _ruleErrors) InvalidRules.Add("");
     }
 
     public SourceFile Source { get; }
@@ -25,20 +28,84 @@ internal sealed class RuleFile
     public RuleScope Scope { get; }
 
     /// <summary>False if the file as a whole is invalid.</summary>
-    public bool IsParsed { get; }
+    public bool IsParsed => _groupLists > 0 || !_diagnostics.HasErrors;
 
     public List<AlertRule> Rules { get; } = [];
 
+    /// <summary>The names of the rules that were skipped; "" if an error can affect any rule.</summary>
+    public HashSet<string> InvalidRules { get; } = [];
+
+    /// <summary>The place of each rule, by its expression.</summary>
+    public Dictionary<RuleExpression, SourcePlace> Places { get; } = [];
+
     public List<SourcePlace> RecordingRules { get; } = [];
 
-    public IReadOnlyList<Diagnostic> Errors => _diagnostics.Items;
+    public IReadOnlyList<Diagnostic> Errors =>
+        [.. _diagnostics.Items.Where(one => one.Severity == DiagnosticSeverity.Error)];
 
-    private void ReadGroup(YamlNode node)
+    public IEnumerable<Diagnostic> Warnings =>
+        _diagnostics.Items.Where(one => one.Severity == DiagnosticSeverity.Warning);
+
+    private List<YamlNode> ReadDocuments(SourceFile source) => YamlDocument
+        .ReadAll(ExpandedText.Unchanged(source), _diagnostics).FindAll(root => root is not YamlScalar { IsNull: true });
+
+    /// <summary>Objects without rules are skipped, because a manifest can have any others.</summary>
+    private void ReadObject(YamlNode root)
+    {
+        var fields = root is YamlMap ? ReadMap(root) : [];
+        var kind = ReadText(fields.GetValueOrDefault("kind"));
+        if (kind.Length == 0) ReadPlain(root);
+        else if (kind == "ConfigMap") ReadConfigMap(fields.GetValueOrDefault("data"));
+        else if (kind.EndsWith("List", StringComparison.Ordinal))
+        {
+            foreach (var item in ReadList(fields.GetValueOrDefault("items"))) ReadObject(item);
+        }
+        else if (kind.EndsWith("Rule", StringComparison.Ordinal))
+        {
+            // PrometheusRule, and the Loki operator's AlertingRule and RecordingRule.
+            var spec = ReadMap(fields.GetValueOrDefault("spec"));
+            var tenant = ReadText(spec.GetValueOrDefault("tenantID"));
+            ReadGroups(spec.GetValueOrDefault("groups"), tenant.Length > 0 ? Scope.Override([tenant], "") : Scope);
+        }
+    }
+
+    private void ReadConfigMap(YamlNode? data)
+    {
+        var files = ReadMap(data).Values;
+        if (files.Count > AlertLimits.RulesMax)
+        {
+            _diagnostics.Error(data!.Place, $"the ConfigMap has more than {AlertLimits.RulesMax} files");
+            return;
+        }
+
+        foreach (var file in files)
+        {
+            // The empty lines give the inner text the line numbers of the outer file.
+            var lines = file.Place.Line - (file.Place.Text is ['|' or '>', ..] ? 0 : 1);
+            ReadDocuments(new SourceFile(Source.Name, new string('\n', lines) + ReadText(file))).ForEach(ReadPlain);
+        }
+    }
+
+    private void ReadPlain(YamlNode root)
+    {
+        var errors = _diagnostics.ErrorCount;
+        var groups = ReadMap(root, "groups", "namespace").GetValueOrDefault("groups");
+        if (groups is null && _diagnostics.ErrorCount == errors) _groupLists++;
+        ReadGroups(groups, Scope);
+    }
+
+    private void ReadGroups(YamlNode? groups, RuleScope scope)
+    {
+        if (groups is YamlList or YamlScalar { IsNull: true }) _groupLists++;
+        foreach (var group in ReadList(groups)) ReadGroup(group, scope);
+    }
+
+    private void ReadGroup(YamlNode node, RuleScope outer)
     {
         var errors = _diagnostics.ErrorCount;
         var group = ReadMap(
             node, "name", "rules", "labels", "tenants", "destination", "interval", "limit", "query_offset");
-        var scope = Scope.Override(
+        var scope = outer.Override(
             [.. ReadList(group.GetValueOrDefault("tenants")).Select(ReadText)],
             ReadText(group.GetValueOrDefault("destination")));
         var labels = ReadTemplates(group.GetValueOrDefault("labels"));
@@ -58,14 +125,22 @@ internal sealed class RuleFile
         {
             var rule = new AlertRule(name, expression)
             {
+                File = Source.Name,
                 For = ReadDuration(fields.GetValueOrDefault("for")),
                 KeepFiringFor = ReadDuration(fields.GetValueOrDefault("keep_firing_for")),
                 Labels = ReadTemplates(fields.GetValueOrDefault("labels")),
                 Annotations = ReadTemplates(fields.GetValueOrDefault("annotations")),
             };
             foreach (var (label, template) in groupLabels) rule.Labels.TryAdd(label, template);
+            if (rule.Annotations.Count == 0)
+                rule.Annotations[AlertRule.ConditionAnnotation] = AlertTemplate.Quote(expression.Text.Trim());
+            Places[expression] = node.Place;
             if (_diagnostics.ErrorCount == errors) Rules.Add(rule);
         }
+
+        if (_diagnostics.ErrorCount == errors) return;
+        InvalidRules.Add(name);
+        _ruleErrors += _diagnostics.ErrorCount - errors;
     }
 
     private RuleExpression? ReadExpression(string rule, YamlNode node, RuleScope scope)
@@ -88,8 +163,14 @@ internal sealed class RuleFile
         {
             if (!LabelText.IsName(name))
                 _diagnostics.Error(value.Place, $"invalid name \"{name}\"", "use letters, digits and underscores");
-            else if (AlertTemplate.Compile(ReadText(value), out var error) is { } template) templates[name] = template;
-            else _diagnostics.Error(value.Place, error);
+            else if (AlertTemplate.Compile(ReadText(value), out var error) is not { } template)
+                _diagnostics.Error(value.Place, error);
+            else
+            {
+                templates[name] = template;
+                if (template.UsesQuery)
+                    _diagnostics.Warning(value.Place, PrometheusFunctions.NoQuery, "use $value and $labels");
+            }
         }
 
         return templates;

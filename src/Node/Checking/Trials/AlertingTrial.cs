@@ -1,6 +1,11 @@
+using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Configuration;
+using Weir.Node.Store;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Values;
+using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Checking.Trials;
@@ -9,17 +14,27 @@ namespace Weir.Node.Checking.Trials;
 /// validation fails.</summary>
 internal static class AlertingTrial
 {
+    /// <summary>Stands for a URL from a variable or another component, which can be unknown here. It is valid for every
+    /// type of receiver, and nothing is sent to it.</summary>
+    private static readonly Secret UnknownUrl = new("https://ntfy.sh/unknown");
+
     public static ReadConfiguration Run(ReadConfiguration read)
     {
         var plan = read.Plans?.FirstOrDefault(one => one.Name == AlertingOptions.BlockName);
         if (plan?.Preview() is not AlertingOptions options || !read.Places.TryGetValue(plan.Id, out var block))
             return read;
 
-        // A URL from a variable or another component can be unknown here.
-        var known = options with { Receivers = [.. options.Receivers.Where(receiver => !receiver.Url.IsEmpty)] };
-        var settings = new AlertSettings(known, _ => null, null);
-        var found = ReadConfiguration.Of(null, settings.Faults.ConvertAll(fault =>
-            (settings.Diagnostics.GetValueOrDefault(fault) ?? Describe(fault, block)) with { Code = "alerting" }));
+        var known = options with
+        {
+            Receivers = [.. options.Receivers.Select(one => one.Url.IsEmpty ? one with { Url = UnknownUrl } : one)],
+        };
+        var hasVariable = Environment.GetEnvironmentVariable(AlertSettings.UrlVariable) is { Length: > 0 };
+        var settings = new AlertSettings(
+            known, name => hasVariable && name == AlertSettings.UrlVariable ? UnknownUrl.Reveal() : null, null);
+        var diagnostics = settings.Faults.Concat(settings.Receivers.Select(TryBody).OfType<Fault>())
+            .Select(fault => settings.Diagnostics.GetValueOrDefault(fault) ?? Describe(fault, block))
+            .Concat(FindTenantFolders(settings)).Concat(settings.Warnings);
+        var found = ReadConfiguration.Of(null, [.. diagnostics.Select(one => one with { Code = "alerting" })]);
         return read with
         {
             Plans = found.Errors.Count > 0 ? null : read.Plans,
@@ -32,10 +47,50 @@ internal static class AlertingTrial
     /// <summary>Points to the name of the rule, receiver or file if the block has it as a literal.</summary>
     private static Diagnostic Describe(Fault fault, SourcePlace block)
     {
-        var at = block.Source.Text.IndexOf($"\"{fault.Subject}\"", block.Offset, StringComparison.Ordinal);
+        var at = fault.Subject.Length == 0 ? -1
+            : block.Source.Text.IndexOf($"\"{fault.Subject}\"", block.Offset, StringComparison.Ordinal);
+        var isWarning = fault.Level == FaultLevel.Note || fault.Kind == NotificationFaults.UnknownLevel;
         return new Diagnostic(
-            fault.Level == FaultLevel.Note ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error,
+            isWarning ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error,
             at < 0 ? block : new SourcePlace(block.Source, at, fault.Subject.Length + 2), fault.Cause,
             fault.Kind == AlertFaults.RuleInvalid ? null : fault.Remedy);
+    }
+
+    /// <summary>Only a note, because the template can depend on labels and variables that are missing here.</summary>
+    private static Fault? TryBody(AlertReceiver receiver)
+    {
+        try
+        {
+            var alert = new AlertRecord { Name = "Example", Labels = { ["alertname"] = "Example" } };
+            ReceiverRequests.Create(receiver, new Notification([alert], "", 0)).Content.Dispose();
+            return null;
+        }
+        catch (TemplateException failed)
+        {
+            var fault = NotificationFaults.BodyInvalid.Create(receiver.Name).With("error", failed.Message);
+            return fault with { Level = FaultLevel.Note };
+        }
+    }
+
+    /// <summary>Recognises Loki's layout by sibling folders with rules, or by a folder inside one named rules.
+    /// </summary>
+    private static IEnumerable<Diagnostic> FindTenantFolders(AlertSettings settings)
+    {
+        var byRoot = settings.Rules.Where(rule => rule.File.Length > 0 && rule.Expression.Counters.Count > 0)
+            .GroupBy(rule => Path.GetDirectoryName(Path.GetFullPath(rule.File)) ?? "")
+            .GroupBy(folder => Path.GetDirectoryName(folder.Key) ?? "");
+        foreach (var root in byRoot)
+        {
+            var isLayout = root.Skip(1).Any()
+                || (Path.GetFileName(root.Key) == "rules"
+                    && Path.GetFileName(root.First().Key) != StoreRoutes.DefaultTenant);
+            var unscoped = root.SelectMany(folder => folder).FirstOrDefault(rule =>
+                rule.Expression.Scope.Tenants is { Count: not 1 } tenants
+                && tenants.SequenceEqual(settings.Options.Tenants));
+            if (!isLayout || unscoped is null || settings.FindPlace(unscoped) is not { } place) continue;
+            yield return new Diagnostic(DiagnosticSeverity.Warning, place,
+                $"the rules in each folder of {root.Key} apply to all tenants, unlike in Loki's ruler",
+                $"if the folders are named after tenants, set tenant_rules = \"{root.Key}\" in the alerting block");
+        }
     }
 }

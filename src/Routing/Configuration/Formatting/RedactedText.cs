@@ -46,7 +46,8 @@ public static class RedactedText
     private static void HideValues(SourceFile source, Span<char> text)
     {
         var tree = Parser.Parse(source);
-        var secrets = AttributesOf(tree.Body).Where(attribute => SecretMask.IsSecretName(attribute.Name))
+        var secrets = AttributesOf(tree.Body)
+            .Where(attribute => attribute.Name == "body" || SecretMask.IsSecretName(attribute.Name))
             .Select(attribute => attribute.Value.Place).ToList();
         foreach (var token in tree.Tokens.Where(token => token.Kind is TokenKind.String or TokenKind.RawString))
         {

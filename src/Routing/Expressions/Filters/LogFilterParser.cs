@@ -26,6 +26,10 @@ internal sealed class LogFilterParser(string text)
     private int _at;
     private bool _hasOperators;
 
+    /// <summary>After <see cref="Parse"/>: the terms that test a level field against a word that is not a level. They
+    /// are valid, because logs can have levels of their own.</summary>
+    public List<(string Name, string Sign, string Value)> UnknownLevels { get; } = [];
+
     private bool IsAtGap => _at == text.Length || char.IsWhiteSpace(text[_at]);
 
     public LogFilter Parse()
@@ -134,6 +138,7 @@ internal sealed class LogFilterParser(string text)
             : sign[^1] == '~' ? Compile(value, valueStart)
             : isWildcard ? Compile(FieldCondition.ToRegex(value), valueStart) : FieldCondition.CreateEqual(value);
         var levels = name is "level" or LineLevels.Detected ? LevelsOf(sign, value, condition) : 0;
+        if (LineLevels.IsField(name)) NoteUnknownLevels(name, sign, value, isUnderstood: levels != 0);
         isNegated ^= sign[0] == '!';
         // A level of the user's own, such as audit, is a value like any other.
         if (levels != 0) _levels &= isNegated ? ~levels : levels;
@@ -151,6 +156,20 @@ internal sealed class LogFilterParser(string text)
 
         _hasOperators |= mayBeWord || isWildcard;
         return true;
+    }
+
+    private void NoteUnknownLevels(string name, string sign, string value, bool isUnderstood)
+    {
+        if (sign[0] is '<' or '>')
+        {
+            if (!isUnderstood && value is [var first, ..] && char.IsLetter(first))
+                UnknownLevels.Add((name, sign, value));
+        }
+        else if (sign[^1] == '=' && !value.Contains('*'))
+        {
+            UnknownLevels.AddRange(TextTerm.SplitAlternatives(value)
+                .Where(one => LineLevels.Parse(one) == LineLevel.Unknown).Select(one => (name, sign, one)));
+        }
     }
 
     private FieldCondition Compile(string pattern, int at) =>

@@ -39,7 +39,7 @@ internal abstract record TemplateNode
         public override void Write(TemplateRun run)
         {
             var value = Pipeline.Evaluate(run);
-            if (Pipeline.Variables.Count == 0) run.Write(TemplateValues.Print(value));
+            if (Pipeline.Variables.Count == 0) run.Write(run.Surroundings.Print(value));
         }
     }
 

@@ -9,7 +9,11 @@ namespace Weir.Routing.Expressions.Templates;
 /// <param name="Variable">A variable of the process' environment; null when it is not set.</param>
 /// <param name="Chance">For what is drawn by lot.</param>
 public sealed record TemplateSurroundings(
-    long Now, TimeZoneInfo Zone, Func<string, string?> Variable, TemplateChance Chance);
+    long Now, TimeZoneInfo Zone, Func<string, string?> Variable, TemplateChance Chance)
+{
+    /// <summary>Turns the value of an action into output. It can escape values for the format of that output.</summary>
+    internal Func<object?, string> Print { get; init; } = TemplateValues.Print;
+}
 
 /// <summary>Random bytes for the templates of one batch, from one loop.</summary>
 /// <param name="seeds">Shared by sources, locked while a key is drawn: once a batch, when something is asked

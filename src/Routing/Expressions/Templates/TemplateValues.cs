@@ -16,6 +16,16 @@ public interface ITemplateData
     SortedDictionary<string, object?> All();
 }
 
+/// <summary>A map of strings in which a missing name is "", as with Go's <c>missingkey=zero</c>.</summary>
+internal sealed class TemplateLabels : SortedDictionary<string, object?>
+{
+    public TemplateLabels(IEnumerable<KeyValuePair<string, string>> labels)
+        : base(StringComparer.Ordinal)
+    {
+        foreach (var (name, value) in labels) this[name] = value;
+    }
+}
+
 /// <summary>Values of a template: null, bool, long, double, string, lists, maps, and the data itself.</summary>
 internal static class TemplateValues
 {
@@ -47,6 +57,7 @@ internal static class TemplateValues
             value = value switch
             {
                 ITemplateData data => data.TryGet(name, out var found) ? found : null,
+                TemplateLabels labels => labels.GetValueOrDefault(name) ?? "",
                 SortedDictionary<string, object?> map => map.GetValueOrDefault(name),
                 ITemplateObject known => known.Member(name),
                 null => throw new TemplateException($"nil value has no field {name}"),

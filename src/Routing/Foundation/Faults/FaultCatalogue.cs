@@ -32,6 +32,7 @@ internal static class FaultCatalogue
         .. ReadKinds(typeof(TelemetryFaults)),
         .. ReadKinds(typeof(RolloutFaults)),
         .. ReadKinds(typeof(AlertFaults)),
+        .. ReadKinds(typeof(NotificationFaults)),
     ];
 
     private static readonly Dictionary<string, FaultKind> ByCode = All.ToDictionary(kind => kind.Code);

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Templates;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>The <c>body</c> of a webhook. Each value is escaped for a JSON string when it is printed, so no log line
+/// can change the structure of the request.</summary>
+internal sealed class BodyTemplate(GoTemplate template)
+{
+    /// <summary>The result of <c>raw</c> or <c>toJson</c>, which is printed as it is.</summary>
+    private sealed record RawText(string Text);
+
+    /// <returns>Null if it is invalid.</returns>
+    public static BodyTemplate? Compile(string text, out string error)
+    {
+        if (!GoTemplate.TryCompile(text, Find, out var compiled, out error)) return null;
+        if (compiled.Faults.Count == 0) return new BodyTemplate(compiled);
+        error = $"template: {compiled.Faults[0]}";
+        return null;
+    }
+
+    /// <param name="data">Its fields get a capital letter, as in Alertmanager's templates.</param>
+    /// <exception cref="TemplateException">It fails, or its result begins like JSON and is invalid.</exception>
+    public (string Text, bool IsJson) Expand(JsonObject data, long nowMs)
+    {
+        var written = new ArrayBufferWriter<byte>();
+        var surroundings = new TemplateSurroundings(
+            nowMs * UnixNanoseconds.PerMillisecond, TimeZoneInfo.Utc, Environment.GetEnvironmentVariable,
+            new(Random.Shared))
+        {
+            Print = Escape,
+        };
+        if (!template.TryExecute(new TemplateRoot(ConvertFields(data)), surroundings, written, out var error))
+            throw new TemplateException(error);
+        var text = Encoding.UTF8.GetString(written.WrittenSpan);
+        try
+        {
+            using var parsed = JsonDocument.Parse(written.WrittenMemory);
+            return (text, true);
+        }
+        catch (JsonException invalid)
+        {
+            // The parser's message can quote the body, which is a secret.
+            return text.AsSpan().TrimStart() is ['{', ..]
+                ? throw new TemplateException($"its result is invalid JSON in line {invalid.LineNumber + 1}")
+                : (text, false);
+        }
+    }
+
+    private static TemplateFunction Find(string name)
+    {
+        if (name == "raw") return new(name, 1, 1, call => new RawText(call.AnyText(0)));
+        var function = name == "now" ? TemplateFunctions.Find(name) : PrometheusFunctions.Find(name);
+        var writesJson = name.EndsWith("Json", StringComparison.Ordinal)
+            && !name.EndsWith("fromJson", StringComparison.OrdinalIgnoreCase);
+        return writesJson ? function with { Body = call => new RawText($"{function.Body(call)}") } : function;
+    }
+
+    private static string Escape(object? value) => value is RawText raw ? raw.Text
+        : JsonEncodedText.Encode(
+            Encoding.UTF8.GetBytes(TemplateValues.Print(value)), JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
+
+    private static SortedDictionary<string, object?> ConvertFields(JsonObject json) => new(
+        json.ToDictionary(field => char.ToUpperInvariant(field.Key[0]) + field.Key[1..], field => Convert(field.Value)),
+        StringComparer.Ordinal);
+
+    /// <summary>An object in a list has fields, and any other object has labels.</summary>
+    private static object? Convert(JsonNode? node) => node switch
+    {
+        JsonArray list => list.Select(item => item is JsonObject fields ? ConvertFields(fields) : Convert(item))
+            .ToList(),
+        JsonObject labels => new TemplateLabels(labels.Select(one => KeyValuePair.Create(one.Key, $"{one.Value}"))),
+        _ => $"{node}",
+    };
+}

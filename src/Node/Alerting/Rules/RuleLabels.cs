@@ -1,0 +1,38 @@
+using Weir.Routing.Expressions.Filters;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>Predicts the labels of a rule's alerts, to find the receivers that can get them.</summary>
+internal static class RuleLabels
+{
+    /// <returns>The value that the label has on every alert of the rule: "" if it is missing, and null if it depends on
+    /// the lines.</returns>
+    public static string? Predict(AlertRule rule, string name)
+    {
+        if (name == "alertname") return rule.Name;
+        if (name is "overflow" or "exported_tenant") return null;
+        if (rule.Labels.TryGetValue(name, out var template)) return template.IsLiteral ? template.Text : null;
+        if (rule.Expression.Counters is [{ IsByArrival: true, Spec.By: var by }])
+            return by.Contains(name) || (name == "service" && by.Contains(ServiceName.Name)) ? null : "";
+
+        // Lines can have any label, but a rule that expects a severity from them names it.
+        var text = rule.Expression.Text;
+        var mayBeOnLines = name != "severity" || text.Contains(name, StringComparison.Ordinal);
+        return MayKeep(LogQlParser.Parse(text), name, mayBeOnLines) ? null : "";
+    }
+
+    private static bool MayKeep(LogQlQuery query, string name, bool mayBeOnLines) => query switch
+    {
+        RangeQuery { Function: "absent_over_time" } range =>
+            range.Lines.Selector.Matchers.Any(matcher => matcher.Name == name && matcher.Kind == MatchKind.Equal),
+        RangeQuery range => mayBeOnLines && (range.By is null || range.By.Contains(name) != range.IsWithout),
+        AggregateQuery { Function: "topk" or "bottomk" or "sort" or "sort_desc" } selection =>
+            MayKeep(selection.Inner, name, mayBeOnLines),
+        AggregateQuery aggregate => (aggregate.By?.Contains(name) ?? false) != aggregate.IsWithout
+            && MayKeep(aggregate.Inner, name, mayBeOnLines),
+        LabelReplaceQuery replace => replace.Target == name || MayKeep(replace.Inner, name, mayBeOnLines),
+        BinaryQuery binary => MayKeep(binary.Left, name, mayBeOnLines) || MayKeep(binary.Right, name, mayBeOnLines),
+        _ => false,
+    };
+}

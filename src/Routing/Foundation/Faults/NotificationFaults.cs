@@ -1,0 +1,29 @@
+namespace Weir.Routing.Foundation.Faults;
+
+/// <summary>Alerting settings with which nobody would be told of an incident.</summary>
+internal static class NotificationFaults
+{
+    public static readonly FaultKind Unrouted = new("alert.no_receiver", FaultLevel.Note)
+    {
+        Meaning = "No receiver matches the alerts of a rule. They appear only in `weir alerts` and the web UI.",
+        Cause = "[[no receiver matches the alerts of the rule {subject}]][[{all:if}there are alert rules, but no "
+            + "receiver]], so nobody is notified",
+        Remedy = "add a receiver or set WEIR_NOTIFY_URL[[{subject:if}, or make the rule's labels and tenants agree "
+            + "with the match and tenants of a receiver]]",
+    };
+
+    public static readonly FaultKind UnknownLevel = new("alert.unknown_level", FaultLevel.Warning)
+    {
+        Meaning = "A rule tests for a level that Weir does not know. It still runs. This is only a note if the word "
+            + "could be a level of your own.",
+        Cause = "the rule {subject} has the term {term}, which selects no known level",
+        Remedy = "[[write {meant}; ]]the levels are trace, debug, info, warn, error, critical and fatal",
+    };
+
+    public static readonly FaultKind BodyInvalid = new("alert.body_invalid", FaultLevel.Warning)
+    {
+        Meaning = "The `body` template of a receiver is invalid, or fails on an alert.",
+        Cause = "the receiver {subject} has an invalid body: {error}",
+        Remedy = "correct the template, then run `weir reload` and `weir alerts test`",
+    };
+}

@@ -1,0 +1,113 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Weir.Node.Alerting.Notifying;
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Configuration.Values;
+using Weir.Support;
+
+namespace Weir.Node.Tests.Alerting;
+
+public sealed class ReceiverTests
+{
+    [Theory]
+    [InlineData("discord", "/api/webhooks/1/a", "2000", 2)]
+    [InlineData("discord", "/api/v6/webhooks/1/a", "2000", 2)]
+    [InlineData("discord", "/api/v10/webhooks/1/a", "20", 20)]
+    [InlineData("slack", "/api/webhooks/1/a", "2000", 2000)]
+    [InlineData("webhook", "/", "1.5", 1.5)]
+    [InlineData("webhook", "/", "Sun, 06 Nov 1994 08:50:07 GMT", 30)]
+    [InlineData("webhook", "/", "Sun, 06 Nov 1994 08:00:00 GMT", 0)]
+    [InlineData("webhook", "/", "1e300", 86_400)]
+    [InlineData("webhook", "/", "soon", 0)]
+    public async Task Retry_After_is_read_in_the_unit_of_the_service(
+        string type, string path, string header, double seconds)
+    {
+        using var service = new ServiceStandIn((_, headers) =>
+        {
+            headers["Retry-After"] = header;
+            headers["Date"] = "Sun, 06 Nov 1994 08:49:37 GMT";
+            return 429;
+        });
+        using var client = new ReceiverClient(TimeProvider.System);
+
+        var outcome = await client.SendAsync(CreateReceiver(type, service.Url + path), CreateMessage(), default);
+
+        Assert.Equal(("429", seconds), (outcome.Failure?["status"], outcome.RetryAfter.TotalSeconds));
+    }
+
+    [Fact]
+    public async Task Slack_gets_at_most_4000_characters_after_escaping_and_no_half_entity()
+    {
+        for (var shift = 0; shift < 5; shift++)
+        {
+            var message = CreateMessage() with { ExternalUrl = "https://weir.example" };
+            foreach (var name in "abc")
+                message.Alerts[0].Annotations[$"{name}"] = new string(name, shift + 1) + new string('&', 500);
+
+            var text = $"{JsonNode.Parse(await WriteAsync(CreateReceiver("slack"), message))!["text"]}";
+
+            Assert.InRange(text.Length, 3980, 4000);
+            Assert.EndsWith("&amp;…\nhttps://weir.example/#/alerts", text, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("", "critical", false, "5")]
+    [InlineData("", "error", false, "4")]
+    [InlineData("", "warning", false, null)]
+    [InlineData("", "", false, null)]
+    [InlineData("", "critical", true, "2")]
+    [InlineData("?priority=low", "critical", false, "low")]
+    public void The_priority_for_ntfy_follows_the_severity_unless_the_URL_sets_one(
+        string query, string severity, bool isResolved, string? expected)
+    {
+        var message = CreateMessage(severity, isResolved);
+
+        var (url, content) = ReceiverRequests.Create(CreateReceiver("ntfy", $"http://127.0.0.1/a{query}"), message);
+
+        content.Dispose();
+        Assert.Equal(expected, System.Web.HttpUtility.ParseQueryString(url.Query)["priority"]);
+    }
+
+    [Theory]
+    [InlineData("""{"a": "{{ .CommonLabels.severity | trunc 2 }}"}""", """{"a": "a\""}""")]
+    [InlineData("""{"a": {{ toJson .CommonLabels.severity }}}""", """{"a": "a\"b"}""")]
+    [InlineData("{{ range .Alerts }}{{ raw .Labels.severity }}{{ .Labels.none }} {{ .Status }}{{ end }}",
+        "a\"b firing")]
+    public async Task A_body_escapes_values_when_it_prints_them(string body, string expected) =>
+        Assert.Equal(expected, await WriteAsync(CreateReceiver("webhook", body: body), CreateMessage("a\"b")));
+
+    [Fact]
+    public void No_label_changes_the_structure_of_a_body() => Fuzz.Run(200, random =>
+    {
+        string[] pieces = ["\"", "\\", "\n", "\0", "}", "{{", "é", "😀", "\ud800", "\u2028", "a"];
+        var severity = Fuzz.Text(random, pieces, 6);
+        var template = BodyTemplate.Compile("""{"a": "{{ .Labels.a }}"}""", out _)!;
+
+        var (text, isJson) = template.Expand(new() { ["labels"] = new JsonObject { ["a"] = severity } }, 0);
+
+        Assert.True(isJson);
+        Assert.Equal(Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(severity)), (string?)JsonNode.Parse(text)!["a"]);
+    });
+
+    [Fact]
+    public async Task A_part_of_a_message_does_not_resolve_its_group()
+    {
+        var part = CreateMessage(isResolved: true) with { IsFiring = true };
+
+        Assert.Equal("firing", await WriteAsync(CreateReceiver("webhook", body: "{{ .Status }}"), part));
+    }
+
+    private static async Task<string> WriteAsync(AlertReceiver receiver, Notification message)
+    {
+        using var content = ReceiverRequests.Create(receiver, message).Content;
+        return await content.ReadAsStringAsync();
+    }
+
+    private static AlertReceiver CreateReceiver(string type, string url = "http://127.0.0.1:1/", string body = "") =>
+        AlertReceiver.Create(new() { Name = "a", Type = type, Url = new Secret(url), Body = new Secret(body) }, [])!;
+
+    private static Notification CreateMessage(string severity = "", bool isResolved = false) => new(
+        [new AlertRecord { Name = "A", ResolvedAt = isResolved ? 1 : 0, Labels = { ["severity"] = severity } }], "", 0);
+}
