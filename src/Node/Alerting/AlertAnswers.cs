@@ -24,7 +24,8 @@ internal sealed record SilenceView(
     string Id, Dictionary<string, string> Matchers, DateTimeOffset StartsAt, DateTimeOffset EndsAt, string Author,
     string Comment);
 
-/// <param name="Reason"><c>connecting</c>, <c>unreachable</c> or <c>outdated</c>.</param>
+/// <param name="Reason"><c>connecting</c>, <c>unreachable</c>, <c>stopped</c>, <c>blocked</c> or <c>outdated</c>.
+/// </param>
 internal sealed record UncountedNode(string Name, string Reason);
 
 /// <param name="Error">"" if the receiver has accepted the message.</param>

@@ -31,13 +31,17 @@ internal sealed record AlertContext(
     public bool IsHost => IsCutOff is not null;
 
     public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public LogDestinations ListDestinations() => new(Delivery.Destinations
+        .Where(one => FragmentKinds.Of(one.Id) == FragmentKind.LokiPush)
+        .ToDictionary(one => one.Id, one => one.Settings.TenantOf("")));
 }
 
 /// <summary>Evaluates, saves, replicates and notifies, in this order. A writer without the singleton only saves and
 /// replicates.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync ends each term, and another one can follow.")]
 internal sealed class AlertLoop(
-    AlertContext node, AlertState state, StateFile file, Replication replication, Func<AlertSettings> getSettings)
+    AlertContext node, AlertState state, StateFile file, Replication replication)
 {
     /// <summary>Reports that wait for the next round. Their senders repeat the ones that do not fit.</summary>
     private const int InboxBytesMax = 64 << 20;
@@ -51,11 +55,8 @@ internal sealed class AlertLoop(
     private readonly Lock _inboxGate = new();
     private Dictionary<string, ByteString> _inbox = [];
     private Task<ClusterOverview>? _reading;
-    private Evaluator? _evaluator;
     private Notifier? _notifier;
     private long _inboxBytes, _problemsReadAt, _electedAt;
-
-    public bool IsEvaluating => _evaluator is not null;
 
     public void Receive(string sender, ByteString report)
     {
@@ -67,42 +68,36 @@ internal sealed class AlertLoop(
     /// <returns>The faults of the evaluation and of the receivers.</returns>
     public async Task<List<Fault>> RunRoundAsync()
     {
-        var (settings, faults) = (getSettings(), new List<Fault>());
+        var settings = state.Settings;
         await FollowRoleAsync(settings);
         var reports = TakeReports();
-        if (_evaluator is { } evaluator)
+        var output = new RoundOutput([], []);
+        if (state.IsEvaluating)
         {
             var problems = await PollProblemsAsync(settings);
-            var round = new EvaluationRound(settings, ListDestinations(), node.Now);
-            // Reading the members describes this node, which must not happen under the gate.
+            // Reading the members describes this node, which must not happen during the evaluation.
             var members = node.Cluster.Members;
             IReadOnlyList<Member> ListMembers() => node.IsWriter ? members.All
                 : !node.IsHost && members.Find(node.Cluster.Self.Id) is { } self ? [self] : [];
-            lock (state.Gate) faults = evaluator.Run(round, reports, problems, ListMembers, members.Inventory);
+            output = state.Evaluate(node.ListDestinations(), new(reports, problems, ListMembers, members.Inventory));
         }
 
         await SaveAsync();
-        foreach (var (id, order) in _evaluator?.Nodes.TakeOrders() ?? [])
+        foreach (var (id, order) in output.Orders)
             await node.Cluster.SendAsync(
                 id, new() { AlertControl = new AlertControl { Order = order }.ToByteString() });
         if (_notifier is not null) await _notifier.DispatchAsync();
-        return [.. faults, .. _notifier?.Faults ?? [], .. CompareWriters(settings)];
+        return [.. output.Faults, .. _notifier?.Faults ?? [], .. CompareWriters(settings)];
     }
 
     /// <returns>How long the loop may sleep if nothing wakes it.</returns>
     public TimeSpan GetRest()
     {
-        var settings = getSettings();
+        var settings = state.Settings;
         if (node.IsWriter) return settings.IsConfigured ? RestMin : RestMax;
-        if (_evaluator is null) return Timeout.InfiniteTimeSpan;
-        lock (state.Gate)
-        {
-            var hasResults = !state.Counts.IsEmpty || state.Snapshot.Active.Count > 0;
-            var rest = settings.Rules.Where(rule => hasResults || rule.Expression.DetectsAbsence)
-                .Select(rule => TimeSpan.FromMilliseconds(RuleEvaluator.GetIntervalMs(rule)))
-                .Append(GetProblemInterval(settings)).Min();
-            return state.HasChanges || !_evaluator.Nodes.Missing.IsEmpty ? RestMin : CommonPeriod.Rest(rest, node.Time);
-        }
+        if (!state.IsEvaluating) return Timeout.InfiniteTimeSpan;
+        var rest = state.GetRest(GetProblemInterval(settings));
+        return rest == TimeSpan.Zero ? RestMin : CommonPeriod.Rest(rest, node.Time);
     }
 
     /// <summary>Ends this node's term, and hands its last state to the other writers.</summary>
@@ -110,10 +105,8 @@ internal sealed class AlertLoop(
     {
         if (_notifier is not null) await _notifier.DisposeAsync();
         _notifier = null;
-        lock (state.Gate)
-            if (state.HasChanges || state.Snapshot.Counters.Count > 0) state.NoteChange(isUrgent: true);
-        await SaveAsync();
-        lock (state.Gate) _evaluator = null;
+        await SaveAsync(isLast: true);
+        state.EndTerm();
     }
 
     private static TimeSpan GetProblemInterval(AlertSettings settings) =>
@@ -125,10 +118,11 @@ internal sealed class AlertLoop(
         var isElected = node.HasSingleton?.Invoke()
             ?? (node.IsHost ? settings.Options.WhenCutOff : settings.IsConfigured);
         _electedAt = !isElected ? 0 : _electedAt == 0 ? node.Now : _electedAt;
-        if (!isElected && IsEvaluating) await StopAsync();
-        if (!isElected || IsEvaluating || (node.IsWriter && Math.Abs(node.Now - _electedAt) < HandoverMs)) return;
-        lock (state.Gate) _evaluator = new Evaluator(state, node.Cluster.Self.Id, node.Now);
-        _notifier = new Notifier(state, getSettings, node.Events.Metrics, node.Time);
+        if (!isElected && state.IsEvaluating) await StopAsync();
+        if (!isElected || state.IsEvaluating) return;
+        if (node.IsWriter && Math.Abs(node.Now - _electedAt) < HandoverMs) return;
+        state.StartTerm();
+        _notifier = new Notifier(state, node.Events, node.Time);
     }
 
     private List<(Member, CountReport)> TakeReports()
@@ -175,25 +169,15 @@ internal sealed class AlertLoop(
             .Select(problem => problem with { Node = overview.Node, Nodes = null });
     }
 
-    private LogDestinations ListDestinations() => new(node.Delivery.Destinations
-        .Where(one => FragmentKinds.Of(one.Id) == FragmentKind.LokiPush)
-        .ToDictionary(one => one.Id, one => one.Settings.TenantOf("")));
-
-    private async Task SaveAsync()
+    private async Task SaveAsync(bool isLast = false)
     {
-        byte[]? changed;
-        lock (state.Gate)
-        {
-            if (file.HasFailed) state.NoteChange(isUrgent: false);
-            changed = state.TakeChanges(node.Now, IsEvaluating);
-        }
-
+        var changed = state.TakeChanges(isLast, hasFailed: file.HasFailed);
         if (changed is not null) file.Write(changed);
-        if (node.IsWriter) await replication.SendAsync(changed, IsEvaluating, node.Now);
+        if (node.IsWriter) await replication.SendAsync(changed, state.IsEvaluating);
     }
 
     private IEnumerable<Fault> CompareWriters(AlertSettings settings) =>
-        from id in node.IsWriter && IsEvaluating ? node.Cluster.Members.Writers : []
+        from id in node.IsWriter && state.IsEvaluating ? node.Cluster.Members.Writers : []
         let writer = node.Cluster.Members.Find(id)?.State
         where id != node.Cluster.Self.Id && writer?.Alerting is { } other && other.SettingsDigest != settings.Digest
         select AlertFaults.WritersDiffer.Create(writer.Name).With("evaluator", node.Cluster.Self.Name);

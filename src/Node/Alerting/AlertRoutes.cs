@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
@@ -40,29 +41,24 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
 
     private static Task ListAsync(HttpContext context, AlertService service)
     {
-        var (node, state, settings, now) = (service.Context, service.State, service.Settings, service.Context.Now);
+        var (node, settings, now) = (service.Context, service.Settings, service.Context.Now);
         var tenants = context.Features.Get<TenantScope>()?.Tenants;
         var evaluator = (node.IsWriter ? node.Cluster.Members.Writers : [node.Cluster.Self.Id])
             .Select(id => node.Cluster.Members.Find(id)?.State)
             .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
-        AlertsAnswer answer;
-        lock (state.Gate)
+        var state = service.State.List();
+        var shown = settings.IsConfigured || node.IsWriter ? state : AlertListing.Empty;
+        var answer = new AlertsAnswer(
+            settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
+            evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
+            [.. Show(shown.Active).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
+            [.. Show(shown.Resolved.Reverse()).Take(AlertLimits.HistoryMax)],
+            [.. state.Silences.Where(one => one.Value.EndsAt > now).Select(it => Describe(it.Key, it.Value))],
+            [.. shown.MissingNodes.Where(one => node.IsWriter || one.Status == CountStatus.Blocked)
+                .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
         {
-            var snapshot = settings.IsConfigured || node.IsWriter ? state.Snapshot : new AlertSnapshot();
-            answer = new AlertsAnswer(
-                settings.IsConfigured, node.IsWriter ? "writer" : node.IsHost ? "host" : "standalone",
-                evaluator?.Name ?? "", settings.Rules.Count, settings.Receivers.ConvertAll(receiver => receiver.Name),
-                [.. Show(snapshot.Active.Values).OrderBy(alert => alert.State + alert.Name, StringComparer.Ordinal)],
-                [.. Show(snapshot.Resolved.Reverse()).Take(AlertLimits.HistoryMax)],
-                [.. state.Snapshot.Silences.Where(one => one.Value.EndsAt > now)
-                    .Select(it => Describe(it.Key, it.Value))],
-                [.. snapshot.Nodes.Values.Where(one => node.IsWriter && one.Status != CountStatus.Current)
-                    .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
-            {
-                IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
-            };
-        }
-
+            IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
+        };
         return AdminServer.JsonAsync(context, tenants is null ? answer
             : answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] });
 
@@ -113,29 +109,16 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
         }
 
         var id = RandomNumberGenerator.GetHexString(8, lowercase: true);
-        lock (service.State.Gate)
-        {
-            service.Replication.NoteSilence();
-            if (!service.State.TryAddSilence(id, silence))
-                return RejectAsync(context, $"there are {AlertLimits.SilencesMax} silences: end some first");
-        }
-
+        if (!service.State.TryAddSilence(id, silence))
+            return RejectAsync(context, $"there are {AlertLimits.SilencesMax} silences: end some first");
         return AdminServer.JsonAsync(context, Describe(id, silence));
     }
 
     private static Task UnsilenceAsync(HttpContext context, AlertService service)
     {
         var id = $"{context.Request.Query["id"]}";
-        SilenceRecord? silence;
-        lock (service.State.Gate)
-        {
-            if (!service.State.Snapshot.Silences.TryGetValue(id, out silence))
-                return RejectAsync(context, "no silence has this id: `weir alerts` lists them");
-            silence.EndsAt = Math.Min(silence.EndsAt, service.Context.Now);
-            service.Replication.NoteSilence();
-            service.State.NoteChange(isUrgent: true);
-        }
-
+        if (service.State.EndSilence(id, service.Context.Now) is not { } silence)
+            return RejectAsync(context, "no silence has this id: `weir alerts` lists them");
         return AdminServer.JsonAsync(context, Describe(id, silence));
     }
 

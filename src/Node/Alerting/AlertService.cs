@@ -1,6 +1,9 @@
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
@@ -17,12 +20,18 @@ internal sealed class AlertService : IAsyncDisposable
     /// <summary>Reports of many hosts share a round.</summary>
     private static readonly TimeSpan RoundGapMin = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A source is reviewed every 10 s, so this means that data has stayed unread for a whole period.
+    /// </summary>
+    private static readonly TimeSpan LagMin = TimeSpan.FromSeconds(5);
+
     private readonly Lock _configuring = new();
-    private readonly StateFile _stateFile, _countsFile;
+    private readonly StateFile _stateFile;
     private readonly CountReporter _reporter;
     private readonly AlertLoop _loop;
     private readonly ComponentHealth _health;
-    private volatile AlertSettings _settings = AlertSettings.None;
+    private readonly Replication _replication;
+    private readonly IDisposable _metric;
+    private Func<IReadOnlyList<ComponentState>>? _listComponents;
     private AlertingOptions? _block;
     private CancellationToken _stop;
     private bool _isPinned;
@@ -32,11 +41,13 @@ internal sealed class AlertService : IAsyncDisposable
     {
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
-        _countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
-        State = new AlertState(_stateFile.Load(AlertSnapshot.Parser));
-        Replication = new Replication(State, node.Cluster);
-        _reporter = new CountReporter(node.Delivery.Taps.Counting, _countsFile, node.Time, node.Cluster.SendAsync);
-        _loop = new AlertLoop(node, State, _stateFile, Replication, () => _settings);
+        State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
+        _replication = new Replication(State, node.Cluster, node.Time);
+        var countsFile = new StateFile(Path.Combine(node.Folder, "alert-counts"), node.Time);
+        _reporter = new CountReporter(node.Delivery.Taps.Counting, countsFile, node.Time, node.Cluster.SendAsync);
+        if (node.IsHost || node.IsWriter) _reporter.ExpectCounters();
+        _loop = new AlertLoop(node, State, _stateFile, _replication);
+        _metric = FiringGauge.Register(node.Events.Metrics, State);
         _health = new ComponentHealth(Id, node.Time, node.Events);
         (node.Cluster.ReceiveAlerts, node.Cluster.DescribeAlerts) = (Receive, Describe);
     }
@@ -45,9 +56,7 @@ internal sealed class AlertService : IAsyncDisposable
 
     public AlertState State { get; }
 
-    public Replication Replication { get; }
-
-    public AlertSettings Settings => _settings;
+    public AlertSettings Settings => State.Settings;
 
     /// <summary>Shown beside the components while there is a fault.</summary>
     public IEnumerable<ComponentState> Shown =>
@@ -67,16 +76,19 @@ internal sealed class AlertService : IAsyncDisposable
         Reload();
     }
 
-    /// <summary>Reads the rule files again.</summary>
+    /// <summary>Reads the rule files again, and retries the alerts that receivers have rejected.</summary>
     public void Reload()
     {
         ReadSettings();
-        State.Wake.Set();
+        State.NoteReload();
     }
 
-    public Task RunAsync(Supervisor parent, CancellationToken stop)
+    public List<RuleStatus> ListRules() => State.ListRules(Context.ListDestinations());
+
+    public Task RunAsync(Supervisor parent, Func<IReadOnlyList<ComponentState>> listComponents, CancellationToken stop)
     {
         _stop = stop;
+        _listComponents = listComponents;
         ReadSettings();
         return Task.WhenAll(
             parent.CreateChild(Id, "loop").RunAsync(EvaluateAsync, RestartPolicy.Forever, stop),
@@ -85,19 +97,21 @@ internal sealed class AlertService : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_stop.IsCancellationRequested) await _reporter.StopAsync();
+        _metric.Dispose();
+        if (_stop.IsCancellationRequested) await _reporter.ReportAsync(isLast: true);
     }
 
     private void ReadSettings()
     {
         lock (_configuring)
         {
-            var block = Context.IsHost && _block is not null ? _block with { Rules = [], RuleFiles = [] } : _block;
-            (_settings, _readAt) =
-                (new AlertSettings(block, Environment.GetEnvironmentVariable, _settings), Context.Now);
+            var block = Context.IsHost && _block is not null
+                ? _block with { Rules = [], RuleFiles = [], TenantRules = "" } : _block;
+            var counters = State.Configure(new AlertSettings(block, Environment.GetEnvironmentVariable, Settings));
+            _readAt = Context.Now;
             // A node alone needs no order, so it counts from its first line on.
             if (!Context.IsHost && !Context.IsWriter)
-                _reporter.Follow(Context.Cluster.Self.Id, new CountOrder { Counters = _settings.CounterList });
+                _reporter.Follow(Context.Cluster.Self.Id, new CountOrder { Counters = counters });
         }
     }
 
@@ -108,7 +122,7 @@ internal sealed class AlertService : IAsyncDisposable
             while (true)
             {
                 var began = Context.Time.GetTimestamp();
-                if (_settings.Options.RuleFiles.Count > 0 && Math.Abs(Context.Now - _readAt) >= RereadEveryMs)
+                if (Settings.Options.HasRuleFiles && Math.Abs(Context.Now - _readAt) >= RereadEveryMs)
                     ReadSettings();
                 Report(await _loop.RunRoundAsync());
                 await State.Wake.WaitAsync(_loop.GetRest(), Context.Time, cancel);
@@ -124,23 +138,38 @@ internal sealed class AlertService : IAsyncDisposable
 
     private void Report(List<Fault> faults)
     {
-        faults.AddRange(_settings.Faults.Append(_stateFile.Fault).Append(_countsFile.Fault).OfType<Fault>());
-        if (Context.IsHost && _settings is { IsConfigured: true, Options.WhenCutOff: false })
+        faults.AddRange(Settings.Faults.Append(_stateFile.Fault).Append(_reporter.Fault).OfType<Fault>());
+        if (Context.IsHost && Settings is { IsConfigured: true, Options.WhenCutOff: false })
             faults.Add(AlertFaults.UnusedOnHost.Create("alerting settings"));
-        else if (Context.IsHost && _block?.Rules.Count + _block?.RuleFiles.Count > 0)
+        else if (Context.IsHost && _block is { Rules.Count: > 0 } or { HasRuleFiles: true })
             faults.Add(AlertFaults.UnusedOnHost.Create("alert rules"));
         var before = _health.Current.Faults;
         if (faults.Count + before.Count > 0) _health.Report(faults, "");
         if (!_health.Current.Faults.SequenceEqual(before)) Context.Cluster.Presence.Changed();
     }
 
-    private AlertingState Describe() => new()
+    /// <summary>The node describes itself regularly, so the sources need no timer of their own.</summary>
+    private AlertingState Describe()
     {
-        Evaluator = _reporter.Evaluator,
-        IsCounting = Context.Delivery.Taps.Counting.IsActive,
-        IsEvaluating = _loop.IsEvaluating,
-        SettingsDigest = Context.IsWriter ? _settings.Digest : "",
-    };
+        var isCounting = Context.Delivery.Taps.Counting.IsActive;
+        if (isCounting && _listComponents is { } list)
+            _reporter.NoteSources([.. list().Where(IsBehind).Select(source => source.Id)]);
+        return new()
+        {
+            Evaluator = _reporter.Evaluator,
+            IsCounting = isCounting,
+            IsEvaluating = State.IsEvaluating,
+            SettingsDigest = Context.IsWriter ? Settings.Digest : "",
+        };
+    }
+
+    private bool IsBehind(ComponentState component)
+    {
+        var held = Context.Events.HeldSources;
+        return component.Progress?.Lag >= LagMin || (ComponentKinds.IsSource(component.Name)
+            && (Context.Events.SpoolTrouble is not null || held.Backlogged.ContainsKey(component.Id)
+                || held.HolderOf(component.Id) is not null));
+    }
 
     private void Receive(NodeMessage message)
     {
@@ -153,8 +182,7 @@ internal sealed class AlertService : IAsyncDisposable
 
         var control = AlertControl.Parser.ParseFrom(message.AlertControl);
         if (control.Order is { } order) _reporter.Follow(message.From, order);
-        if (control.Snapshot is { } part)
-            lock (State.Gate) Replication.Receive(message.From, part, _loop.IsEvaluating);
-        if (_countsFile.Fault is not null || _health.Current.Faults.Count > 0) State.Wake.Set();
+        if (control.Snapshot is { } part) _replication.Receive(message.From, part);
+        if (_reporter.Fault is not null || _health.Current.Faults.Count > 0) State.Wake.Set();
     }
 }

@@ -29,7 +29,7 @@ internal sealed record BuiltNode(
 
     /// <summary>Runs the components and the node's own log until the stop.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(
-        WatchAsync("alerts", Alerts?.RunAsync(Host, stop) ?? Task.CompletedTask),
+        WatchAsync("alerts", Alerts?.RunAsync(Host, Running, stop) ?? Task.CompletedTask),
         WatchAsync("components", Graph.Supervisor.RunAsync(Graph.RunAsync, RestartPolicy.Forever, stop)),
         WatchAsync("held lines", Host.CreateChild("held lines", "loop")
             .RunAsync(Orphans.RunAsync, RestartPolicy.Forever, stop)),

@@ -131,10 +131,7 @@ public sealed class AlertingTests : FaultTrial
             }
             """);
         foreach (var tenant in "abc") await WriteAsync($"hello {tenant}", $"{tenant}");
-        await UntilAsync("the tenants", () =>
-        {
-            lock (Running.Alerts!.State.Gate) return Running.Alerts.State.HasSeveralTenants;
-        });
+        await UntilAsync("the tenants", () => Running.Alerts!.State.List().HasSeveralTenants);
 
         foreach (var tenant in "abc") await WriteAsync("payment walrus", $"{tenant}");
         await UntilSentAsync(4);
@@ -176,7 +173,7 @@ public sealed class AlertingTests : FaultTrial
         Time.Skip(TimeSpan.FromHours(3));
         await UntilSentAsync(3);
 
-        Assert.Equal([false, true, false], _sink.Calls.Select(call => call.Has("payment")));
+        Assert.Equal([false, true, true], _sink.Calls.Select(call => call.Has("payment")));
     }
 
     [Fact]

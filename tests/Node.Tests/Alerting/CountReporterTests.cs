@@ -15,7 +15,7 @@ public sealed class CountReporterTests : CommandTrial
     [Fact]
     public async Task A_host_keeps_its_counters_and_unconfirmed_counts_across_restarts_with_their_report_ids()
     {
-        var counters = new CounterList { Digest = "1", Specs = { new CounterSpec { Text = "error", WindowMs = 1 } } };
+        var counters = new CounterList { Digest = "1", Specs = { new CounterSpec { Text = "error", WindowMs = 9 } } };
 
         await RunOnceAsync(new() { Counters = counters }, lines: 1);
         await RunOnceAsync(new(), lines: 2);
@@ -25,7 +25,7 @@ public sealed class CountReporterTests : CommandTrial
         Assert.Equal([true, true, false], _sent.Select(report => report.Id == _sent[0].Id));
     }
 
-    private Task RunOnceAsync(CountOrder order, int lines)
+    private Task<bool> RunOnceAsync(CountOrder order, int lines)
     {
         var counting = new LineCounting(_time);
         var reporter = new CountReporter(counting, new StateFile($"{Folder}/counts", _time), _time, (_, message) =>
@@ -37,6 +37,6 @@ public sealed class CountReporterTests : CommandTrial
         using var batch = new LogBatch();
         for (var i = 0; i < lines; i++) batch.Add(0, new LabelSets().Empty, "error"u8, 0);
         counting.Count(batch, "", new int[lines], [""]);
-        return reporter.StopAsync();
+        return reporter.ReportAsync(isLast: true);
     }
 }

@@ -41,7 +41,7 @@ public sealed class EvaluationTests
         fleet.Write(1, ["error"], app: "blog");
         fleet.Run();
 
-        fleet.SetReachable(0, false);
+        fleet.Hosts[0].CutOff();
         fleet.FailOver();
         fleet.Run(300);
         Assert.Equal("shop", Assert.Single(fleet.Firing).Labels["app"]);
@@ -68,17 +68,16 @@ public sealed class EvaluationTests
 
     [Fact]
     [Provokes("alert.older_node")]
-    public void Absence_waits_for_a_host_that_is_too_old_to_count()
+    public void Absence_waits_two_minutes_for_a_host_that_is_too_old_to_count_and_names_it()
     {
         var fleet = new SimulatedFleet(Absent);
         fleet.Hosts[0].State.Alerting = null;
-        fleet.Run(300);
+        fleet.Run(120);
         Assert.Empty(fleet.Sent);
         Assert.Equal("alert.older_node", Assert.Single(fleet.Faults).Code);
 
-        fleet.Hosts[0].State.Alerting = new();
-        fleet.Run(20);
-        Assert.Single(fleet.Firing);
+        fleet.Run();
+        Assert.StartsWith("h0 ", Assert.Single(fleet.Firing).Annotations["missing_counts"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,7 +91,7 @@ public sealed class EvaluationTests
 
         fleet.Write(0, ["forged"], "b");
         fleet.Run();
-        fleet.SetReachable(0, false);
+        fleet.Hosts[0].CutOff();
         fleet.Run(30);
 
         Assert.Equal("b", Assert.Single(fleet.Firing).Tenant);
@@ -186,7 +185,7 @@ public sealed class EvaluationTests
             fleet.Write(0, Enumerable.Range(0, 20_000).Select(i => $"id={round}-{i}"), "a");
             fleet.Write(0, ["id=1"], "b");
             fleet.Run();
-            Assert.Equal(CountLimits.GroupsMax + 1, fleet.State.Counts.All.Count());
+            Assert.Equal(CountLimits.GroupsMax + 1, fleet.Snapshot.Counts.Count);
             Assert.InRange(fleet.Firing.Count, 2, AlertLimits.AlertsEachMax + 2);
         }
 
@@ -206,12 +205,14 @@ public sealed class EvaluationTests
             fleet.Run(20);
         }
 
-        Assert.InRange(fleet.State.Snapshot.Resolved.Count, 1, AlertLimits.QueuedMax);
+        Assert.InRange(fleet.Snapshot.Resolved.Count, 1, AlertLimits.QueuedMax);
         fleet.FailOver();
         fleet.IsReceiverDown = false;
         fleet.Run(20);
 
-        Assert.Equal(["noisy", "quiet"], fleet.Sent.Select(message => message.Tenant).Order());
+        Assert.Equal(
+            ["noisy False", "noisy True", "quiet False", "quiet True"],
+            fleet.Sent.Select(message => $"{message.Tenant} {message.IsFiring}").Order());
         Assert.Equal("alert.queue_full", Assert.Single(fleet.Faults).Code);
     }
 

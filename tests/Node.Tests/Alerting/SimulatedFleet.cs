@@ -1,110 +1,160 @@
-using System.Text;
 using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
-using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
-using Weir.Protocol.Time;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
-using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Faults;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Alerting;
 
-/// <summary>Three hosts that count, an evaluator and a receiver, on a manual clock and without a network.</summary>
+/// <summary>Three hosts that count, an evaluator and receivers, on a manual clock and without a network.</summary>
 internal sealed class SimulatedFleet : IHostInventory
 {
-    private const string Destination = "loki.write.default";
+    private const string Self = "w";
 
-    private readonly LineCounting[] _counting;
-    private readonly LabelSets _labels = new();
-    private Evaluator _evaluator;
-    private ulong _lastReport;
+    private static readonly LogDestinations Destinations =
+        new(new Dictionary<string, string> { [SimulatedHost.Destination] = "" });
 
+    private readonly string _path = Path.Combine(Path.GetTempPath(), $"weir-rules-{Guid.NewGuid():N}.yaml");
+    private string? _rules;
+    private byte[] _saved = [];
+    private TimeSpan _offsetAtSave;
+
+    /// <summary>Has one rule, named Test, and a chat as its receiver.</summary>
     /// <param name="fields">More fields of the rule, in YAML's flow style.</param>
     public SimulatedFleet(string expression, string fields = "", DateTimeOffset? start = null)
-    {
-        var path = Path.GetTempFileName();
-        File.WriteAllText(path, $"groups: [{{rules: [{{alert: Test, expr: '{expression}', {fields}}}]}}]");
-        Settings = new AlertSettings(new() { RuleFiles = [path] },
-            name => name == AlertSettings.UrlVariable ? "http://127.0.0.1:1/" : "ntfy", null);
-        File.Delete(path);
+        : this(SendTo(Receiver("ntfy")), Rule(expression, fields), start) =>
         Assert.Empty(Settings.Faults);
+
+    /// <param name="rules">The text of its rule file.</param>
+    public SimulatedFleet(AlertingOptions options, string rules = "groups: []", DateTimeOffset? start = null)
+    {
         Time = new ManualTime(start);
-        Hosts = [.. Enumerable.Range(0, 3).Select(i => new Member(
-            $"h{i}", default, MemberCondition.Alive, default, new() { Name = $"h{i}", Alerting = new() }))];
-        _counting = [.. Hosts.Select(_ => new LineCounting(Time))];
-        foreach (var counting in _counting) counting.Install(Settings.CounterList);
-        _evaluator = new Evaluator(State, "w", Now);
+        Clock = new NodeClock(Time);
+        Options = options with { RuleFiles = [_path] };
+        Hosts = [.. Enumerable.Range(0, 3).Select(i => new SimulatedHost($"h{i}", Time))];
+        State = new AlertState(new(), Self, Clock);
+        State.StartTerm();
+        var counters = Edit(rules);
+        foreach (var host in Hosts) host.Follow(Self, new() { Counters = counters, AsksReport = true });
     }
 
     public ManualTime Time { get; }
 
-    public AlertSettings Settings { get; }
+    /// <summary>The evaluator's.</summary>
+    public NodeClock Clock { get; private set; }
 
-    public AlertState State { get; private set; } = new(new());
+    /// <summary>Applies at the next <see cref="Edit"/>.</summary>
+    public AlertingOptions Options { get; set; }
 
-    public Member[] Hosts { get; }
+    public AlertSettings Settings => State.Settings;
+
+    public AlertState State { get; private set; }
+
+    public AlertSnapshot Snapshot => AlertSnapshot.Parser.ParseFrom(State.Serialize());
+
+    public List<SimulatedHost> Hosts { get; }
 
     public HashSet<string> Retired { get; } = [];
 
     public List<Problem> Problems { get; } = [];
 
+    /// <summary>The accepted messages.</summary>
     public List<Notification> Sent { get; } = [];
+
+    /// <summary>The same, with their receivers.</summary>
+    public List<(string Receiver, Notification Message)> Delivered { get; } = [];
 
     public bool IsReceiverDown { get; set; }
 
+    /// <summary>Gives a receiver's status for a message.</summary>
+    public Func<Notification, int> Answer { get; set; } = _ => 200;
+
     public Action<CountReport> ChangeReport { get; set; } = _ => { };
+
+    public Action Saved { get; set; } = () => { };
+
+    public int StepSeconds { get; init; } = 10;
 
     public List<Fault> Faults { get; private set; } = [];
 
-    public List<AlertRecord> Firing => [.. State.Snapshot.Active.Values.Where(alert => alert.FiredAt > 0)];
+    public List<AlertRecord> Firing => [.. State.List().Active.Where(alert => alert.FiredAt > 0)];
 
-    private long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public static string Rule(string expression, string fields = "") =>
+        $"groups: [{{rules: [{{alert: Test, expr: '{expression}', {fields}}}]}}]";
 
-    public void Write(int host, IEnumerable<string> lines, string tenant = "", string app = "shop", int ageSeconds = 0)
+    public static AlertReceiverOptions Receiver(string type) =>
+        new() { Name = type, Type = type, Url = new Secret("http://127.0.0.1:1/") };
+
+    public static AlertingOptions SendTo(AlertReceiverOptions receiver) => new() { Receivers = [receiver] };
+
+    /// <returns>A line for each message, such as "firing warning, resolved critical".</returns>
+    public List<string> Told(string receiver = "", string label = "severity") =>
+    [
+        .. Delivered.Where(one => receiver.Length == 0 || one.Receiver == receiver).Select(one => string.Join(
+            ", ", one.Message.Alerts.Select(alert =>
+                (alert.IsRemoved ? "removed " : alert.ResolvedAt > 0 ? "resolved " : "firing ")
+                + alert.Labels.GetValueOrDefault(label)).Select(text => text.TrimEnd()))),
+    ];
+
+    /// <param name="rules">The text of the rule file; null removes the file.</param>
+    public CounterList Edit(string? rules)
     {
-        var stream = _labels.With(_labels.With(_labels.Empty, "app", app), "host", $"h{host}");
-        var timestamp = UnixNanoseconds.Of(Time.GetUtcNow().AddSeconds(-ageSeconds));
-        foreach (var chunk in lines.Chunk(1000))
-        {
-            using var batch = new LogBatch();
-            foreach (var line in chunk) batch.Add(timestamp, stream, Encoding.UTF8.GetBytes(line), 0);
-            _counting[host].Count(batch, Destination, new int[chunk.Length], [tenant]);
-        }
+        _rules = rules;
+        if (rules is not null) File.WriteAllText(_path, rules);
+        var settings = new AlertSettings(Options, _ => null, Settings);
+        File.Delete(_path);
+        return State.Configure(settings);
     }
 
-    public void SetReachable(int host, bool isReachable) =>
-        Hosts[host] = Hosts[host] with { Condition = isReachable ? MemberCondition.Alive : MemberCondition.Gone };
+    public void Write(
+        int host, IEnumerable<string> lines, string tenant = "", string app = "shop", int ageSeconds = 0) =>
+        Hosts[host].Read(lines, tenant, app, ageSeconds);
 
-    /// <summary>Another evaluator continues from the saved state.</summary>
-    public void FailOver(int downSeconds = 0)
+    /// <summary>The evaluator stops, and another one continues from its state.</summary>
+    /// <param name="change">Changes the state on its way.</param>
+    public void FailOver(int downSeconds = 0, Action<AlertSnapshot>? change = null)
     {
-        State.NoteChange(isUrgent: true);
-        State = new AlertState(AlertSnapshot.Parser.ParseFrom(State.TakeChanges(Now, isEvaluator: true)));
+        Save(isLast: true);
         Time.Advance(TimeSpan.FromSeconds(downSeconds));
-        _evaluator = new Evaluator(State, "w", Now);
+        TakeOver(Clock.Offset, change);
     }
 
-    /// <summary>Runs a round every 10 seconds. Each report arrives twice.</summary>
-    public void Run(int seconds = 10)
+    /// <summary>Another writer continues from the last save.</summary>
+    /// <param name="offset">Of its clock.</param>
+    public void TakeOver(TimeSpan offset, Action<AlertSnapshot>? change = null)
     {
-        for (; seconds > 0; seconds -= 10, Time.Advance(TimeSpan.FromSeconds(10)))
+        var snapshot = AlertSnapshot.Parser.ParseFrom(_saved);
+        change?.Invoke(snapshot);
+        Clock = new NodeClock(Time) { Offset = offset };
+        State = new AlertState(new(), Self, Clock);
+        State.Merge(snapshot, isFromEvaluator: true, (Time.GetUtcNow() + _offsetAtSave).ToUnixTimeMilliseconds());
+        State.StartTerm();
+        Edit(_rules);
+    }
+
+    /// <param name="each">Runs before each round.</param>
+    public void Run(int seconds = 10, Action? each = null)
+    {
+        for (; seconds > 0; seconds -= StepSeconds, Time.Advance(TimeSpan.FromSeconds(StepSeconds)))
         {
-            var reports = Hosts.Zip(_counting).Where(host => host.First is { IsLive: true, State.Alerting: not null })
-                .Select(host => (host.First, Report(host.Second))).ToList();
-            var round = new EvaluationRound(Settings, new(new Dictionary<string, string> { [Destination] = "" }), Now);
-            Faults = _evaluator.Run(round, [.. reports, .. reports], Problems, () => Hosts, this);
-            var schedule = new NotificationSchedule(State, Settings.Receivers[0], Now);
-            foreach (var alerts in IsReceiverDown ? [] : schedule.FindDue())
-            {
-                Sent.Add(schedule.Create(alerts, ""));
-                schedule.Confirm(alerts, Sent[^1]);
-            }
+            each?.Invoke();
+            foreach (var host in Hosts) host.Report();
+            if (State.IsEvaluating) RunRound();
+            foreach (var host in Hosts) host.Outbox.Clear();
         }
+    }
+
+    public void Save(bool isLast)
+    {
+        if (State.TakeChanges(isLast) is not { } changed) return;
+        _saved = changed;
+        _offsetAtSave = Clock.Offset;
+        Saved();
     }
 
     public bool IsRetired(string id) => Retired.Contains(id);
@@ -117,11 +167,33 @@ internal sealed class SimulatedFleet : IHostInventory
 
     public void Record(Member member, Goodbye? last = null) => throw new NotSupportedException();
 
-    private CountReport Report(LineCounting counting)
+    /// <summary>Each report arrives twice.</summary>
+    private void RunRound()
     {
-        var report = counting.TakeReport();
-        (report.Id, report.Digest) = (++_lastReport, Settings.CounterList.Digest);
-        ChangeReport(report);
-        return report;
+        var reports = Hosts.SelectMany(host => host.Outbox.Select(report => (host.Member, Report: report))).ToList();
+        reports.ForEach(one => ChangeReport(one.Report));
+        var output = State.Evaluate(Destinations, new(
+            [.. reports.SelectMany(one => Enumerable.Repeat(one, 2))], Problems,
+            () => Hosts.ConvertAll(host => host.Member), this));
+        Faults = output.Faults;
+        Save(isLast: false);
+        foreach (var (id, order) in output.Orders) Hosts.Find(host => host.State.Name == id)!.Follow(Self, order);
+        foreach (var receiver in Settings.Receivers)
+        {
+            var sender = new MessageSender(State, receiver, message => Task.FromResult(Post(receiver, message)));
+            while (State.FindDue(receiver) is { } due)
+                if (sender.SendAsync(due).GetAwaiter().GetResult().Failure is not null) break;
+        }
+
+        Save(isLast: false);
+    }
+
+    private SendOutcome Post(AlertReceiver receiver, Notification message)
+    {
+        var status = IsReceiverDown ? 503 : Answer(message);
+        if (status != 200) return new(AlertFaults.ReceiverFailing.Create(receiver.Name).With("status", status));
+        Sent.Add(message);
+        Delivered.Add((receiver.Name, message));
+        return default;
     }
 }

@@ -1,116 +1,91 @@
 using Weir.Node.Alerting.Rules;
-using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
-using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>A condition that holds now.</summary>
-/// <param name="Describe">Fills in an alert's labels, annotations and value. It runs only within the limits.</param>
-internal sealed record Condition(string Key, Action<AlertRecord> Describe);
-
-/// <summary>How the conditions of one rule and tenant, or of one problem code, become alerts.</summary>
-/// <param name="CommonLabels">Those that the alert for the excess conditions keeps.</param>
-internal sealed record AlertPolicy(
-    string Rule, string Name, string Tenant, TimeSpan For, TimeSpan KeepFiringFor, IEnumerable<string> CommonLabels)
+/// <summary>The life of an alert, for one round. It is <em>pending</em> while its condition has held for less than
+/// <c>for</c>, and then <em>firing</em>. When the condition ends, it is <em>held</em> while counts are missing, and
+/// then <em>resolved</em>. It is <em>superseded</em> by a new severity or a new incident, and <em>removed</em> with its
+/// rule.</summary>
+internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiver> receivers, long now)
 {
-    /// <summary>False while the conditions may be due to missing data.</summary>
-    public bool MayFire { get; init; } = true;
+    public const string NameLabel = "alertname", TenantLabel = "tenant", SeverityLabel = "severity";
 
-    /// <summary>True while an alert's condition may have vanished because of missing data.</summary>
-    public Func<AlertRecord, bool> IsHeld { get; init; } = _ => false;
+    /// <summary>A rule is evaluated up to this much later than it is due.</summary>
+    public const long IntervalMsMax = 10_000;
 
-    /// <summary>The pending alerts fire with the first one, so that one outage is one message.</summary>
-    public bool FiresTogether { get; init; }
-}
+    private readonly ILookup<string, AlertRecord> _byRule = memory.Snapshot.Active.Values.ToLookup(alert => alert.Rule);
 
-/// <summary>Moves alerts from pending to firing to resolved. Callers hold the state's gate.</summary>
-internal sealed class AlertTracker(AlertState state, EvaluationRound round)
-{
-    public const string NameLabel = "alertname", TenantLabel = "tenant";
+    /// <summary>The number of pending and firing alerts, by tenant.</summary>
+    private readonly Dictionary<string, int> _counts =
+        memory.Snapshot.Active.Values.CountBy(alert => alert.Tenant).ToDictionary();
 
-    private const string Excess = "overflow";
+    private ILookup<string, AlertRecord>? _ended;
 
-    private readonly ILookup<string, AlertRecord> _byRule = state.Snapshot.Active.Values.ToLookup(alert => alert.Rule);
+    public static string GetKey(string rule, string tenant, string condition) => $"{rule}/{tenant}/{condition}";
 
     /// <summary>The alerts at the start of the round.</summary>
     public IEnumerable<AlertRecord> Find(string rule) => _byRule[rule];
+
+    /// <summary>Whether an alert with this key has fired for a part of that time.</summary>
+    public bool HasCovered(string key, long start, long end) =>
+        FindEnded(key).Append(memory.Snapshot.Active.GetValueOrDefault(key))
+            .Any(alert => alert?.FiredAt > 0 && alert.ActiveAt <= end && GetEnd(alert) > start);
 
     /// <returns>False if some conditions have no alert of their own.</returns>
     public bool Update(AlertPolicy policy, IEnumerable<Condition> conditions)
     {
         var before = Find(policy.Rule).Where(alert => alert.Tenant == policy.Tenant).ToDictionary(alert => alert.Key);
         var wasFiring = before.Values.Any(alert => alert.FiredAt > 0);
-        var room = Math.Min(
-            AlertLimits.AlertsEachMax - before.Count, AlertLimits.AlertsMax - state.Snapshot.Active.Count);
-        var (current, excess) = (new List<AlertRecord>(), new List<Condition>());
+        var room = Math.Min(AlertLimits.AlertsEachMax - before.Count, GetRoom(policy.Tenant));
+        List<Condition> own = [], excess = [];
         foreach (var condition in conditions.DistinctBy(condition => condition.Key))
+            (before.ContainsKey(GetKey(policy, condition)) || room-- > 0 ? own : excess).Add(condition);
+        if (excess.Count > 0) own.AddRange(CreateOverflow(policy, excess, before));
+
+        var pending = new List<(AlertRecord Alert, bool IsDue)>();
+        foreach (var condition in own)
         {
-            if (before.ContainsKey(GetKey(condition)) || room-- > 0) Refresh(condition);
-            else excess.Add(condition);
+            before.Remove(GetKey(policy, condition), out var alert);
+            if (alert is null && !policy.MayFire) continue;
+            alert = Refresh(policy, condition, alert ?? Add(policy, condition));
+            if (alert.FiredAt == 0 && policy.MayFire) pending.Add((alert, IsDue(policy, condition, alert.ActiveAt)));
         }
 
-        if (excess.Count > 0) Refresh(new Condition(Excess, alert => DescribeExcess(alert, excess, policy)));
-        var pending = current.FindAll(alert => alert.FiredAt == 0 && policy.MayFire);
-        var due = pending.FindAll(alert => round.Now - alert.ActiveAt >= policy.For.TotalMilliseconds);
-        foreach (var alert in due.Count > 0 && policy.FiresTogether && !wasFiring ? pending : due)
-            alert.FiredAt = round.Now;
-        if (due.Count > 0) state.NoteChange(isUrgent: true);
-        foreach (var alert in before.Values.Where(alert => !policy.IsHeld(alert)))
+        var firesAll = policy.FiresTogether && !wasFiring && pending.Exists(one => one.IsDue);
+        foreach (var (alert, _) in pending.Where(one => one.IsDue || firesAll))
         {
-            if (alert.ClearedAt == 0) alert.ClearedAt = round.Now;
-            if (alert.FiredAt == 0 || round.Now - alert.ClearedAt >= policy.KeepFiringFor.TotalMilliseconds) End(alert);
+            alert.FiredAt = now;
+            alert.IsRecurrence |= FindEnded(alert.Key).Any();
+            memory.NoteChange(Urgency.Now);
         }
 
+        foreach (var alert in before.Values) Clear(policy, alert);
         return excess.Count == 0;
-
-        string GetKey(Condition condition) => $"{policy.Rule}/{policy.Tenant}/{condition.Key}";
-
-        void Refresh(Condition condition)
-        {
-            if (!before.Remove(GetKey(condition), out var alert))
-            {
-                if (!policy.MayFire) return;
-                state.Snapshot.Active[GetKey(condition)] = alert = new AlertRecord
-                {
-                    Key = GetKey(condition), Rule = policy.Rule, Name = policy.Name, Tenant = policy.Tenant,
-                    ActiveAt = round.Now,
-                };
-                state.NoteChange(isUrgent: false);
-            }
-
-            Describe(alert, condition);
-            current.Add(alert);
-        }
     }
 
-    /// <summary>Resolves a firing alert, or forgets a pending one.</summary>
-    public void End(AlertRecord alert)
+    /// <summary>Ends an alert whose rule is gone.</summary>
+    public void Remove(AlertRecord alert)
     {
-        state.Snapshot.Active.Remove(alert.Key);
-        state.NoteChange(isUrgent: alert.FiredAt > 0);
-        if (alert.FiredAt == 0) return;
-        alert.ResolvedAt = round.Now;
-        // A receiver that has missed the whole alert still learns of it.
-        alert.Owed.Add(round.Settings.Receivers.Where(receiver => alert.Notified.Contains(receiver.Name)
-            || (receiver.Accepts(alert) && !state.IsSilenced(alert, round.Now))).Select(receiver => receiver.Name));
-        state.Snapshot.Resolved.Add(alert);
+        alert.IsRemoved = true;
+        End(alert);
     }
 
     /// <summary>Keeps the history and the notification queue within their limits.</summary>
     public void Trim()
     {
-        var resolved = state.Snapshot.Resolved;
+        var resolved = memory.Snapshot.Resolved;
         if (resolved.Count <= AlertLimits.HistoryMax) return;
         var kept = resolved.Where((alert, i) => i >= resolved.Count - AlertLimits.HistoryMax
-            || round.Settings.Receivers.Exists(receiver => alert.Owed.Contains(receiver.Name))).ToList();
+            || receivers.Any(receiver => alert.Owed.Contains(receiver.Name))).ToList();
         while (kept.Count > AlertLimits.QueuedMax)
         {
-            // The noisiest rule loses its oldest alerts, so that it cannot displace those of other rules and tenants.
-            var largest = kept.GroupBy(alert => (alert.Rule, alert.Tenant)).MaxBy(group => group.Count())!;
+            // The noisiest rule of the noisiest tenant loses its oldest alerts, so that it displaces no others.
+            var largest = kept.GroupBy(alert => alert.Tenant).MaxBy(tenant => tenant.Count())!
+                .GroupBy(alert => alert.Rule).MaxBy(rule => rule.Count())!;
             var dropped = largest.Take((largest.Count() + 1) / 2).ToHashSet(ReferenceEqualityComparer.Instance);
             kept.RemoveAll(dropped.Contains);
-            state.Snapshot.DroppedAt = round.Now;
+            memory.Snapshot.DroppedAt = now;
         }
 
         resolved.Clear();
@@ -118,12 +93,11 @@ internal sealed class AlertTracker(AlertState state, EvaluationRound round)
     }
 
     /// <summary>Routing trusts the name and the tenant, so no label from a line can replace them.</summary>
-    private static void Describe(AlertRecord alert, Condition condition)
+    public static void SetLabels(AlertRecord alert, Condition condition)
     {
-        alert.ClearedAt = 0;
         alert.Labels.Clear();
         alert.Annotations.Clear();
-        condition.Describe(alert);
+        condition.Label(alert);
         if (alert.Labels.TryGetValue(TenantLabel, out var own) && own != alert.Tenant)
             alert.Labels["exported_tenant"] = own;
         (alert.Labels[NameLabel], alert.Labels[TenantLabel]) = (alert.Name, alert.Tenant);
@@ -131,12 +105,168 @@ internal sealed class AlertTracker(AlertState state, EvaluationRound round)
             alert.Labels.Remove(name);
     }
 
-    private static void DescribeExcess(AlertRecord alert, List<Condition> excess, AlertPolicy policy)
+    public static string GetSeverity(AlertRecord alert) => alert.Labels.GetValueOrDefault(SeverityLabel, "");
+
+    /// <returns>0 for <c>info</c> to 3 for <c>critical</c>. An unknown severity is a warning.</returns>
+    public static int RankSeverity(AlertRecord alert) => GetSeverity(alert).ToLowerInvariant() switch
     {
-        excess[0].Describe(alert);
-        foreach (var name in alert.Labels.Keys.Except(policy.CommonLabels).ToList()) alert.Labels.Remove(name);
-        alert.Annotations.Clear();
-        (alert.Labels[Excess], alert.IsExcess, alert.Value, alert.Example) = ("true", true, excess.Count, "");
-        alert.Annotations["summary"] = $"{Amount.Of(excess.Count, "more alert")} with this name";
+        "critical" or "page" or "fatal" or "emergency" => 3,
+        "error" or "high" or "major" => 2,
+        "info" or "low" or "none" => 0,
+        _ => 1,
+    };
+
+    private static string GetKey(AlertPolicy policy, Condition condition) =>
+        GetKey(policy.Rule, policy.Tenant, condition.Key);
+
+    /// <returns>When the known counts stopped meeting its condition.</returns>
+    private static long GetEnd(AlertRecord alert) => alert.HeldAt > 0 ? alert.HeldAt
+        : alert.ResolvedAt > 0 ? alert.ResolvedAt : long.MaxValue;
+
+    private IEnumerable<AlertRecord> FindEnded(string key) =>
+        (_ended ??= memory.Snapshot.Resolved.ToLookup(alert => alert.Key))[key];
+
+    /// <summary>When the alerts of all tenants reach their limit, each tenant still gets an equal share.</summary>
+    private int GetRoom(string tenant)
+    {
+        var share = AlertLimits.AlertsMax / (_counts.Count + (_counts.ContainsKey(tenant) ? 0 : 1));
+        var free = AlertLimits.AlertsMax - memory.Snapshot.Active.Count;
+        return Math.Max(free, share - _counts.GetValueOrDefault(tenant));
     }
+
+    private List<Condition> CreateOverflow(
+        AlertPolicy policy, List<Condition> excess, Dictionary<string, AlertRecord> before)
+    {
+        var overflow = OverflowAlerts.Create(
+            policy, excess, receivers, key => before.ContainsKey(GetKey(policy.Rule, policy.Tenant, key)));
+        // Release 0.4.0 had one overflow alert without a route. Its receivers must not hear that it has resolved.
+        var unrouted = GetKey(policy.Rule, policy.Tenant, OverflowAlerts.Key);
+        var heir = overflow.Select(one => GetKey(policy, one)).FirstOrDefault(key => !before.ContainsKey(key));
+        var isRouted = !overflow.Exists(one => one.Key == OverflowAlerts.Key);
+        if (heir is not null && isRouted && before.Remove(unrouted, out var old))
+        {
+            memory.Snapshot.Active.Remove(unrouted);
+            old.Key = heir;
+            memory.Snapshot.Active[heir] = before[heir] = old;
+        }
+
+        return overflow;
+    }
+
+    private bool IsDue(AlertPolicy policy, Condition condition, long since)
+    {
+        var delayMs = policy.IsDelayed ? AlertLimits.DoubtMsMax - IntervalMsMax : 0;
+        return condition.IsLate || now - since >= policy.For.TotalMilliseconds + delayMs;
+    }
+
+    private AlertRecord Add(AlertPolicy policy, Condition condition)
+    {
+        _counts[policy.Tenant] = _counts.GetValueOrDefault(policy.Tenant) + 1;
+        memory.NoteChange();
+        var key = GetKey(policy, condition);
+        return memory.Snapshot.Active[key] = new AlertRecord
+        {
+            Key = key, Rule = policy.Rule, Name = policy.Name, Tenant = policy.Tenant, ActiveAt = now,
+        };
+    }
+
+    /// <returns>The alert, or its successor.</returns>
+    private AlertRecord Refresh(AlertPolicy policy, Condition condition, AlertRecord alert)
+    {
+        var isOver = alert.HeldAt > 0 && now - alert.HeldAt >= policy.KeepFiringFor.TotalMilliseconds;
+        if (alert.FiredAt > 0 && alert.RecurredAt == 0 && isOver && (condition.IsLate || !policy.IsResumed(alert)))
+            alert.RecurredAt = condition.Since > 0 ? condition.Since : now;
+        if (alert.RecurredAt > 0 && policy.MayFire && IsDue(policy, condition, alert.RecurredAt))
+        {
+            alert = Supersede(alert, isNewIncident: true);
+            alert.ActiveAt = alert.RecurredAt;
+            alert.RecurredAt = 0;
+        }
+
+        if (alert.RecurredAt == 0) alert.HeldAt = 0;
+        alert.ClearedAt = 0;
+        if (alert.FiredAt == 0 && condition.Since > 0) alert.ActiveAt = Math.Min(alert.ActiveAt, condition.Since);
+        var described = new AlertRecord { Name = alert.Name, Tenant = alert.Tenant };
+        SetLabels(described, condition);
+        // A lower severity is a partial recovery, which missing counts must not cause either.
+        if (alert.FiredAt > 0 && RankSeverity(described) < RankSeverity(alert) && policy.IsHeld(alert))
+        {
+            described.Labels[SeverityLabel] = GetSeverity(alert);
+            if (GetSeverity(alert).Length == 0) described.Labels.Remove(SeverityLabel);
+        }
+
+        if (alert.FiredAt > 0 && GetSeverity(described) != GetSeverity(alert))
+        {
+            alert = Supersede(alert, isNewIncident: false);
+            alert.Variant = $"/{GetSeverity(described)}";
+        }
+
+        alert.Labels.Clear();
+        alert.Labels.Add(described.Labels);
+        alert.Annotations.Clear();
+        alert.Annotations.Add(described.Annotations);
+        alert.IsLate |= condition.IsLate;
+        condition.Annotate?.Invoke(alert);
+        return alert;
+    }
+
+    /// <summary>The condition does not hold.</summary>
+    private void Clear(AlertPolicy policy, AlertRecord alert)
+    {
+        alert.RecurredAt = 0;
+        if (policy.IsHeld(alert))
+        {
+            if (alert.HeldAt == 0) memory.NoteChange();
+            if (alert.HeldAt == 0) alert.HeldAt = now;
+            if (alert.FiredAt > 0 || now - alert.HeldAt < AlertLimits.DoubtMsMax) return;
+        }
+
+        if (alert.ClearedAt == 0) alert.ClearedAt = now;
+        if (alert.FiredAt == 0 || now - alert.ClearedAt >= policy.KeepFiringFor.TotalMilliseconds) End(alert);
+    }
+
+    /// <summary>Resolves a firing alert, or forgets a pending one.</summary>
+    private void End(AlertRecord alert)
+    {
+        memory.Snapshot.Active.Remove(alert.Key);
+        memory.NoteChange(alert.FiredAt > 0 ? Urgency.Now : Urgency.Soon);
+        if (alert.FiredAt == 0) return;
+        var wanting = ListWanting(alert);
+        // A receiver that knows only a predecessor learns of the end. One that has missed the alert learns of it too.
+        alert.Notified.Add(alert.Owed.Except(wanting).Except(alert.Notified).ToList());
+        alert.Owed.Clear();
+        alert.Owed.Add(wanting.Union(alert.Notified));
+        alert.ResolvedAt = now;
+        memory.Snapshot.Resolved.Add(alert);
+    }
+
+    /// <summary>The old record is the one that ends, because a message with it may be in flight.</summary>
+    /// <returns>The successor, which no receiver knows yet. For a new incident, it is pending.</returns>
+    private AlertRecord Supersede(AlertRecord alert, bool isNewIncident)
+    {
+        var successor = memory.Snapshot.Active[alert.Key] = alert.Clone();
+        successor.FiredAt = isNewIncident ? 0 : now;
+        successor.IsRecurrence = true;
+        successor.IsLate = false;
+        successor.AnnouncedAt = 0;
+        successor.Notified.Clear();
+
+        // Only a receiver that identifies alerts by their labels is told that the old labels have resolved.
+        var carried = receivers.Where(receiver => isNewIncident || receiver.IsChat).Select(receiver => receiver.Name)
+            .Intersect(alert.Notified.Union(alert.Owed)).ToList();
+        var told = alert.Notified.ToList();
+        alert.Notified.Add(alert.Owed.Except(carried).Except(told).ToList());
+        successor.Owed.Clear();
+        successor.Owed.Add(carried);
+        alert.Owed.Clear();
+        alert.Owed.Add(ListWanting(alert).Union(alert.Notified).Except(told.Intersect(carried)).ToList());
+        alert.IsSuperseded = true;
+        alert.ResolvedAt = now;
+        memory.Snapshot.Resolved.Add(alert);
+        memory.NoteChange(Urgency.Now);
+        return successor;
+    }
+
+    private List<string> ListWanting(AlertRecord alert) => memory.IsSilenced(alert, now) ? []
+        : [.. receivers.Where(receiver => receiver.Accepts(alert)).Select(receiver => receiver.Name)];
 }

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Weir.Node.Alerting.Rules;
-using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Counting;
@@ -10,210 +9,134 @@ namespace Weir.Node.Alerting.Evaluation;
 
 /// <summary>What one evaluation works with.</summary>
 /// <param name="Now">Milliseconds since the epoch.</param>
-internal sealed record EvaluationRound(AlertSettings Settings, LogDestinations Destinations, long Now);
-
-/// <summary>Hands the counters to the nodes, adds up their reports, and knows whose counts are missing. It lives as
-/// long as this node is the evaluator. Callers hold the state's gate.</summary>
-internal sealed class CountCollector(AlertState state, string self)
+internal sealed record EvaluationRound(RuleSet Rules, LogDestinations Destinations, long Now)
 {
-    /// <summary>All nodes together report about this often, unless a short window needs more.</summary>
-    private const int ReportsPerSecond = 500;
+    public AlertSettings Settings => Rules.Settings;
+}
 
-    /// <summary>Counter lists in one round. A writer's outbox to another writer holds 256 MiB.</summary>
-    private const int OrderBytesMax = 32 << 20;
+/// <summary>Adds up the reports of the nodes. It changes only the counts and the counters of the snapshot, and lives
+/// for one term of the evaluator.</summary>
+internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateCounts late)
+{
+    /// <summary>A smaller difference between two clocks can be the time that a message has travelled.</summary>
+    private const long SkewMsMin = 5000;
 
-    private const int TenantLengthMax = 150;
-    private const long AskEveryMs = 5000, GapMsMax = 10_000;
+    /// <summary>A timely report is at most this much older than the gap between reports.</summary>
+    private const long TransitMs = 2000;
 
-    /// <summary>A node that has just started needs time to read its sources.</summary>
-    private const long SettleMs = 5000;
+    private bool _hasStarted;
 
-    private readonly Dictionary<string, Contact> _contacts = [];
-    private readonly HashSet<int> _slots = [.. state.Snapshot.Nodes.Values.Select(node => node.Slot)];
-    private List<(string Node, CountOrder Order)> _orders = [];
-    private HashSet<string>? _incompleteTenants; // null: all
-    private int _orderBytes, _freeSlot;
+    /// <param name="sentAt">By another node's clock; 0 if it did not say.</param>
+    /// <returns>How far this node's clock is ahead.</returns>
+    public static long GetSkewMs(long sentAt, long now) =>
+        sentAt > 0 && Math.Abs(now - sentAt) >= SkewMsMin ? now - sentAt : 0;
 
-    /// <summary>Between two reports of a node.</summary>
-    public long GapMs { get; private set; }
-
-    /// <summary>The nodes whose counts are missing, as a <see cref="NodeSet"/>.</summary>
-    public ByteString Missing { get; private set; } = ByteString.Empty;
-
-    /// <summary>A missing host affects only the tenants that it has sent lines for, or all if none is known.</summary>
-    public bool IsComplete(string tenant) => _incompleteTenants?.Contains(tenant) == false;
-
-    public List<(string Node, CountOrder Order)> TakeOrders()
+    /// <summary>Starts observing new counters, and removes old counters and buckets.</summary>
+    public void Prepare(EvaluationRound round)
     {
-        var orders = _orders;
-        (_orders, _orderBytes) = ([], 0);
-        return orders;
-    }
-
-    /// <summary>Asks the nodes that are not in step for a report, and updates the status of all.</summary>
-    public void Review(EvaluationRound round, IReadOnlyList<Member> members, IHostInventory? inventory)
-    {
-        var (nodes, counters) = (state.Snapshot.Nodes, round.Settings.Counters);
-        GapMs = counters.Values.Select(counter => counter.RangeMs / 10).Append(GapMsMax)
-            .Append(members.Count * 1000L / ReportsPerSecond).Min();
-        var expected = new Dictionary<string, CountStatus>();
-        foreach (var member in members)
+        var (records, counters) = (memory.Snapshot.Counters, round.Rules.Counters);
+        foreach (var id in records.Keys.Except(counters.Keys).ToList()) records.Remove(id);
+        foreach (var (id, counter) in counters)
         {
-            if (counters.Count == 0)
+            if (!records.TryGetValue(id, out var record))
             {
-                if (member is { IsLive: true, State.Alerting.IsCounting: true })
-                    _orders.Add((member.Id, new CountOrder { Counters = new(), AsksReport = true }));
+                records[id] = record = new() { CreatedAt = round.Now, ReadyAt = round.Now + counter.WindowMs };
+                memory.NoteChange();
             }
-            else if (member.IsLive) expected[member.Id] = Review(round, member);
-            else if (member is { IsWriter: true, Condition: MemberCondition.Gone })
-                expected[member.Id] = CountStatus.Unreachable;
+            else if (!_hasStarted)
+            {
+                // Nothing was observed during a downtime. A short one must not postpone a daily rule by a day.
+                var downtime = round.Now - memory.SavedAt;
+                record.ReadyAt = Math.Max(record.ReadyAt, round.Now + Math.Min(counter.WindowMs, downtime));
+            }
+
+            record.Fingerprint = round.Rules.Fingerprints[id];
+            record.BucketMs = counter.BucketMs;
         }
 
-        foreach (var host in counters.Count > 0 ? inventory?.FindAbsent() ?? [] : [])
-            if (expected.TryAdd(host.Id, CountStatus.Unreachable)) Register(host.Id, host.Name, host.IsWriter);
-        (Missing, _incompleteTenants) = (ByteString.Empty, []);
-        foreach (var (id, node) in nodes.ToList())
-        {
-            if (expected.TryGetValue(id, out var status)) SetStatus(id, node, status);
-            else if (counters.Count > 0 && !node.IsWriter && inventory?.IsRetired(id) == false)
-                SetStatus(id, node, CountStatus.Unreachable);
-            else Remove(id, node);
-        }
+        _hasStarted = true;
+        memory.Counts.Expire(counters, round.Now, late.History);
+        late.Expire(round, nodes.ExpectsLateCounts);
     }
 
     /// <summary>Adds a report unless it is a repeat, and confirms it.</summary>
     public void Add(EvaluationRound round, Member sender, CountReport report)
     {
-        var counters = round.Settings.CounterList;
-        var isBehind = report.Digest != counters.Digest;
-        var order = new CountOrder { Confirmed = report.Id, GapMs = GapMs, AsksReport = isBehind || report.HasMore };
-        if (isBehind && (_orderBytes += counters.CalculateSize()) <= OrderBytesMax) order.Counters = counters;
-        _orderBytes = Math.Min(_orderBytes, OrderBytesMax);
-        _orders.Add((sender.Id, order));
-        if (counters.Specs.Count == 0) return;
-
-        var (node, contact) = (Register(sender.Id, sender.State.Name, sender.IsWriter), GetContact(sender));
-        (contact.Digest, contact.IsOutdated, contact.AskedAt) = (report.Digest, report.IsIncomplete, round.Now);
-        if (!order.AsksReport) contact.InStepSince ??= round.Now;
-        if (node.LastReport == report.Id) return;
-        node.LastReport = report.Id;
-        foreach (var series in report.Series) AddSeries(round, sender.State, node, series);
-        foreach (var id in report.Overflowed) state.Snapshot.Counters.GetValueOrDefault(id)?.OverflowedAt = round.Now;
-        state.NoteChange(isUrgent: false);
-    }
-
-    private CountStatus Review(EvaluationRound round, Member member)
-    {
-        var node = Register(member.Id, member.State.Name, member.IsWriter);
-        if (node.Tenants.Count >= AlertLimits.TenantsMax) ForgetIdleTenants(round, member, node);
-        foreach (var tenant in round.Destinations.ListTenants(member.State)) TryAddTenant(node.Tenants, tenant);
-        if (member.State.Alerting is not { } alerting) return CountStatus.Outdated;
-
-        var contact = GetContact(member);
-        var isInStep = contact.InStepSince is not null && contact.Digest == round.Settings.CounterList.Digest;
-        // After a network partition, the node may still report to the evaluator of the other side.
-        if ((!isInStep || alerting.Evaluator != self) && Math.Abs(round.Now - contact.AskedAt) >= AskEveryMs)
+        if (nodes.Confirm(round, sender, report) is not { } node) return;
+        var skewMs = GetSkewMs(report.ClockMs, round.Now);
+        var since = report.SinceMs == 0 ? round.Now
+            : Math.Clamp(report.SinceMs + skewMs, round.Now - CountLimits.LateMsMax, round.Now);
+        if (report.LostUntilMs > 0) late.NoteLoss(Math.Min(report.LostUntilMs + skewMs, round.Now));
+        foreach (var series in report.Series)
         {
-            contact.AskedAt = round.Now;
-            _orders.Add((member.Id, new CountOrder { AsksReport = true, GapMs = GapMs }));
+            if (!round.Rules.Counters.TryGetValue(series.Counter, out var counter)) continue;
+            if (FindTenant(round, sender.State, counter.Spec, series) is not { } tenant) continue;
+            var record = memory.Snapshot.Counters[counter.Id];
+            if (!nodes.TryAddTenant(node.Tenants, tenant))
+            {
+                record.OverflowedAt = round.Now;
+                continue;
+            }
+
+            nodes.TryAddTenant(record.Tenants, tenant);
+            var streams = report.ClockMs > 0 ? series.Streams : null;
+            if (counter.Spec.NamesStreams)
+                TenantMoves.Note(record, sender.Id, streams, tenant, round.Now, counter.WindowMs);
+            var partition = new CountPartition(counter.Id, "", tenant);
+            var isLate = round.Now - since > Math.Min(counter.RangeMs / 2, nodes.GapMs + TransitMs);
+            AddBuckets(new Arrival(node, sender.State.Name, skewMs, isLate, round.Now), counter, partition, series);
+            if (!isLate) continue;
+            late.Note(partition, since, sender.State.Name);
+            memory.NoteChange(Urgency.Now);
         }
 
-        return contact.IsOutdated ? CountStatus.Outdated
-            : isInStep && Math.Abs(round.Now - contact.InStepSince!.Value) >= SettleMs ? CountStatus.Current
-            : CountStatus.Connecting;
+        foreach (var id in report.Overflowed.Concat(memory.Counts.TakeOverflowed()))
+            memory.Snapshot.Counters.GetValueOrDefault(id)?.OverflowedAt = round.Now;
+        memory.NoteChange();
     }
 
     /// <summary>A host is not trusted: it can only add to the groups of its own tenants.</summary>
-    private void AddSeries(EvaluationRound round, NodeState sender, CountingNode node, CountSeries series)
+    /// <returns>Null if the series does not count.</returns>
+    private static string? FindTenant(EvaluationRound round, NodeState sender, CounterSpec spec, CountSeries series)
     {
-        if (!round.Settings.Counters.TryGetValue(series.Counter, out var counter)) return;
-        var (spec, record) = (counter.Spec, state.Snapshot.Counters[counter.Id]);
         var destination = LogDestinations.Resolve(sender, series.Destination);
         var tenant = round.Destinations.ResolveTenant(destination, series.Tenant);
-        if (destination != round.Destinations.Choose(spec.Destination)
-            || (spec.Tenants.Count > 0 && !spec.Tenants.Contains(tenant))
-            || (sender.GrantedTenants.Count > 0 && !sender.GrantedTenants.Contains(tenant))
-            || series.Group.Length > CountLimits.GroupLengthMax)
-            return;
-        var isKnown = TryAddTenant(node.Tenants, tenant);
-        if (isKnown) TryAddTenant(record.Tenants, tenant);
+        var counts = destination == round.Destinations.Choose(spec.Destination)
+            && (spec.Tenants.Count == 0 || spec.Tenants.Contains(tenant))
+            && (sender.GrantedTenants.Count == 0 || sender.GrantedTenants.Contains(tenant))
+            && series.Group.Length <= CountLimits.GroupLengthMax;
+        return counts ? tenant : null;
+    }
+
+    private void AddBuckets(Arrival arrival, LineCounter counter, CountPartition partition, CountSeries series)
+    {
+        var now = arrival.Now;
+        var shift = CountBuckets.GetShift(arrival.SkewMs, counter.BucketMs);
+        long? latest = null;
         foreach (var (reported, lines, value) in series.Buckets.Zip(series.Lines, series.Values))
         {
-            var bucket = counter.IsByArrival ? counter.GetBucket(round.Now) : reported;
-            if (lines is <= 0 or > 1L << 40 || !double.IsFinite(value) || (value < 0 && !counter.IsUnwrapped)
-                || !counter.IsNeeded(bucket, round.Now))
-                continue;
-            var partition = new CountPartition(counter.Id, "", tenant);
-            if (isKnown && state.Counts.Add(counter, partition, series.Group, bucket, lines, value) is { } sum)
-            {
-                if (spec.KeepsExample) sum.Example = FaultText.Cut(series.Example, CountLimits.ExampleBytesMax);
-                if (round.Now - sum.RotatedAt > counter.RangeMs + counter.OffsetMs)
-                    (sum.EarlierNodes, sum.Nodes, sum.RotatedAt) = (sum.Nodes, ByteString.Empty, round.Now);
-                (sum.Nodes, sum.Node) = (NodeSet.Add(sum.Nodes, node.Slot), sender.Name);
-            }
-            else record.OverflowedAt = round.Now;
+            if (lines is <= 0 or > 1L << 40 || !double.IsFinite(value) || (value < 0 && !counter.IsUnwrapped)) continue;
+            var bucket = reported + shift;
+            if (counter.IsByArrival && (reported == 0 || bucket > counter.GetBucket(now)))
+                bucket = counter.GetBucket(now);
+            var isPast = arrival.IsLate && bucket < counter.GetFirstBucket(now)
+                && bucket >= counter.GetFirstBucket(now - CountLimits.LateMsMax);
+            if (!isPast && !counter.IsNeeded(bucket, now)) continue;
+            var table = isPast ? late.History : memory.Counts;
+            if (table.Add(counter, partition, series.Group, bucket, lines, value) is not { } sum) continue;
+
+            latest = Math.Max(bucket, latest ?? bucket);
+            if (counter.Spec.KeepsExample) sum.Example = FaultText.Cut(series.Example, CountLimits.ExampleBytesMax);
+            if (now - sum.RotatedAt > counter.WindowMs)
+                (sum.EarlierNodes, sum.Nodes, sum.RotatedAt) = (sum.Nodes, ByteString.Empty, now);
+            sum.Nodes = NodeSet.Add(sum.Nodes, arrival.Node.Slot);
+            sum.Node = arrival.Name;
         }
+
+        if (latest is not null) nodes.NoteMatch(arrival.Node, counter, partition.Tenant, latest.Value);
     }
 
-    /// <summary>Makes room, so that tenants that come and go do not use up the node's limit.</summary>
-    private void ForgetIdleTenants(EvaluationRound round, Member member, CountingNode node)
-    {
-        var active = node.Tenants.Intersect(round.Destinations.ListTenants(member.State)
-            .Concat(state.Counts.Partitions.Select(partition => partition.Tenant))).ToList();
-        node.Tenants.Clear();
-        node.Tenants.Add(active);
-    }
-
-    private bool TryAddTenant(ICollection<string> tenants, string tenant)
-    {
-        if (tenants.Contains(tenant)) return true;
-        if (tenants.Count >= AlertLimits.TenantsMax || tenant.Length > TenantLengthMax) return false;
-        tenants.Add(tenant);
-        state.NoteChange(isUrgent: false);
-        return true;
-    }
-
-    private void SetStatus(string id, CountingNode node, CountStatus status)
-    {
-        if (node.Status != status) state.NoteChange(isUrgent: false);
-        node.Status = status;
-        if (status == CountStatus.Current) return;
-        if (status == CountStatus.Unreachable) _contacts.Remove(id);
-        Missing = NodeSet.Add(Missing, node.Slot);
-        if (node is { IsWriter: false, Tenants.Count: 0 }) _incompleteTenants = null;
-        else _incompleteTenants?.UnionWith(node.Tenants);
-    }
-
-    private CountingNode Register(string id, string name, bool isWriter)
-    {
-        if (state.Snapshot.Nodes.TryGetValue(id, out var known)) return known;
-        while (!_slots.Add(_freeSlot)) _freeSlot++;
-        return state.Snapshot.Nodes[id] = new CountingNode { Slot = _freeSlot, Name = name, IsWriter = isWriter };
-    }
-
-    private void Remove(string id, CountingNode node)
-    {
-        state.Snapshot.Nodes.Remove(id);
-        _contacts.Remove(id);
-        _slots.Remove(node.Slot);
-        _freeSlot = Math.Min(_freeSlot, node.Slot);
-        state.NoteChange(isUrgent: false);
-    }
-
-    private Contact GetContact(Member member) =>
-        _contacts.TryGetValue(member.Id, out var known) && known.StartedAt == member.StartedAt
-            ? known : _contacts[member.Id] = new Contact(member.StartedAt);
-
-    /// <summary>The exchange with one run of a node.</summary>
-    private sealed record Contact(DateTimeOffset StartedAt)
-    {
-        public string Digest { get; set; } = "";
-
-        public bool IsOutdated { get; set; }
-
-        public long AskedAt { get; set; }
-
-        /// <summary>Since then, it has had the counters and has reported its older counts.</summary>
-        public long? InStepSince { get; set; }
-    }
+    /// <param name="SkewMs">How far the evaluator's clock is ahead of the node's.</param>
+    /// <param name="IsLate">The counts have waited on the node, so past windows may have lacked them.</param>
+    private readonly record struct Arrival(CountingNode Node, string Name, long SkewMs, bool IsLate, long Now);
 }

@@ -1,4 +1,3 @@
-using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
@@ -6,44 +5,79 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>One term of this node as the evaluator. It does no I/O. Callers hold the state's gate.</summary>
+/// <summary>What has happened since the last round.</summary>
+/// <param name="Problems">Null if they were not read for this round.</param>
+/// <param name="ListMembers">Is called only in some rounds.</param>
+internal sealed record RoundInput(
+    IReadOnlyList<(Member Sender, CountReport Report)> Reports, IEnumerable<Problem>? Problems,
+    Func<IReadOnlyList<Member>> ListMembers, IHostInventory? Inventory);
+
+/// <param name="Orders">To be sent after the state has been saved.</param>
+internal sealed record RoundOutput(List<Fault> Faults, List<(string Node, CountOrder Order)> Orders);
+
+/// <summary>One term of this node as the evaluator: a state machine without I/O, clock or lock. Counts, the states of
+/// the nodes, rules and the time go in; alerts, orders and due messages come out.</summary>
 internal sealed class Evaluator
 {
-    private readonly AlertState _state;
+    private readonly AlertMemory _memory;
+    private readonly NodeRoster _nodes;
+    private readonly LateCounts _late;
+    private readonly CountCollector _counts;
     private readonly RuleEvaluator _rules;
     private readonly long _startedAt;
+    private RuleSet? _stored;
     private long _reviewedAt;
 
-    public Evaluator(AlertState state, string self, long now)
+    public Evaluator(AlertMemory memory, string self, EvaluationRound first)
     {
-        (_state, _startedAt, Nodes) = (state, now, new CountCollector(state, self));
-        _rules = new RuleEvaluator(state, Nodes);
+        _memory = memory;
+        _startedAt = first.Now;
+        _nodes = new NodeRoster(memory, self, first);
+        _late = new LateCounts(memory.Counts, first.Now);
+        _counts = new CountCollector(memory, _nodes, _late);
+        _rules = new RuleEvaluator(memory, _nodes, _late);
+        Schedule = new NotificationSchedule(memory);
     }
 
-    public CountCollector Nodes { get; }
+    public NotificationSchedule Schedule { get; }
 
-    /// <param name="problems">Null if they were not read for this round.</param>
-    public List<Fault> Run(
-        EvaluationRound round, IEnumerable<(Member Sender, CountReport Report)> reports, IEnumerable<Problem>? problems,
-        Func<IReadOnlyList<Member>> listMembers, IHostInventory? inventory)
+    /// <summary>Whether the next round has work, even if nothing is reported.</summary>
+    public bool IsBusy => _nodes.IsSettling || _late.IsWaiting;
+
+    public RoundOutput Run(EvaluationRound round, RoundInput input)
     {
-        _rules.Prepare(round);
-        foreach (var (sender, report) in reports) Nodes.Add(round, sender, report);
-        if (Math.Abs(round.Now - _reviewedAt) >= Nodes.GapMs / 2)
+        StoreRules(round.Rules);
+        _counts.Prepare(round);
+        foreach (var (sender, report) in input.Reports) _counts.Add(round, sender, report);
+        if (round.Now - _reviewedAt >= _nodes.GapMs / 2)
         {
             _reviewedAt = round.Now;
-            Nodes.Review(round, listMembers(), inventory);
+            _nodes.Review(round, input.ListMembers(), input.Inventory);
         }
 
-        var tracker = new AlertTracker(_state, round);
+        var tracker = new AlertTracker(_memory, round.Settings.Receivers, round.Now);
         var faults = _rules.Evaluate(round, tracker);
-        if (problems is not null) ProblemAlerts.Update(_state, tracker, round, problems, _startedAt);
+        if (input.Problems is { } problems) ProblemAlerts.Update(_memory, tracker, round, problems, _startedAt);
         tracker.Trim();
 
-        if (round.Now - _state.Snapshot.DroppedAt < TimeSpan.MillisecondsPerHour)
-            faults.Add(AlertFaults.QueueFull.Create());
-        faults.AddRange(_state.Snapshot.Nodes.Values.Where(node => node.Status == CountStatus.Outdated)
+        var snapshot = _memory.Snapshot;
+        if (round.Now - snapshot.DroppedAt < TimeSpan.MillisecondsPerHour) faults.Add(AlertFaults.QueueFull.Create());
+        faults.AddRange(snapshot.Nodes.Values.Where(node => node.Status == CountStatus.Outdated)
             .Select(node => AlertFaults.OlderNode.Create(node.Name)));
-        return faults;
+        faults.AddRange(Schedule.Review(round.Settings, round.Now));
+        return new RoundOutput(faults, _nodes.TakeOrders());
+    }
+
+    private void StoreRules(RuleSet rules)
+    {
+        var stored = _memory.Snapshot.Rules;
+        if (rules == _stored) return;
+        _stored = rules;
+        var isSame = stored.Count == rules.Records.Count
+            && rules.Records.All(one => one.Value.Equals(stored.GetValueOrDefault(one.Key)));
+        if (isSame) return;
+        stored.Clear();
+        stored.Add(rules.Records);
+        _memory.NoteChange(Urgency.Now);
     }
 }

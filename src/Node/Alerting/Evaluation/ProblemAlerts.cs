@@ -1,5 +1,4 @@
 using Weir.Node.Alerting.Rules;
-using Weir.Node.Alerting.State;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Foundation.Faults;
@@ -16,17 +15,17 @@ internal static class ProblemAlerts
     /// <param name="startedAt">When this node began to evaluate. After a restart, faults take time to show again.
     /// </param>
     public static void Update(
-        AlertState state, AlertTracker tracker, EvaluationRound round, IEnumerable<Problem> problems, long startedAt)
+        AlertMemory memory, AlertTracker tracker, EvaluationRound round, IEnumerable<Problem> problems, long startedAt)
     {
         var options = round.Settings.Options;
         var least = options.Problems == AlertedProblems.Error ? ProblemLevel.Error : ProblemLevel.Warning;
         var byCode = problems.Where(problem => problem.Level >= least)
             .ToLookup(problem => problem.Code.Length > 0 ? problem.Code : ComponentFaults.Unclassified.Code);
         var codes = byCode.Select(same => same.Key).OrderBy(code => FaultCatalogue.Find(code) is null).Take(CodesMax)
-            .Union(state.Snapshot.Active.Values.Where(alert => alert.Tenant.Length == 0).Select(alert => alert.Rule));
-        var isStarting = Math.Abs(round.Now - startedAt) < options.ProblemsFor.TotalMilliseconds;
+            .Union(memory.Snapshot.Active.Values.Where(alert => alert.Tenant.Length == 0).Select(alert => alert.Rule));
+        var isStarting = round.Now - startedAt < options.ProblemsFor.TotalMilliseconds;
         // When only the cause of an outage changes, the old alert lasts until the new one has fired.
-        var pending = state.Snapshot.Active.Values.Where(alert => alert is { Tenant: "", FiredAt: 0 })
+        var pending = memory.Snapshot.Active.Values.Where(alert => alert is { Tenant: "", FiredAt: 0 })
             .Select(GetPlace).ToHashSet();
         foreach (var code in codes.ToList())
         {

@@ -1,5 +1,4 @@
 using Weir.Node.Alerting.Rules;
-using Weir.Node.Alerting.State;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
@@ -7,94 +6,96 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.Evaluation;
 
-/// <summary>Evaluates the rules on the summed counts, for each tenant. It lives as long as this node is the
-/// evaluator. Callers hold the state's gate.</summary>
-internal sealed class RuleEvaluator(AlertState state, CountCollector nodes)
+/// <summary>Evaluates the rules on the summed counts, for each tenant. It lives for one term of the evaluator.
+/// </summary>
+internal sealed class RuleEvaluator(AlertMemory memory, NodeRoster nodes, LateCounts late)
 {
-    private const long IntervalMsMax = 10_000;
-
     private readonly Dictionary<string, (long At, Fault? Fault)> _results = [];
-    private bool _hasStarted;
 
     /// <summary>A result changes with new counts, or when a bucket leaves the window.</summary>
     public static long GetIntervalMs(AlertRule rule) =>
-        rule.Expression.Counters.Select(counter => counter.BucketMs).Append(IntervalMsMax).Min();
+        rule.Expression.Counters.Select(counter => counter.BucketMs).Append(AlertTracker.IntervalMsMax).Min();
 
-    /// <summary>Starts observing new counters, and removes old counters and buckets.</summary>
-    public void Prepare(EvaluationRound round)
+    /// <returns>The tenants that have counts, by counter id.</returns>
+    public static ILookup<string, string> ListCounted(CountTable counts) =>
+        counts.Partitions.ToLookup(one => one.Counter, one => one.Tenant);
+
+    /// <summary>Unless a rule names its tenants, a service is absent only in the tenants where it has been, and that it
+    /// has not left.</summary>
+    public static HashSet<string> ListTenants(
+        EvaluationRound round, AlertSnapshot stored, AlertRule rule, ILookup<string, string> counted)
     {
-        var (records, counters) = (state.Snapshot.Counters, round.Settings.Counters);
-        foreach (var id in records.Keys.Except(counters.Keys).ToList()) records.Remove(id);
-        foreach (var (id, counter) in counters)
+        var (expression, destinations) = (rule.Expression, round.Destinations);
+        if (expression.Scope.Tenants.Count > 0) return [.. expression.Scope.Tenants];
+        var counters = round.Rules.ListCounters(rule);
+        var tenants = counters.SelectMany(counter => counted[counter.Id]).ToHashSet();
+        if (expression.DetectsAbsence)
         {
-            var window = counter.RangeMs + counter.OffsetMs;
-            if (!records.TryGetValue(id, out var record))
+            var known =
+                from counter in counters
+                let record = stored.Counters.GetValueOrDefault(counter.Id)
+                from tenant in record?.Tenants ?? []
+                group TenantMoves.HasLeft(record!, tenant, counter.WindowMs) by tenant;
+            foreach (var hasLeft in known)
             {
-                records[id] = new CounterRecord { ReadyAt = round.Now + window };
-                state.NoteChange(isUrgent: false);
-            }
-            else if (!_hasStarted)
-            {
-                // Nothing was observed during a downtime. A short one must not postpone a daily rule by a day.
-                var downtime = round.Now - state.Snapshot.SavedAt;
-                record.ReadyAt = Math.Max(record.ReadyAt, round.Now + Math.Min(window, downtime));
+                if (hasLeft.Contains(false)) tenants.Add(hasLeft.Key);
+                else tenants.Remove(hasLeft.Key);
             }
         }
 
-        _hasStarted = true;
-        state.Counts.Expire(id => counters.GetValueOrDefault(id)?.GetFirstBucket(round.Now) ?? long.MaxValue);
+        if (tenants.Count == 0)
+            tenants.Add(destinations.ResolveTenant(destinations.Choose(expression.Scope.Destination), ""));
+        return tenants;
     }
 
     public List<Fault> Evaluate(EvaluationRound round, AlertTracker tracker)
     {
-        var rules = round.Settings.Rules.ToDictionary(rule => rule.Id);
-        foreach (var id in _results.Keys.Where(id => !rules.ContainsKey(id))) _results.Remove(id);
-        state.Snapshot.Active.Values.Where(alert => alert.Tenant.Length > 0 && !rules.ContainsKey(alert.Rule))
-            .ToList().ForEach(tracker.End);
+        var rules = round.Rules;
+        foreach (var id in _results.Keys.Where(id => !rules.Records.ContainsKey(id))) _results.Remove(id);
+        memory.Snapshot.Active.Values.Where(alert => alert.Tenant.Length > 0 && !IsCovered(rules, alert)).ToList()
+            .ForEach(tracker.Remove);
 
-        var counted = state.Counts.Partitions.ToLookup(one => one.Counter, one => one.Tenant);
-        foreach (var rule in rules.Values)
+        late.Plan(rules);
+        var (counted, waiting) = (ListCounted(memory.Counts), late.ListWaiting());
+        foreach (var rule in rules.Rules)
         {
-            var interval = rule.Expression.Counters is [{ IsByArrival: true }] ? 1 : GetIntervalMs(rule);
-            if (round.Now / interval != _results.GetValueOrDefault(rule.Id).At / interval)
-                _results[rule.Id] = (round.Now, Evaluate(round, tracker, rule, ListTenants(round, rule, counted)));
+            var interval = rule.Expression.Short is null ? GetIntervalMs(rule) : 1;
+            var isDue = round.Now / interval != _results.GetValueOrDefault(rule.Id).At / interval;
+            if (!isDue && !waiting.Contains(rule.Id)) continue;
+            var tenants = ListTenants(round, memory.Snapshot, rule, counted);
+            tenants.UnionWith(waiting[rule.Id]);
+            _results[rule.Id] = (round.Now, Evaluate(round, tracker, rule, tenants));
         }
 
-        return [.. _results.Values.Select(one => one.Fault).Concat(rules.Values.Select(round.Destinations.Check))
+        return [.. _results.Values.Select(one => one.Fault).Concat(rules.Rules.Select(round.Destinations.Check))
             .OfType<Fault>()];
     }
 
-    /// <summary>Unless a rule names its tenants, a service is absent only in the tenants where it has been.</summary>
-    private HashSet<string> ListTenants(EvaluationRound round, AlertRule rule, ILookup<string, string> counted)
-    {
-        var (expression, destinations) = (rule.Expression, round.Destinations);
-        if (expression.Scope.Tenants.Count > 0) return [.. expression.Scope.Tenants];
-        return [.. expression.Counters.SelectMany(counter => counted[counter.Id]
-                .Concat(expression.DetectsAbsence ? state.Snapshot.Counters[counter.Id].Tenants : []))
-            .DefaultIfEmpty(destinations.ResolveTenant(destinations.Choose(expression.Scope.Destination), ""))];
-    }
+    private static bool IsCovered(RuleSet rules, AlertRecord alert) =>
+        rules.Records.TryGetValue(alert.Rule, out var rule)
+        && (rule.Tenants.Count == 0 || rule.Tenants.Contains(alert.Tenant));
 
     private Fault? Evaluate(EvaluationRound round, AlertTracker tracker, AlertRule rule, HashSet<string> tenants)
     {
-        var counters = rule.Expression.Counters;
-        var isObserved = counters.All(counter => round.Now >= state.Snapshot.Counters[counter.Id].ReadyAt);
-        var isWhole = counters.All(one => round.Now - state.Snapshot.Counters[one.Id].OverflowedAt > one.RangeMs);
+        var counters = round.Rules.ListCounters(rule);
+        var isWhole = counters.TrueForAll(one => round.Now - GetRecord(one).OverflowedAt > one.RangeMs);
+        var alerts = tracker.Find(rule.Id).Where(one => IsCovered(round.Rules, one)).ToLookup(one => one.Tenant);
         Fault? failure = null;
-        foreach (var tenant in tenants.Union(tracker.Find(rule.Id).Select(alert => alert.Tenant)))
+        foreach (var tenant in tenants.Union(alerts.Select(same => same.Key)))
         {
-            var policy = new AlertPolicy(rule.Id, rule.Name, tenant, rule.For, rule.KeepFiringFor, rule.Labels.Keys)
-            {
-                MayFire = !rule.Expression.DetectsAbsence || counters.Count == 0
-                    || (isObserved && nodes.IsComplete(tenant)),
-                IsHeld = alert => !NodeSet.Intersect(alert.Nodes, nodes.Missing).IsEmpty,
-            };
+            var missing = nodes.FindMissing(counters, tenant, round.Now);
+            var policy = CreatePolicy(rule, tenant, counters, missing, round.Now);
             try
             {
-                var groups = ReadGroups(counters, tenant, round.Now);
-                var results = tenants.Contains(tenant)
-                    ? rule.Expression.Evaluate(groups.ToLookup(group => group.Series.Counter)) : [];
-                isWhole &= tracker.Update(policy, results.Where(result => result.HasValues).Select(result =>
-                    new Condition(StoreSeries.KeyOf(result.Labels), it => Describe(it, rule, result, groups, round))));
+                var episodes = policy.IsDelayed ? [] : late.Replay(round, rule, tenant);
+                episodes.RemoveAll(one => tracker.HasCovered(
+                    AlertTracker.GetKey(rule.Id, tenant, one.Key), one.Start, one.End > 0 ? one.End : round.Now));
+                var conditions = !tenants.Contains(tenant) ? []
+                    : new RuleConditions(rule, missing, round.Settings.Options.ExternalUrl, round.Now)
+                        .Create(round.Rules.ReadGroups(rule, memory.Counts, tenant, round.Now), episodes);
+                isWhole &= tracker.Update(policy, conditions);
+                foreach (var alert in alerts[tenant].Where(alert => alert.HeldAt > 0))
+                    MissingCounts.Annotate(alert, missing.ListHolding(alert));
             }
             catch (StoreLimitException failed)
             {
@@ -105,37 +106,23 @@ internal sealed class RuleEvaluator(AlertState state, CountCollector nodes)
         return failure ?? (isWhole ? null : AlertFaults.TooManyGroups.Create(rule.Name));
     }
 
-    private List<GroupValue> ReadGroups(IEnumerable<LineCounter> counters, string tenant, long now) =>
-    [
-        .. from counter in counters
-        from series in state.Counts.Find(new CountPartition(counter.Id, "", tenant))
-        let value = counter.Evaluate(series, now)
-        where value is not null
-        select new GroupValue(series, GroupKey.Parse(series.Group), value.Value),
-    ];
-
-    private void Describe(
-        AlertRecord alert, AlertRule rule, StoreSeries result, List<GroupValue> groups, EvaluationRound round)
+    private AlertPolicy CreatePolicy(
+        AlertRule rule, string tenant, List<LineCounter> counters, MissingCounts missing, long now)
     {
-        var data = new AlertData(result.Labels, result.Values[0], round.Settings.Options.ExternalUrl);
-        foreach (var (name, value) in result.Labels) alert.Labels[name] = value;
-        foreach (var (name, template) in rule.Labels) alert.Labels[name] = template.Expand(data, round.Now);
-        foreach (var (name, template) in rule.Annotations) alert.Annotations[name] = template.Expand(data, round.Now);
-        (alert.Value, alert.Filter) = (data.Value, rule.Expression.SearchFilter);
-        alert.WindowMs = rule.Expression.Counters is [var first, ..] ? first.RangeMs + first.OffsetMs : 0;
+        var trend = rule.Expression.Trend;
+        return new AlertPolicy(rule.Id, rule.Name, tenant, rule.For, rule.KeepFiringFor, rule.Labels.Keys)
+        {
+            MayFire = trend != RuleTrend.Any || counters.TrueForAll(counter => now >= GetRecord(counter).ReadyAt),
+            IsDelayed = trend != RuleTrend.Monotone && missing.IsRecent,
+            IsHeld = alert => missing.Holds(alert) || IsEdited(alert),
+            IsResumed = alert => IsEdited(alert)
+                || (now - alert.HeldAt < AlertLimits.DoubtMsMax && nodes.HasReturning(alert.Nodes, now)),
+        };
 
-        var labels = result.Labels.ToArray();
-        var own = groups.FindAll(group => AreCompatible(labels, group.Labels));
-        (alert.Example, alert.Node) = own is [{ Series: var series }, ..] ? (series.Example, series.Node) : ("", "");
-        alert.Nodes = own.SelectMany(group => new[] { group.Series.Nodes, group.Series.EarlierNodes })
-            .Aggregate(NodeSet.Intersect(alert.Nodes, nodes.Missing), NodeSet.Unite);
+        // The new counter of an edited rule has not seen the lines that the alert has fired for.
+        bool IsEdited(AlertRecord alert) => alert.FiredAt > 0 && counters.Exists(counter =>
+            alert.FiredAt < GetRecord(counter).CreatedAt && now < GetRecord(counter).CreatedAt + counter.WindowMs);
     }
 
-    /// <summary>A group contributes to a result unless they differ in a label that both have.</summary>
-    private static bool AreCompatible(KeyValuePair<string, string>[] result, Dictionary<string, string> group)
-    {
-        foreach (var (name, value) in result)
-            if (group.TryGetValue(name, out var own) && own != value) return false;
-        return true;
-    }
+    private CounterRecord GetRecord(LineCounter counter) => memory.Snapshot.Counters[counter.Id];
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 
@@ -25,7 +26,7 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
         get
         {
             var firing = Alerts.Where(alert => alert.ResolvedAt == 0).ToList();
-            return Severities[(firing.Count > 0 ? firing : Alerts).Max(RankSeverity)];
+            return Severities[(firing.Count > 0 ? firing : Alerts).Max(AlertTracker.RankSeverity)];
         }
     }
 
@@ -41,14 +42,4 @@ internal sealed record Notification(IReadOnlyList<AlertRecord> Alerts, string Ex
     /// <returns>"" without an external URL.</returns>
     public string CreateLink(AlertRecord alert) => ExternalUrl.Length == 0 ? ""
         : $"{ExternalUrl.TrimEnd('/')}/{(alert.Filter.Length > 0 ? CreateSearchLink(alert) : "#/alerts")}";
-
-    /// <summary>A missing or unknown severity counts as a warning.</summary>
-    private static int RankSeverity(AlertRecord alert) =>
-        alert.Labels.GetValueOrDefault("severity", "").ToLowerInvariant() switch
-        {
-            "critical" or "page" or "fatal" or "emergency" => 3,
-            "error" or "high" or "major" => 2,
-            "info" or "low" or "none" => 0,
-            _ => 1,
-        };
 }

@@ -1,18 +1,16 @@
 using System.Collections.Concurrent;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Alerting.State;
-using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
+using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Alerting.Notifying;
 
 /// <summary>Sends the due messages. Each receiver has its own task while it has some, so a failing one delays no
 /// other.</summary>
-/// <param name="getSettings">The current settings. A retry uses a URL that was corrected in the meantime.</param>
-internal sealed class Notifier(
-    AlertState state, Func<AlertSettings> getSettings, MetricRegistry metrics, TimeProvider time) : IAsyncDisposable
+internal sealed class Notifier(AlertState state, NodeEvents events, TimeProvider time) : IAsyncDisposable
 {
     private static readonly Backoff Retry = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
     private static readonly TimeSpan RetryAfterMax = TimeSpan.FromMinutes(15);
@@ -32,7 +30,7 @@ internal sealed class Notifier(
             await task;
         }
 
-        foreach (var receiver in getSettings().Receivers.Where(receiver => !_sending.ContainsKey(receiver.Name)))
+        foreach (var receiver in state.Settings.Receivers.Where(receiver => !_sending.ContainsKey(receiver.Name)))
             _sending[receiver.Name] = SendDueAsync(receiver.Name);
     }
 
@@ -43,28 +41,23 @@ internal sealed class Notifier(
         _stop.Dispose();
     }
 
+    /// <summary>Each retry reads the settings, and so uses a URL that was corrected in the meantime.</summary>
     private async Task SendDueAsync(string name)
     {
         using var client = new ReceiverClient(time);
-        for (var failures = 0; getSettings().Receivers.Find(one => one.Name == name) is { } receiver;)
+        for (var failures = 0; state.Settings.Receivers.Find(one => one.Name == name) is { } receiver;)
         {
-            var schedule = new NotificationSchedule(state, receiver, time.GetUtcNow().ToUnixTimeMilliseconds());
-            List<AlertRecord> alerts;
-            Notification message;
-            lock (state.Gate)
+            if (state.FindDue(receiver, skipped: failures) is not { } due) break;
+            var requests = 0;
+            var sender = new MessageSender(state, receiver, async message =>
             {
-                if (schedule.FindDue() is not [_, ..] due) break;
-                alerts = due[failures % due.Count]; // a message that is always rejected must not block the others
-                message = schedule.Create(alerts, getSettings().Options.ExternalUrl);
-            }
-
-            var (failure, retryAfter) = await client.SendAsync(receiver, message, _stop.Token);
-            metrics.Counter("weir_alert_notifications_total", "Attempts to notify a receiver.", "receiver", "outcome")
-                .With(name, failure is null ? "sent" : "failed").Increment();
-            var pause = ReceiverRequests.GetPause(receiver.Type);
+                if (requests++ > 0) await Task.Delay(receiver.Pause, time, _stop.Token);
+                return await PostAsync(client, receiver, message);
+            });
+            var (failure, retryAfter) = await sender.SendAsync(due);
+            var pause = receiver.Pause;
             if (failure is null)
             {
-                lock (state.Gate) schedule.Confirm(alerts, message);
                 _failures.TryRemove(name, out _);
                 failures = 0;
             }
@@ -79,5 +72,20 @@ internal sealed class Notifier(
         }
 
         _failures.TryRemove(name, out _);
+    }
+
+    private async Task<SendOutcome> PostAsync(ReceiverClient client, AlertReceiver receiver, Notification message)
+    {
+        var outcome = await client.SendAsync(receiver, message, _stop.Token);
+        events.Metrics
+            .Counter("weir_alert_notifications_total", "Attempts to notify a receiver.", "receiver", "outcome")
+            .With(receiver.Name, outcome.Failure is null ? "sent" : "failed").Increment();
+        // A failure is a fault, which is logged when it begins and not at each retry.
+        if (outcome.Failure is not null) return outcome;
+        var firing = message.Alerts.Count(alert => alert.ResolvedAt == 0);
+        events.Log.Write(LogSeverity.Info, "alerts", "notification sent",
+            new("receiver", receiver.Name), new("alert", message.Name), new("tenant", message.Tenant),
+            new("firing", firing), new("resolved", message.Alerts.Count - firing));
+        return outcome;
     }
 }

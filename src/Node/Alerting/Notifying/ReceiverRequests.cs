@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Protocol.Cluster;
@@ -20,11 +21,6 @@ internal static partial class ReceiverRequests
 
     private const int LinkLengthMax = 800, DiscordSuppressEmbeds = 1 << 2;
     private const string AlertsPath = "/api/v2/alerts";
-
-    /// <summary>The pause after a message: Slack allows one a second. ntfy allows a burst of 60, and Discord announces
-    /// its limits with status 429.</summary>
-    public static TimeSpan GetPause(ReceiverType type) =>
-        type is ReceiverType.Alertmanager or ReceiverType.Webhook ? TimeSpan.Zero : TimeSpan.FromSeconds(1);
 
     /// <exception cref="TemplateException">The receiver's body template fails on this message.</exception>
     public static (Uri Url, HttpContent Content) Create(AlertReceiver receiver, Notification message)

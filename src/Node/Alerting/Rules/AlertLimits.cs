@@ -8,11 +8,23 @@ internal static class AlertLimits
     /// <summary>Characters of all range expressions, which travel to each host in one message.</summary>
     public const int CounterTextMax = 500_000;
 
-    /// <summary>Of one rule and tenant, or one problem code. One more alert stands for the rest.</summary>
+    /// <summary>Of one rule and tenant, or one problem code. Overflow alerts stand for the rest.</summary>
     public const int AlertsEachMax = 100;
 
-    /// <summary>Beyond this many pending and firing alerts, a rule and tenant gets only the one for the rest.</summary>
+    /// <summary>Pending and firing. Beyond it, only tenants that have less than an equal share get more.</summary>
     public const int AlertsMax = 2000;
+
+    /// <summary>The alerts for the rest of one rule and tenant. Further ones are merged by their receivers.</summary>
+    public const int OverflowRoutesMax = 20;
+
+    /// <summary>The longest that missing counts delay a firing, and how long a stopped node is missing.</summary>
+    public const long DoubtMsMax = 2 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>How long the rules of a missing file still run, because a deployment may be replacing it.</summary>
+    public const long MissingFileMsMax = 5 * TimeSpan.MillisecondsPerMinute;
+
+    /// <summary>Of the alerts in one message, as protobuf. Common web servers accept 1 MiB of JSON.</summary>
+    public const int MessageBytesMax = 256 << 10;
 
     /// <summary>Resolved alerts that wait for a receiver.</summary>
     public const int QueuedMax = 2500;

@@ -1,5 +1,4 @@
 using Weir.Node.Platform.Linux;
-using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Delivery.Counting;
@@ -20,7 +19,7 @@ internal sealed class AlertSettings
     private readonly Dictionary<string, RuleFile> _files = [];
     private readonly RuleScope _scope;
 
-    /// <param name="previous">Supplies the rules of the files that are unchanged, or have become invalid.</param>
+    /// <param name="previous">Supplies the rules of the files that are unchanged.</param>
     public AlertSettings(AlertingOptions? block, Func<string, string?> getVariable, AlertSettings? previous)
     {
         Options = block ?? new AlertingOptions();
@@ -35,8 +34,6 @@ internal sealed class AlertSettings
             AddFile(path, tenant, previous?._files.GetValueOrDefault(path));
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
-        CounterList.Specs.Add(Counters.Values.Select(counter => counter.Spec));
-        if (Counters.Count > 0) CounterList.Digest = AlertRule.Hash(Counters.Keys);
         Digest = AlertRule.Hash([
             $"{Options.Problems} {Options.ProblemsFor}", .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
@@ -58,8 +55,6 @@ internal sealed class AlertSettings
 
     /// <summary>By id. Rules share equal counters.</summary>
     public Dictionary<string, LineCounter> Counters { get; } = [];
-
-    public CounterList CounterList { get; } = new();
 
     public List<Fault> Faults { get; } = [];
 
@@ -95,7 +90,8 @@ internal sealed class AlertSettings
         try
         {
             var summary = """{{ printf "%.0f" $value }} matching line{{ if ne $value 1.0 }}s{{ end }} in """;
-            AddRule(new(rule.Name, new RuleExpression(rule, _scope.Override(rule.Tenants, rule.Destination)))
+            var form = new ShortForm(rule.Filter, rule.Count, rule.Window, []);
+            AddRule(new(rule.Name, new RuleExpression(form, _scope.Override(rule.Tenants, rule.Destination)))
             {
                 Labels = rule.Labels.ToDictionary(label => label.Key, one => AlertTemplate.CreateLiteral(one.Value)),
                 Annotations =
@@ -125,7 +121,7 @@ internal sealed class AlertSettings
             foreach (var error in read.Errors) Diagnostics[Reject($"{path}:{error.Place.Line}", error.Message)] = error;
             if (!string.IsNullOrWhiteSpace(source.Text)) Files.Add(path);
             InvalidRules.UnionWith(read.InvalidRules.Select(name => (path, name)));
-            if (read.IsParsed) file = read;
+            file = read;
         }
         catch (Exception unreadable)
             when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
@@ -136,9 +132,10 @@ internal sealed class AlertSettings
                 Files.Add(path);
                 InvalidRules.Add((path, ""));
             }
+
+            return;
         }
 
-        if (file is null) return;
         _files[path] = file;
         Faults.AddRange(file.RecordingRules.Select(place => AlertFaults.RecordingRule.Create($"{path}:{place.Line}")));
         foreach (var rule in file.Rules) AddRule(rule, tenant);

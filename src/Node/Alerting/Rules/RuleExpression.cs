@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Weir.Node.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
@@ -15,14 +16,23 @@ internal sealed record RuleScope(IReadOnlyList<string> Tenants, string Destinati
         tenants.Count > 0 ? tenants : Tenants, destination.Length > 0 ? destination : Destination, KeepsExample);
 }
 
+/// <summary>A rule that fires when <paramref name="Count"/> lines match a search filter.</summary>
+/// <param name="By">The labels that get an alert for each of their values.</param>
+internal sealed record ShortForm(string Filter, int Count, TimeSpan Window, IReadOnlyList<string> By);
+
 /// <summary>The value of one group of a counter.</summary>
-internal sealed record GroupValue(CountSeries Series, Dictionary<string, string> Labels, double Value);
+/// <param name="Counter">The id of the counter in the expression.</param>
+internal sealed record GroupValue(string Counter, CountSeries Series, Dictionary<string, string> Labels, double Value);
 
 /// <summary>Splits an expression into counters, which the hosts run, and an outer query over their results, which the
 /// store's engine evaluates.</summary>
 internal sealed class RuleExpression
 {
+    private const string Service = "service";
+
     private readonly List<LineCounter> _counters = [];
+    private readonly Dictionary<string, string> _fingerprints = [];
+    private readonly List<KeptLabels.Leaf> _keptLabels;
     private readonly LogQlQuery _outer;
     private int _position;
 
@@ -30,19 +40,32 @@ internal sealed class RuleExpression
     public RuleExpression(string text, RuleScope scope)
     {
         (Text, Scope) = (text, scope);
-        _outer = Split(LogQlParser.Parse(text), null);
+        var query = LogQlParser.Parse(text);
+        _outer = Split(query, null);
+        _keptLabels = KeptLabels.Find(_outer);
+        Trend = RuleTrends.Find(query, DetectsAbsence);
     }
 
     /// <summary>The short form.</summary>
     /// <exception cref="LogQlException">The filter is invalid.</exception>
-    public RuleExpression(AlertRuleOptions rule, RuleScope scope)
+    public RuleExpression(ShortForm rule, RuleScope scope)
     {
         (Text, Scope, SearchFilter) = ($"{rule.Filter} >= {rule.Count}", scope, rule.Filter);
+        Short = rule;
         var spec = new CounterSpec { Text = rule.Filter, WindowMs = (long)rule.Window.TotalMilliseconds };
-        _outer = new BinaryQuery(">=", AddCounter(spec, new([])), new NumberQuery(rule.Count), IsBool: false);
+        spec.By.Add(rule.By.Select(name => name == Service ? ServiceName.Name : name).Distinct()
+            .Order(StringComparer.Ordinal));
+        var lines = AddCounter(spec, new([]), CounterText.NormalizeFilter(rule.Filter));
+        _outer = new BinaryQuery(">=", lines, new NumberQuery(rule.Count), IsBool: false);
+        _keptLabels = KeptLabels.Find(_outer);
     }
 
     public string Text { get; }
+
+    /// <summary>Null for a rule of a rule file.</summary>
+    public ShortForm? Short { get; }
+
+    public RuleTrend Trend { get; }
 
     public RuleScope Scope { get; }
 
@@ -51,18 +74,71 @@ internal sealed class RuleExpression
     /// <summary>Finds the lines of the first counter; "" without counters.</summary>
     public string SearchFilter { get; private set; } = "";
 
-    /// <summary>Missing counts could make it fire, as with <c>absent_over_time</c>, <c>unless</c> or <c>&lt;</c>.
+    /// <summary>It can fire in a tenant without lines, as with <c>absent_over_time</c>, <c>unless</c> or <c>&lt;</c>.
     /// </summary>
     public bool DetectsAbsence { get; private set; }
 
-    /// <param name="groups">By counter id.</param>
+    /// <returns>A hash that is equal for counters that count the same lines, however they are written.</returns>
+    public string GetFingerprint(LineCounter counter) => _fingerprints[counter.Id];
+
+    /// <param name="find">Gives the series of a counter.</param>
+    /// <returns>The groups that have lines in their window.</returns>
+    public List<GroupValue> ReadGroups(Func<LineCounter, IEnumerable<CountSeries>> find, long nowMs) =>
+    [
+        .. from counter in _counters
+        from series in find(counter)
+        let value = counter.Evaluate(series, nowMs)
+        where value is not null
+        select new GroupValue(counter.Id, series, ParseGroup(series.Group), value.Value),
+    ];
+
+    /// <returns>Gives the groups that a result with the given labels was computed from, the leftmost counter's first.
+    /// </returns>
+    public Func<IReadOnlyDictionary<string, string>, IEnumerable<GroupValue>> Index(List<GroupValue> groups)
+    {
+        var leaves = _keptLabels.ConvertAll(leaf => (
+            Leaf: leaf,
+            Groups: groups.Where(one => one.Counter == leaf.Counter).ToLookup(one => leaf.GetKey(one.Labels))));
+        return result => leaves.SelectMany(one => one.Groups[one.Leaf.GetKey(result)]);
+    }
+
+    /// <returns>The series for which the rule's condition holds.</returns>
     /// <exception cref="StoreLimitException">There are too many series, or a vector match is ambiguous.</exception>
-    public IReadOnlyList<StoreSeries> Evaluate(ILookup<string, GroupValue> groups) =>
-        new MetricEvaluation((query, found) =>
+    public List<StoreSeries> Evaluate(IEnumerable<GroupValue> groups) => Evaluate(_outer, groups);
+
+    /// <summary>Evaluates the expression without its final comparison with a number.</summary>
+    /// <returns>The values of the series, the nearest to firing first.</returns>
+    /// <inheritdoc cref="Evaluate(IEnumerable{GroupValue})" path="/exception"/>
+    public List<double> Measure(IEnumerable<GroupValue> groups)
+    {
+        var (measured, sign) = (_outer, 1);
+        if (_outer is BinaryQuery { IsBool: false } test && BinaryOperators.IsComparison(test.Operator))
         {
-            foreach (var group in groups[((UnwrapStage)query.Lines.Stages[0]).Label])
-                found(new FoundEntry(group.Labels, query.To - 1, "") { Number = group.Value });
-        }).Evaluate(_outer, [0]);
+            if (test.Right is NumberQuery) (measured, sign) = (test.Left, test.Operator[0] == '<' ? -1 : 1);
+            else if (test.Left is NumberQuery) (measured, sign) = (test.Right, test.Operator[0] == '>' ? -1 : 1);
+        }
+
+        return [.. Evaluate(measured, groups).Select(one => one.Values[0]).OrderByDescending(value => sign * value)];
+    }
+
+    private static List<StoreSeries> Evaluate(LogQlQuery query, IEnumerable<GroupValue> groups)
+    {
+        var byCounter = groups.ToLookup(group => group.Counter);
+        var evaluation = new MetricEvaluation((read, found) =>
+        {
+            foreach (var group in byCounter[((UnwrapStage)read.Lines.Stages[0]).Label])
+                found(new FoundEntry(group.Labels, read.To - 1, "") { Number = group.Value });
+        });
+        return [.. evaluation.Evaluate(query, [0]).Where(series => series.HasValues)];
+    }
+
+    private Dictionary<string, string> ParseGroup(string key)
+    {
+        var labels = GroupKey.Parse(key);
+        if (Short?.By.Contains(Service) == true && labels.Remove(ServiceName.Name, out var service))
+            labels[Service] = service;
+        return labels;
+    }
 
     private LogQlQuery Split(LogQlQuery query, AggregateQuery? parent)
     {
@@ -105,16 +181,20 @@ internal sealed class RuleExpression
             _ => (null, true),
         };
         var by = (grouping.By ?? []).Distinct().Order(StringComparer.Ordinal);
-        var leaf = AddCounter(new() { Text = text, By = { by }, IsWithout = grouping.IsWithout }, range.Lines.Selector);
+        var spec = new CounterSpec { Text = text, By = { by }, IsWithout = grouping.IsWithout };
+        var leaf = AddCounter(spec, range.Lines.Selector, CounterText.NormalizeRange(text, range));
         return range.Function == "absent_over_time" ? leaf with { Function = range.Function } : leaf;
     }
 
     /// <returns>A query that reads one number for each group. Its unwrapped label is the counter's id.</returns>
-    private RangeQuery AddCounter(CounterSpec spec, StreamSelector selector)
+    private RangeQuery AddCounter(CounterSpec spec, StreamSelector selector, string normalized)
     {
         spec.Tenants.Add(Scope.Tenants);
         (spec.Destination, spec.KeepsExample) = (Scope.Destination, Scope.KeepsExample);
         spec.Id = AlertRule.Hash(spec.ToByteString().ToBase64());
+        _fingerprints[spec.Id] = AlertRule.Hash(
+            normalized, $"{spec.WindowMs} {spec.IsWithout} {string.Join(',', spec.By)}", spec.Destination,
+            string.Join(',', spec.Tenants.Order(StringComparer.Ordinal)));
         if (!_counters.Exists(counter => counter.Id == spec.Id)) _counters.Add(new LineCounter(spec));
         var lines = new LogQuery(selector, [new UnwrapStage(spec.Id, NumberUnit.None)]);
         return new RangeQuery("sum_over_time", lines, TimeSpan.FromSeconds(1), TimeSpan.Zero);

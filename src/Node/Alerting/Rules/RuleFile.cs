@@ -27,9 +27,6 @@ internal sealed class RuleFile
 
     public RuleScope Scope { get; }
 
-    /// <summary>False if the file as a whole is invalid.</summary>
-    public bool IsParsed => _groupLists > 0 || !_diagnostics.HasErrors;
-
     public List<AlertRule> Rules { get; } = [];
 
     /// <summary>The names of the rules that were skipped; "" if an error can affect any rule.</summary>

@@ -1,98 +1,288 @@
-using Google.Protobuf;
+using Weir.Node.Alerting.Evaluation;
 using Weir.Node.Alerting.Rules;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
 
-/// <summary>The alerts, silences and counts that survive a restart. On a writer that does not evaluate, it is a
-/// replica. Callers hold <see cref="Gate"/>.</summary>
+/// <summary>The one owner of the alerts, silences and counts. Others get copies, and change them only through its
+/// methods, which do no I/O. On a writer that does not evaluate, it holds a replica. Any thread.</summary>
 internal sealed class AlertState
 {
     /// <summary>With the hosts' own delay, a kill then loses at most 10 s of counts.</summary>
-    public static readonly TimeSpan SaveEvery = TimeSpan.FromSeconds(4);
+    private const long SaveEveryMs = 4000;
 
-    private bool _isUrgent;
+    private readonly Lock _gate = new();
+    private readonly ClockWatch _clock;
+    private readonly string _self;
+    private volatile AlertSettings _settings = AlertSettings.None;
+    private volatile bool _isEvaluating;
+    private AlertMemory _memory;
+    private RuleSet? _rules;
+
+    /// <summary>Null before the first round of a term.</summary>
+    private Evaluator? _evaluator;
+
+    private bool _hasSilenceNews;
     private long _savedAt;
 
-    public AlertState(AlertSnapshot stored) => Replace(stored);
-
-    public Lock Gate { get; } = new();
+    /// <param name="self">The id of this node.</param>
+    public AlertState(AlertSnapshot stored, string self, TimeProvider time)
+    {
+        _memory = new AlertMemory(stored);
+        _self = self;
+        _clock = new ClockWatch(time);
+        // A clock that was set back meanwhile shows in a save from the future. One that was set forward is a downtime.
+        var skewMs = CountCollector.GetSkewMs(_memory.SavedAt, ReadClock());
+        if (skewMs < 0) _memory.Shift(skewMs);
+    }
 
     /// <summary>Wakes the loop that evaluates and saves.</summary>
     public Signal Wake { get; } = new();
 
-    /// <summary>Without its counts.</summary>
-    public AlertSnapshot Snapshot { get; private set; } = new();
+    public AlertSettings Settings => _settings;
 
-    public CountTable Counts { get; private set; } = new();
+    public bool IsEvaluating => _isEvaluating;
 
-    public bool HasChanges { get; private set; }
-
-    /// <summary>Whether the nodes have sent lines of more than one tenant.</summary>
-    public bool HasSeveralTenants => Snapshot.Nodes.Values.SelectMany(node => node.Tenants)
-        .Concat(Snapshot.Counters.Values.SelectMany(counter => counter.Tenants)).Distinct().Skip(1).Any();
-
-    /// <param name="isUrgent">Saves at once, as for an alert or a silence. Counts can wait.</param>
-    public void NoteChange(bool isUrgent)
+    /// <returns>The counters of all rules that run.</returns>
+    public CounterList Configure(AlertSettings settings)
     {
-        (HasChanges, _isUrgent) = (true, _isUrgent || isUrgent);
-        if (isUrgent) Wake.Set();
+        lock (_gate)
+        {
+            _settings = settings;
+            return GetRules(ReadClock()).GetList([]);
+        }
     }
 
-    /// <returns>The snapshot if it is time to save it; otherwise null.</returns>
-    public byte[]? TakeChanges(long now, bool isEvaluator)
+    /// <inheritdoc cref="NotificationSchedule.NoteReload"/>
+    public void NoteReload()
     {
-        if (!_isUrgent && !(HasChanges && Math.Abs(now - _savedAt) >= SaveEvery.TotalMilliseconds)) return null;
-        (HasChanges, _isUrgent, _savedAt) = (false, false, now);
-        if (isEvaluator) Snapshot.SavedAt = Math.Max(now, Snapshot.SavedAt + 1);
-        foreach (var (id, _) in Snapshot.Silences.Where(one => one.Value.KeptUntil < now).ToList())
-            Snapshot.Silences.Remove(id);
-        return Serialize();
+        lock (_gate) _evaluator?.Schedule.NoteReload();
+        Wake.Set();
     }
 
-    public byte[] Serialize()
+    public void StartTerm()
     {
-        Snapshot.Counts.Add(Counts.All);
-        var bytes = Snapshot.ToByteArray();
-        Snapshot.Counts.Clear();
-        return bytes;
+        lock (_gate) _isEvaluating = true;
     }
 
-    /// <summary>Adopts another snapshot, and keeps the own silences.</summary>
-    public void Replace(AlertSnapshot other)
+    public void EndTerm()
     {
-        var own = Snapshot;
-        (Snapshot, Counts) = (other, CountTable.Restore(other.Counts));
-        other.Counts.Clear();
-        MergeSilences(own);
+        lock (_gate) (_isEvaluating, _evaluator) = (false, null);
     }
 
-    /// <returns>Whether a silence was added or ended.</returns>
-    public bool MergeSilences(AlertSnapshot other)
+    /// <summary>Runs one round of the term.</summary>
+    public RoundOutput Evaluate(LogDestinations destinations, RoundInput input)
     {
-        var news = other.Silences.Where(one =>
-            !Snapshot.Silences.TryGetValue(one.Key, out var known) || one.Value.EndsAt < known.EndsAt).ToList();
-        foreach (var (id, silence) in news) Snapshot.Silences[id] = silence;
-        return news.Count > 0;
+        lock (_gate)
+        {
+            var now = ReadClock();
+            var round = new EvaluationRound(GetRules(now), destinations, now);
+            return (_evaluator ??= new Evaluator(_memory, _self, round)).Run(round, input);
+        }
+    }
+
+    /// <returns>How long the next round can wait if nothing is reported; zero if it has work.</returns>
+    public TimeSpan GetRest(TimeSpan longest)
+    {
+        lock (_gate)
+        {
+            if (_memory.Changes > Urgency.None || _evaluator?.IsBusy != false) return TimeSpan.Zero;
+            var hasResults = !_memory.Counts.IsEmpty || _memory.Snapshot.Active.Count > 0;
+            return (_rules?.Rules ?? []).Where(rule => hasResults || rule.Expression.DetectsAbsence)
+                .Select(rule => TimeSpan.FromMilliseconds(RuleEvaluator.GetIntervalMs(rule))).Append(longest).Min();
+        }
+    }
+
+    /// <inheritdoc cref="NotificationSchedule.FindDue"/>
+    public DueMessage? FindDue(AlertReceiver receiver, int skipped = 0)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            return _evaluator?.Schedule.FindDue(receiver, now, skipped);
+        }
+    }
+
+    /// <summary>Records that a receiver has accepted a message, or has rejected one with a single update.</summary>
+    /// <param name="rejection">Null if it has accepted the message.</param>
+    public void NoteAnswer(AlertReceiver receiver, DueMessage message, Fault? rejection = null)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            var schedule = _evaluator?.Schedule ?? new NotificationSchedule(_memory);
+            if (rejection is null) schedule.Confirm(receiver, message, now);
+            else schedule.SetAside(receiver, message, rejection, now);
+        }
+    }
+
+    public AlertListing List()
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            var snapshot = _memory.Snapshot;
+            return new AlertListing(
+                [.. snapshot.Active.Values.Select(alert => alert.Clone())],
+                [.. snapshot.Resolved.Where(alert => !alert.IsSuperseded).Select(alert => alert.Clone())],
+                snapshot.Silences.ToDictionary(one => one.Key, one => one.Value.Clone()),
+                [.. snapshot.Nodes.Values.Where(node => NodeRoster.IsMissing(node, now)).Select(node => node.Clone())])
+            {
+                HasSeveralTenants = _memory.HasSeveralTenants,
+            };
+        }
+    }
+
+    public List<RuleStatus> ListRules(LogDestinations destinations)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            return RuleStatus.List(new EvaluationRound(GetRules(now), destinations, now), _memory);
+        }
+    }
+
+    /// <returns>The number of firing alerts by name and tenant; none unless this node evaluates.</returns>
+    public Dictionary<(string Name, string Tenant), int> CountFiring()
+    {
+        lock (_gate)
+        {
+            return _memory.Snapshot.Active.Values.Where(alert => _isEvaluating && alert.FiredAt > 0)
+                .CountBy(alert => (alert.Name, alert.Tenant)).ToDictionary();
+        }
     }
 
     /// <returns>False at the limit of silences.</returns>
     public bool TryAddSilence(string id, SilenceRecord silence)
     {
-        if (Snapshot.Silences.Count >= AlertLimits.SilencesMax)
+        lock (_gate)
         {
-            var (oldest, ended) = Snapshot.Silences.MinBy(one => one.Value.EndsAt);
-            if (ended.EndsAt > silence.StartsAt) return false;
-            Snapshot.Silences.Remove(oldest);
-        }
+            var silences = _memory.Snapshot.Silences;
+            if (silences.Count >= AlertLimits.SilencesMax)
+            {
+                var (oldest, ended) = silences.MinBy(one => one.Value.EndsAt);
+                if (ended.EndsAt > silence.StartsAt) return false;
+                silences.Remove(oldest);
+            }
 
-        Snapshot.Silences[id] = silence;
-        NoteChange(isUrgent: true);
-        return true;
+            silences[id] = silence.Clone();
+            NoteSilence();
+            return true;
+        }
     }
 
-    public bool IsSilenced(AlertRecord alert, long now) => Snapshot.Silences.Values.Any(silence => silence.EndsAt > now
-        && silence.Matchers.All(matcher => alert.Labels.GetValueOrDefault(matcher.Key, "") == matcher.Value));
+    /// <returns>Null if no silence has this id.</returns>
+    public SilenceRecord? EndSilence(string id, long now)
+    {
+        lock (_gate)
+        {
+            if (!_memory.Snapshot.Silences.TryGetValue(id, out var silence)) return null;
+            silence.EndsAt = Math.Min(silence.EndsAt, now);
+            NoteSilence();
+            return silence.Clone();
+        }
+    }
+
+    /// <returns>Whether a silence was added or ended here since the last call.</returns>
+    public bool TakeSilenceNews()
+    {
+        lock (_gate)
+        {
+            var hasNews = _hasSilenceNews;
+            _hasSilenceNews = false;
+            return hasNews;
+        }
+    }
+
+    /// <param name="isLast">The term ends, and its successor must know until when it has observed.</param>
+    /// <param name="hasFailed">The last save has failed.</param>
+    /// <returns>The snapshot if it is time to save it; otherwise null.</returns>
+    public byte[]? TakeChanges(bool isLast = false, bool hasFailed = false)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            var snapshot = _memory.Snapshot;
+            if (hasFailed || (isLast && snapshot.Counters.Count > 0)) _memory.NoteChange();
+            var isDue = isLast || _memory.Changes == Urgency.Now || Math.Abs(now - _savedAt) >= SaveEveryMs;
+            if (_memory.Changes == Urgency.None || !isDue) return null;
+            _memory.Changes = Urgency.None;
+            _savedAt = now;
+            if (_isEvaluating) NoteSave(now);
+            foreach (var (id, _) in snapshot.Silences.Where(one => one.Value.KeptUntil < now).ToList())
+                snapshot.Silences.Remove(id);
+            return _memory.Serialize();
+        }
+    }
+
+    public byte[] Serialize()
+    {
+        lock (_gate) return _memory.Serialize();
+    }
+
+    /// <summary>Adopts the snapshot of another writer if it is newer, and merges the silences.</summary>
+    /// <param name="sentAt">By the other writer's clock; 0 if it did not say.</param>
+    public void Merge(AlertSnapshot other, bool isFromEvaluator, long sentAt)
+    {
+        lock (_gate)
+        {
+            var skewMs = CountCollector.GetSkewMs(sentAt, ReadClock());
+            var own = _memory.Snapshot;
+            var isNewer = other.SavedAt > own.SavedAt || (isFromEvaluator && other.SavedAt != own.SavedAt);
+            if (isNewer && !_isEvaluating)
+            {
+                MergeSilences(other, own);
+                _memory = new AlertMemory(other);
+                _rules = null;
+                if (skewMs != 0) _memory.Shift(skewMs);
+            }
+            else if (!MergeSilences(own, other)) return;
+            _memory.NoteChange(Urgency.Now);
+        }
+
+        Wake.Set();
+    }
+
+    /// <returns>Whether a silence was added or ended.</returns>
+    private static bool MergeSilences(AlertSnapshot target, AlertSnapshot source)
+    {
+        var news = source.Silences.Where(one =>
+            !target.Silences.TryGetValue(one.Key, out var known) || one.Value.EndsAt < known.EndsAt).ToList();
+        foreach (var (id, silence) in news) target.Silences[id] = silence;
+        return news.Count > 0;
+    }
+
+    private void NoteSilence()
+    {
+        _hasSilenceNews = true;
+        _memory.NoteChange(Urgency.Now);
+        Wake.Set();
+    }
+
+    private void NoteSave(long now)
+    {
+        var snapshot = _memory.Snapshot;
+        snapshot.SavedAt = Math.Max(now, snapshot.SavedAt + 1);
+        snapshot.SavedAheadMs = snapshot.SavedAt - now;
+    }
+
+    private RuleSet GetRules(long now) => _rules?.IsCurrent(_settings, now) == true
+        ? _rules : _rules = new RuleSet(_settings, _memory.Snapshot, now);
+
+    /// <summary>After a step of the clock, everything keeps its age, and a new term begins without a downtime.
+    /// </summary>
+    private long ReadClock()
+    {
+        var now = _clock.Read(out var stepMs);
+        if (stepMs == 0) return now;
+        _memory.Shift(stepMs);
+        if (_evaluator is not null) NoteSave(now);
+        if (_memory.Snapshot.SavedAt > 0) _memory.NoteChange(Urgency.Now);
+        _evaluator = null;
+        _rules = null;
+        return now;
+    }
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
 
@@ -9,33 +10,70 @@ namespace Weir.Node.Alerting.State;
 internal sealed class CountReporter
 {
     private static readonly TimeSpan GapMin = TimeSpan.FromSeconds(1), ResendAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan UncountedShownFor = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
     private readonly LineCounting _counting;
-    private readonly StateFile _file;
+    private readonly IStateFile _file;
     private readonly TimeProvider _time;
+    private readonly ClockWatch _clock;
     private readonly Func<string, NodeMessage, ValueTask<bool>> _send;
     private StoredCountReports _saved;
     private CounterList _counters;
     private CountReport? _unconfirmed;
     private HashSet<string> _reported = [];
     private TimeSpan _gap = GapMin;
-    private bool _isAsked, _isComplete;
+    private bool _isAsked, _isComplete, _isExpecting;
     private long _sentAt;
+
+    /// <summary>The counters that are still read while some sources are behind; null if none is behind.</summary>
+    private List<string>? _readCounters;
+
+    private bool _hasSourceNews;
+    private volatile Fault? _uncounted;
 
     /// <summary>Restores the counters, so that no line is missed between the start and the first order.</summary>
     public CountReporter(
-        LineCounting counting, StateFile file, TimeProvider time, Func<string, NodeMessage, ValueTask<bool>> send)
+        LineCounting counting, IStateFile file, TimeProvider time, Func<string, NodeMessage, ValueTask<bool>> send)
     {
         (_counting, _file, _time, _send) = (counting, file, time, send);
+        _clock = new ClockWatch(time);
         _saved = file.Load(StoredCountReports.Parser);
         (_counters, _unconfirmed) = (_saved.Counters ??= new(), _saved.Unconfirmed?.Clone());
         _isComplete = counting.Install(_counters);
-        counting.Restore(_saved.Pending.Clone());
+        counting.Restore(_saved);
     }
 
     /// <summary>The id of the node that gave the last order; "" before the first.</summary>
     public string Evaluator { get; private set; } = "";
+
+    public Fault? Fault => _file.Fault
+        ?? (_time.GetUtcNow() - _uncounted?.Since < UncountedShownFor ? _uncounted : null);
+
+    /// <summary>A node of a fleet that has no counters keeps its first lines, until it hears from the evaluator.
+    /// </summary>
+    public void ExpectCounters()
+    {
+        lock (_gate)
+        {
+            _isExpecting = _counters.Specs.Count == 0;
+            if (_isExpecting) _counting.ExpectCounters();
+        }
+    }
+
+    /// <param name="behind">The source components that are blocked or lag.</param>
+    public void NoteSources(IReadOnlyCollection<string> behind)
+    {
+        var read = behind.Count == 0 ? null : _counting.ListIndependent(behind);
+        lock (_gate)
+        {
+            if (read is null ? _readCounters is null : _readCounters?.SequenceEqual(read) == true) return;
+            _readCounters = read;
+            _hasSourceNews = true;
+        }
+
+        _counting.Counted.Set();
+    }
 
     public void Follow(string evaluator, CountOrder order)
     {
@@ -44,8 +82,8 @@ internal sealed class CountReporter
             (Evaluator, _isAsked) = (evaluator, _isAsked || order.AsksReport);
             _gap = TimeSpan.FromMilliseconds(Math.Max(order.GapMs, GapMin.TotalMilliseconds));
             if (order.Confirmed == _unconfirmed?.Id) _unconfirmed = null;
-            if (order.Counters is { } counters && counters.Digest != _counters.Digest)
-                (_counters, _isComplete) = (counters, _counting.Install(counters));
+            if (order.Counters is { } counters && (_isExpecting || counters.Digest != _counters.Digest))
+                (_counters, _isComplete, _isExpecting) = (counters, _counting.Install(counters), false);
             if (!_counting.IsActive) _unconfirmed = null;
         }
 
@@ -56,44 +94,68 @@ internal sealed class CountReporter
     {
         while (true)
         {
-            var pending = _counting.ListPending();
-            await ReportAsync(pending, isLast: false);
-            var isIdle = pending.Count == 0 && _unconfirmed is null;
+            var isIdle = await ReportAsync(isLast: false);
             await _counting.Counted.WaitAsync(isIdle ? Timeout.InfiniteTimeSpan : GapMin, _time, cancel);
         }
     }
 
-    /// <summary>Sends and saves the last counts. Call it after the sources have stopped.</summary>
-    public Task StopAsync() => ReportAsync(_counting.ListPending(), isLast: true);
-
-    private async Task ReportAsync(List<LineCounter> pending, bool isLast)
+    /// <summary>Sends a report if one is due.</summary>
+    /// <param name="isLast">Sends and saves the last counts, after the sources have stopped.</param>
+    /// <returns>Whether there is nothing to do until the next count or order.</returns>
+    public async Task<bool> ReportAsync(bool isLast)
     {
+        var leftOut = _counting.CountEarlyLines();
+        if (leftOut > 0)
+            _uncounted = AlertFaults.LinesUncounted.Create().With("lines", leftOut) with { Since = _time.GetUtcNow() };
+        var pending = _counting.ListPending();
         var stored = new StoredCountReports();
         ByteString bytes;
         lock (_gate)
         {
             // The first match of a short-form rule does not wait for the long gap of a large fleet.
-            var isUrgent = pending.Exists(counter => counter.IsByArrival && !_reported.Contains(counter.Id));
+            var isUrgent = _hasSourceNews || pending.Exists(one => one.IsByArrival && !_reported.Contains(one.Id));
             var isRepeat = _unconfirmed is not null;
+            var hasNews = isRepeat || pending.Count > 0 || _hasSourceNews;
             var isDue = isLast || _time.GetElapsedTime(_sentAt) >= (isRepeat ? ResendAfter : isUrgent ? GapMin : _gap);
-            if (!_isAsked && !(isDue && (isRepeat || pending.Count > 0))) return;
+            if (!_isAsked && !(isDue && hasNews)) return !hasNews;
 
-            var report = _unconfirmed ??= _counting.TakeReport();
+            var report = _unconfirmed ??= TakeReport(pending);
             if (isRepeat) report.HasMore = pending.Count > 0;
-            else (report.Id, _reported) = ((ulong)Random.Shared.NextInt64() + 1, [.. pending.Select(one => one.Id)]);
-            (report.Digest, report.IsIncomplete) = (_counters.Digest, !_isComplete);
+            Describe(report, isRepeat);
             (bytes, _isAsked, _sentAt) = (report.ToByteString(), false, _time.GetTimestamp());
 
             // Counts reach the disk only while they are stuck. Once there, they must be saved with their report's id.
             stored.Counters = _counters;
             if (isRepeat || isLast || _saved.Pending.Count > 0)
             {
-                stored.Unconfirmed = report.Clone();
-                stored.Pending.Add(_counting.CopyPending());
+                stored.Unconfirmed = new CountReport(report) { ClockMs = 0 }; // or each repeat would change the file
+                _counting.Save(stored);
             }
         }
 
         if (_file.HasFailed || !stored.Equals(_saved)) _file.Write((_saved = stored).ToByteArray());
         if (Evaluator.Length > 0) await _send(Evaluator, new NodeMessage { AlertCounts = bytes });
+        return false;
+    }
+
+    private CountReport TakeReport(List<LineCounter> pending)
+    {
+        var report = _counting.TakeReport();
+        report.Id = (ulong)Random.Shared.NextInt64() + 1;
+        _reported = [.. pending.Select(one => one.Id)];
+        _hasSourceNews = false;
+        return report;
+    }
+
+    /// <summary>Fills in what can change between the repeats of a report.</summary>
+    private void Describe(CountReport report, bool isRepeat)
+    {
+        report.Digest = _counters.Digest;
+        report.IsIncomplete = !_isComplete;
+        report.IsBehind = _readCounters is not null;
+        report.ReadCounters.Clear();
+        report.ReadCounters.Add(_readCounters ?? []);
+        report.ClockMs = _clock.Read(out var stepMs);
+        if (isRepeat && stepMs != 0) _counting.Shift(report, stepMs);
     }
 }

@@ -5,9 +5,23 @@ using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Alerting.State;
 
+/// <summary>Keeps one protobuf message across restarts.</summary>
+internal interface IStateFile
+{
+    Fault? Fault { get; }
+
+    /// <summary>The last write has failed.</summary>
+    bool HasFailed { get; }
+
+    /// <returns>An empty message if the file is missing or damaged.</returns>
+    T Load<T>(MessageParser<T> parser) where T : IMessage<T>, new();
+
+    void Write(byte[] content);
+}
+
 /// <summary>A protobuf message in a file, after its CRC-32. A disk failure becomes a fault, and alerting continues
 /// from memory.</summary>
-internal sealed class StateFile(string path, TimeProvider time)
+internal sealed class StateFile(string path, TimeProvider time) : IStateFile
 {
     private static readonly TimeSpan ResetShownFor = TimeSpan.FromHours(1);
 
@@ -18,7 +32,6 @@ internal sealed class StateFile(string path, TimeProvider time)
 
     public bool HasFailed => _unsaved is not null;
 
-    /// <returns>An empty message if the file is missing or damaged.</returns>
     public T Load<T>(MessageParser<T> parser) where T : IMessage<T>, new()
     {
         try

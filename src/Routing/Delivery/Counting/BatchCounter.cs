@@ -12,6 +12,8 @@ namespace Weir.Routing.Delivery.Counting;
 /// <summary>The lines of one batch that share a counter, tenant, group and bucket.</summary>
 internal sealed class BucketTally(LineCounter counter, string tenant, string group, long bucket, string example)
 {
+    private LabelSet? _lastStream;
+
     public LineCounter Counter => counter;
 
     public string Tenant => tenant;
@@ -26,7 +28,16 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 
     public double Value { get; private set; }
 
-    public void Add(double value) => Value = Lines++ == 0 ? value : counter.Combine(Value, value);
+    /// <summary>The first streams; null unless the counter names them.</summary>
+    public List<LabelSet>? Streams { get; } = counter.Spec.NamesStreams ? [] : null;
+
+    public void Add(double value, LabelSet stream)
+    {
+        Value = Lines++ == 0 ? value : counter.Combine(Value, value);
+        if (Streams is null || ReferenceEquals(stream, _lastStream)) return;
+        _lastStream = stream;
+        if (Streams.Count < CountLimits.StreamsMax && !Streams.Contains(stream)) Streams.Add(stream);
+    }
 }
 
 /// <summary>Matches the lines of a batch against all counters. For one thread at a time.</summary>
@@ -36,6 +47,9 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
     /// <summary>Remembered pairs of a stream and a counter.</summary>
     private const int SelectionsMax = 200_000;
 
+    /// <summary>Ends the name of metadata that is named like a label of its stream, as in Loki.</summary>
+    private const string Extracted = "_extracted";
+
     private readonly FilterMatcher[] _matchers = [.. counters.Select(counter => new FilterMatcher(counter.Filter))];
     private readonly BucketTally?[] _latest = new BucketTally?[counters.Length];
     private readonly Dictionary<(int Counter, string Tenant, string Group, long Bucket), BucketTally> _tallies = [];
@@ -44,6 +58,10 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
 
     /// <summary>When a counter has to test a line of a stream.</summary>
     private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
+
+    /// <summary>Short-form counters get their bucket from the timestamp, as all others do, instead of bucket 0.
+    /// </summary>
+    public bool IsReplay { get; init; }
 
     /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
     /// <param name="tenants">The tenant of each target.</param>
@@ -86,7 +104,8 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
         if (!double.IsFinite(value)) return;
 
         var group = GetGroup(number, plan, batch, entry);
-        var bucket = counter.IsByArrival ? 0 : counter.GetBucket(entry.Timestamp / UnixNanoseconds.PerMillisecond);
+        var bucket = counter.IsByArrival && !IsReplay
+            ? 0 : counter.GetBucket(entry.Timestamp / UnixNanoseconds.PerMillisecond);
         ref var tally = ref _latest[number];
         if ((tally?.Bucket != bucket || tally.Group != group || tally.Tenant != tenant)
             && !_tallies.TryGetValue((number, tenant, group, bucket), out tally))
@@ -95,7 +114,7 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
             _tallies[(number, tenant, group, bucket)] = tally = new(counter, tenant, group, bucket, example);
         }
 
-        tally.Add(value);
+        tally.Add(value, entry.Labels);
     }
 
     private string GetGroup(int number, StreamPlan plan, LogBatch batch, in Entry entry)
@@ -119,7 +138,12 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
         {
             if (spec.IsWithout) return true;
             for (var i = 0; i < spec.By.Count; i++)
-                if (spec.By[i].Length == pairs.Name.Length && spec.By[i][0] == pairs.Name[0]) return true;
+            {
+                var name = spec.By[i];
+                var length = name.Length - (name.EndsWith(Extracted, StringComparison.Ordinal) ? Extracted.Length : 0);
+                var hasLength = pairs.Name.Length == length || pairs.Name.Length == name.Length;
+                if (hasLength && pairs.Name is [var first, ..] && first == name[0]) return true;
+            }
         }
 
         return false;
@@ -130,7 +154,11 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
         var labels = new Dictionary<string, string> { [ServiceName.Name] = ServiceName.Of(stream) };
         foreach (var (name, value) in stream.Labels) labels[name] = value;
         for (var pairs = new MetadataReader(metadata); pairs.Read();)
-            labels.TryAdd(LineFields.NameOf(Encoding.UTF8.GetString(pairs.Name)), Encoding.UTF8.GetString(pairs.Value));
+        {
+            var name = LineFields.NameOf(Encoding.UTF8.GetString(pairs.Name));
+            labels.TryAdd(LogPipeline.NameMetadata(stream, name), Encoding.UTF8.GetString(pairs.Value));
+        }
+
         return labels;
     }
 

@@ -18,11 +18,20 @@ internal static class CountLimits
     /// <summary>Of all series, at 24 bytes each.</summary>
     public const int BucketsMax = 600_000;
 
-    /// <summary>Each counter and tenant gets these groups even if others have used up the shared limits.</summary>
-    public const int GroupsReserved = 5;
+    /// <summary>Of one series. Only late counts can have more, and the oldest are dropped.</summary>
+    public const int SeriesBucketsMax = 4000;
 
-    /// <summary>Pairs of a counter and a tenant.</summary>
-    public const int PartitionsMax = 5000;
+    /// <summary>The counts that have left their window while a node could not report them.</summary>
+    public const int LateSeriesMax = 2000, LateBucketsMax = 40_000;
+
+    /// <summary>How long late counts are kept: enough for an outage over a weekend.</summary>
+    public const long LateMsMax = 3 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>The lines that a new node keeps until it has the counters.</summary>
+    public const int EarlyBytesMax = 16 << 20;
+
+    /// <summary>The streams that one series of a report names.</summary>
+    public const int StreamsMax = 16;
 
     public const int LabelLengthMax = 200, GroupLengthMax = 2000, ExampleBytesMax = 500;
 

@@ -4,94 +4,206 @@ namespace Weir.Routing.Delivery.Counting;
 
 /// <summary>The series of one counter and tenant. The evaluator resolves the destination, and leaves it empty.
 /// </summary>
-internal readonly record struct CountPartition(string Counter, string Destination, string Tenant);
-
-/// <summary>Counts by group and time bucket, within <see cref="CountLimits"/>. Not thread-safe.</summary>
-internal sealed class CountTable
+internal readonly record struct CountPartition(string Counter, string Destination, string Tenant)
 {
-    private readonly Dictionary<CountPartition, Dictionary<string, CountSeries>> _partitions = [];
+    public static CountPartition Of(CountSeries series) => new(series.Counter, series.Destination, series.Tenant);
+}
+
+/// <summary>Counts by group and time bucket. When the table is full, the tenant that uses the most makes room for
+/// the others, and so does the largest counter of a tenant. Not thread-safe.</summary>
+internal sealed class CountTable(int seriesMax = CountLimits.SeriesMax, int bucketsMax = CountLimits.BucketsMax)
+{
+    /// <summary>In a share, a series weighs as many buckets as the two limits allow it on average.</summary>
+    private const int SeriesWeight = CountLimits.BucketsMax / CountLimits.SeriesMax;
+
+    /// <summary>A partition gives up this part of its series at a time, so that it is sorted rarely.</summary>
+    private const int EvictedPart = 20;
+
+    private readonly Dictionary<CountPartition, Share> _partitions = [];
+    private readonly Dictionary<string, int> _tenantWeights = [];
+
+    /// <summary>Partitions that have found nobody to take room from, since the last removal of a series.</summary>
+    private readonly HashSet<CountPartition> _largest = [];
+
+    private readonly HashSet<string> _overflowed = [];
     private int _series, _buckets;
 
     public bool IsEmpty => _series == 0;
 
     public IEnumerable<CountPartition> Partitions => _partitions.Keys;
 
-    public IEnumerable<CountSeries> All => _partitions.Values.SelectMany(groups => groups.Values);
+    public IEnumerable<CountSeries> All => _partitions.Values.SelectMany(share => share.Groups.Values);
+
+    /// <summary>Counts up to this time may have been dropped at a limit; 0 if none were.</summary>
+    public long LostUntilMs { get; set; }
 
     public IEnumerable<CountSeries> Find(CountPartition partition) =>
-        _partitions.TryGetValue(partition, out var groups) ? groups.Values : [];
+        _partitions.TryGetValue(partition, out var share) ? share.Groups.Values : [];
 
     public static CountTable Restore(IEnumerable<CountSeries> stored)
     {
         var table = new CountTable();
-        foreach (var series in stored) table.Insert(series);
+        foreach (var series in stored)
+        {
+            CountBuckets.Sort(series);
+            table.Insert(series);
+        }
+
         return table;
+    }
+
+    /// <returns>The ids of the counters that have lost lines at a limit since the last call.</returns>
+    public List<string> TakeOverflowed()
+    {
+        var counters = _overflowed.ToList();
+        _overflowed.Clear();
+        return counters;
     }
 
     /// <returns>The series; null if a limit leaves the lines out.</returns>
     public CountSeries? Add(
         LineCounter counter, CountPartition partition, string group, long bucket, long lines, double value)
     {
-        var groups = _partitions.GetValueOrDefault(partition);
-        var series = groups?.GetValueOrDefault(group);
-        if (series?.Buckets.IndexOf(bucket) is >= 0 and int at)
+        var series = Find(partition, group);
+        if (series is null || !CountBuckets.Contains(series, bucket))
         {
-            series.Lines[at] += lines;
-            series.Values[at] = counter.Combine(series.Values[at], value);
-            return series;
+            if (!TryMakeRoom(partition, isNewSeries: series is null, bucket * counter.BucketMs)) return null;
+            series = Find(partition, group) ?? Insert(new CountSeries
+            {
+                Counter = partition.Counter, Destination = partition.Destination, Tenant = partition.Tenant,
+                Group = group,
+            });
+            Account(partition, 0, 1);
         }
 
-        var groupCount = (groups?.Count ?? 0) + (series is null ? 1 : 0);
-        var isFull = _buckets >= CountLimits.BucketsMax || (series is null && _series >= CountLimits.SeriesMax);
-        if (groupCount > (isFull ? CountLimits.GroupsReserved : CountLimits.GroupsMax)
-            || _buckets >= 2 * CountLimits.BucketsMax
-            || (groups is null && _partitions.Count >= CountLimits.PartitionsMax))
-            return null;
-        series ??= Insert(new CountSeries
-        {
-            Counter = partition.Counter, Destination = partition.Destination, Tenant = partition.Tenant, Group = group,
-        });
-        series.Buckets.Add(bucket);
-        series.Lines.Add(lines);
-        series.Values.Add(value);
-        _buckets++;
+        CountBuckets.Add(series, counter, bucket, lines, value);
+        if (series.Buckets.Count <= CountLimits.SeriesBucketsMax) return series;
+        LostUntilMs = Math.Max(LostUntilMs, series.Buckets[0] * counter.BucketMs);
+        CountBuckets.RemoveFirst(series);
+        Account(partition, 0, -1);
         return series;
+    }
+
+    /// <summary>Adds one bucket of a series from elsewhere, with its example.</summary>
+    public void Copy(LineCounter counter, CountSeries source, int index)
+    {
+        var series = Add(
+            counter, CountPartition.Of(source), source.Group, source.Buckets[index], source.Lines[index],
+            source.Values[index]);
+        series?.Example = source.Example;
+        series?.Node = source.Node;
     }
 
     /// <summary>May be called while <see cref="All"/> is enumerated.</summary>
     public void Remove(CountSeries series)
     {
-        var partition = new CountPartition(series.Counter, series.Destination, series.Tenant);
-        _partitions[partition].Remove(series.Group);
-        if (_partitions[partition].Count == 0) _partitions.Remove(partition);
-        (_series, _buckets) = (_series - 1, _buckets - series.Buckets.Count);
+        var partition = CountPartition.Of(series);
+        var groups = _partitions[partition].Groups;
+        groups.Remove(series.Group);
+        Account(partition, -1, -series.Buckets.Count);
+        if (groups.Count == 0) _partitions.Remove(partition);
+        _largest.Clear();
     }
 
-    /// <summary>Removes old buckets, and the series that become empty.</summary>
-    /// <param name="getFirstBucket">The first bucket to keep, by counter id.</param>
-    public void Expire(Func<string, long> getFirstBucket)
+    /// <summary>Removes the buckets that have left their window, and the series of unknown counters.</summary>
+    /// <param name="late">Gets the removed buckets.</param>
+    public void Expire(IReadOnlyDictionary<string, LineCounter> counters, long nowMs, CountTable? late = null)
     {
         foreach (var series in All)
         {
-            var first = getFirstBucket(series.Counter);
-            for (var i = series.Buckets.Count - 1; i >= 0; i--)
+            if (!counters.TryGetValue(series.Counter, out var counter))
             {
-                if (series.Buckets[i] >= first) continue;
-                series.Buckets.RemoveAt(i);
-                series.Lines.RemoveAt(i);
-                series.Values.RemoveAt(i);
-                _buckets--;
+                Remove(series);
+                continue;
             }
 
+            var expired = CountBuckets.Find(series, counter.GetFirstBucket(nowMs));
+            for (var i = 0; i < expired; i++)
+            {
+                late?.Copy(counter, series, 0);
+                CountBuckets.RemoveFirst(series);
+            }
+
+            if (expired > 0) Account(CountPartition.Of(series), 0, -expired);
             if (series.Buckets.Count == 0) Remove(series);
         }
     }
 
+    /// <summary>Follows a step of the clock.</summary>
+    /// <param name="getBucketMs">By counter id; 0 leaves a series as it is.</param>
+    public void Shift(long stepMs, Func<string, long> getBucketMs)
+    {
+        if (LostUntilMs > 0) LostUntilMs += stepMs;
+        foreach (var series in All) CountBuckets.Shift(series, stepMs, getBucketMs(series.Counter));
+    }
+
+    private CountSeries? Find(CountPartition partition, string group) =>
+        _partitions.GetValueOrDefault(partition)?.Groups.GetValueOrDefault(group);
+
+    private bool TryMakeRoom(CountPartition partition, bool isNewSeries, long timeMs)
+    {
+        var groupCount = _partitions.GetValueOrDefault(partition)?.Groups.Count ?? 0;
+        var hasAllGroups = isNewSeries && groupCount >= CountLimits.GroupsMax;
+        if (!hasAllGroups && _buckets < bucketsMax && !(isNewSeries && _series >= seriesMax)) return true;
+
+        LostUntilMs = Math.Max(LostUntilMs, timeMs);
+        var giver = hasAllGroups ? null : FindLarger(partition);
+        // A group that is being counted must go on, or its alert would resolve.
+        if (!isNewSeries) giver ??= partition;
+        _overflowed.Add((giver ?? partition).Counter);
+        if (giver is null) return false;
+        var groups = _partitions[giver.Value].Groups.Values;
+        foreach (var series in groups.OrderBy(one => one.Lines.Sum()).Take(groups.Count / EvictedPart + 1).ToList())
+            Remove(series);
+        return true;
+    }
+
+    /// <returns>The largest partition of a clearly larger tenant, or else a clearly larger one of the same tenant.
+    /// </returns>
+    private CountPartition? FindLarger(CountPartition partition)
+    {
+        if (_largest.Contains(partition)) return null;
+        var (tenant, weight) = _tenantWeights.MaxBy(one => one.Value);
+        var isOtherTenant = IsClearlyLarger(weight, _tenantWeights.GetValueOrDefault(partition.Tenant));
+        if (!isOtherTenant) tenant = partition.Tenant;
+        if (_tenantWeights.ContainsKey(tenant))
+        {
+            var (largest, share) = _partitions.Where(one => one.Key.Tenant == tenant).MaxBy(one => one.Value.Weight);
+            var own = _partitions.GetValueOrDefault(partition)?.Weight ?? 0;
+            if (isOtherTenant || IsClearlyLarger(share.Weight, own)) return largest;
+        }
+
+        if (_largest.Count < seriesMax) _largest.Add(partition);
+        return null;
+    }
+
+    /// <summary>The margin keeps two equal shares from evicting each other in turns.</summary>
+    private static bool IsClearlyLarger(int weight, int other) => weight > other + other / 4 + 2 * SeriesWeight;
+
     private CountSeries Insert(CountSeries series)
     {
-        var partition = new CountPartition(series.Counter, series.Destination, series.Tenant);
-        if (!_partitions.TryGetValue(partition, out var groups)) _partitions[partition] = groups = [];
-        (_series, _buckets) = (_series + 1, _buckets + series.Buckets.Count);
-        return groups[series.Group] = series;
+        var partition = CountPartition.Of(series);
+        if (!_partitions.TryGetValue(partition, out var share)) _partitions[partition] = share = new();
+        share.Groups[series.Group] = series;
+        Account(partition, 1, series.Buckets.Count);
+        return series;
+    }
+
+    private void Account(CountPartition partition, int series, int buckets)
+    {
+        var weight = series * SeriesWeight + buckets;
+        _series += series;
+        _buckets += buckets;
+        _partitions[partition].Weight += weight;
+        var total = _tenantWeights.GetValueOrDefault(partition.Tenant) + weight;
+        if (total > 0) _tenantWeights[partition.Tenant] = total;
+        else _tenantWeights.Remove(partition.Tenant);
+    }
+
+    private sealed class Share
+    {
+        public Dictionary<string, CountSeries> Groups { get; } = [];
+
+        public int Weight { get; set; }
     }
 }

@@ -35,13 +35,13 @@ internal sealed class LineCounter
             1000, Math.Max(RangeMs / CountLimits.BucketsPerWindow, OffsetMs / CountLimits.BucketsPerOffset));
     }
 
-    public CounterSpec Spec { get; }
+    public CounterSpec Spec { get; private set; }
 
     public string Id => Spec.Id;
 
     public LogFilter Filter { get; }
 
-    /// <summary>The short form. The evaluator chooses the bucket when a count arrives.</summary>
+    /// <summary>The short form, which counts a line by when it was read.</summary>
     public bool IsByArrival => Spec.WindowMs > 0;
 
     public bool IsUnwrapped { get; }
@@ -54,10 +54,21 @@ internal sealed class LineCounter
 
     public long BucketMs { get; }
 
+    /// <summary>How long a line affects the result.</summary>
+    public long WindowMs => RangeMs + OffsetMs;
+
     /// <summary>Whether partial results of the function can be merged.</summary>
     public static bool IsCombinable(string function) => function is "count_over_time" or "rate" or "bytes_over_time"
         or "bytes_rate" or "absent_over_time" or "sum_over_time" or "avg_over_time" or "min_over_time"
         or "max_over_time";
+
+    /// <param name="spec">Counts the same lines in the same way.</param>
+    public LineCounter With(CounterSpec spec)
+    {
+        var copy = (LineCounter)MemberwiseClone();
+        copy.Spec = spec;
+        return copy;
+    }
 
     /// <summary>Like a window, a bucket includes its end and excludes its start.</summary>
     public long GetBucket(long timeMs) => (timeMs + BucketMs - 1) / BucketMs;
@@ -80,9 +91,8 @@ internal sealed class LineCounter
     {
         var (first, last) = (GetFirstBucket(nowMs), GetBucket(nowMs - OffsetMs));
         var (lines, value) = (0.0, 0.0);
-        for (var i = 0; i < series.Buckets.Count; i++)
+        for (var i = CountBuckets.Find(series, first); i < series.Buckets.Count && series.Buckets[i] <= last; i++)
         {
-            if (series.Buckets[i] < first || series.Buckets[i] > last) continue;
             value = lines == 0 ? series.Values[i] : Combine(value, series.Values[i]);
             lines += series.Lines[i];
         }

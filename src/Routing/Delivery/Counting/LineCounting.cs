@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Expressions.LogQl;
@@ -12,31 +11,89 @@ internal sealed class LineCounting(TimeProvider time)
     private const int ReportBytesMax = 1 << 20;
 
     private readonly Lock _gate = new();
-    private readonly HashSet<string> _overflowed = [];
-    private CountTable _pending = new();
-    private volatile CounterSet? _set;
+    private readonly ClockWatch _clock = new(time);
+    private readonly CountTable _pending = new();
 
-    /// <summary>Without rules, this read is all that a batch costs.</summary>
-    public bool IsActive => _set is not null;
+    /// <summary>Counts that have left their window. They have limits of their own, and displace no current ones.
+    /// </summary>
+    private readonly CountTable _late = new(CountLimits.LateSeriesMax, CountLimits.LateBucketsMax);
+
+    /// <summary>By counter id: the source components whose lines have matched.</summary>
+    private readonly Dictionary<string, HashSet<string>> _sources = [];
+
+    private volatile CounterSet? _set;
+    private EarlyLines? _early;
+    private volatile bool _isExpecting;
+    private long _sinceMs;
+
+    /// <summary>Without rules, these reads are all that a batch costs.</summary>
+    public bool IsActive => _isExpecting || _set is not null;
 
     /// <summary>Set at the first count since the last report.</summary>
     public Signal Counted { get; } = new();
+
+    private Dictionary<string, LineCounter> Counters => _set?.ById ?? [];
+
+    /// <summary>Keeps the lines from now on, to count them after the next <see cref="Install"/>.</summary>
+    public void ExpectCounters()
+    {
+        lock (_gate) _early = new EarlyLines();
+        _isExpecting = true;
+    }
 
     /// <returns>False if a counter was left out, because it uses syntax of a later release.</returns>
     public bool Install(CounterList list)
     {
         LineCounter[] counters = [.. list.Specs.Select(Compile).OfType<LineCounter>()];
-        _set = counters.Length == 0 ? null : new CounterSet(counters);
+        var set = counters.Length == 0 ? null : new CounterSet(counters);
+        lock (_gate)
+        {
+            _set = set;
+            _isExpecting = false;
+            foreach (var id in _sources.Keys.Except(Counters.Keys).ToList()) _sources.Remove(id);
+        }
+
         return counters.Length == list.Specs.Count;
     }
 
     /// <inheritdoc cref="BatchCounter.Count" path="/param"/>
     public void Count(LogBatch batch, string destination, ReadOnlySpan<int> targetOf, string[] tenants)
     {
-        if (_set is not { } set) return;
-        var counter = set.Rent();
-        if (counter.Count(batch, targetOf, tenants) is { Count: > 0 } tallies) Add(destination, tallies);
-        set.Idle.Enqueue(counter);
+        if (_isExpecting)
+        {
+            lock (_gate)
+            {
+                if (_isExpecting)
+                {
+                    _early!.Add(batch, destination, targetOf, tenants, time.GetTimestamp());
+                    return;
+                }
+            }
+        }
+
+        Match(batch, ((IBatch)batch).Source, destination, targetOf, tenants, TimeSpan.Zero);
+    }
+
+    /// <summary>Counts and releases the lines that were kept, once the counters have arrived.</summary>
+    /// <returns>The number of lines that would have been counted, and did not fit.</returns>
+    public long CountEarlyLines()
+    {
+        EarlyLines? early;
+        lock (_gate)
+        {
+            early = _isExpecting ? null : _early;
+            if (early is null) return 0;
+            _early = null;
+        }
+
+        foreach (var batch in early.Batches)
+        {
+            using var lines = batch.Lines;
+            var age = time.GetElapsedTime(batch.ReadAt);
+            Match(lines, batch.Source, batch.Destination, batch.TargetOf, batch.Tenants, age);
+        }
+
+        return _set is null ? 0 : early.LeftOut;
     }
 
     /// <returns>The counters that have counts to report.</returns>
@@ -44,11 +101,17 @@ internal sealed class LineCounting(TimeProvider time)
     {
         lock (_gate)
         {
-            var (counters, now) = (_set?.ById ?? [], time.GetUtcNow().ToUnixTimeMilliseconds());
-            _pending.Expire(id => counters.GetValueOrDefault(id) is not { } counter ? long.MaxValue
-                : counter.IsByArrival ? 0 : counter.GetFirstBucket(now));
-            return [.. _pending.Partitions.Select(partition => counters[partition.Counter]).Distinct()];
+            var (counters, now) = (Counters, ReadClock());
+            _pending.Expire(counters, now, _late);
+            _late.Expire(counters, now - CountLimits.LateMsMax);
+            return [.. _pending.Partitions.Concat(_late.Partitions).Select(one => counters[one.Counter]).Distinct()];
         }
+    }
+
+    /// <returns>The ids of the counters whose lines have all come from other source components.</returns>
+    public List<string> ListIndependent(IReadOnlyCollection<string> sources)
+    {
+        lock (_gate) return [.. _sources.Where(one => !one.Value.Overlaps(sources)).Select(one => one.Key)];
     }
 
     /// <summary>Moves the counts into a report, as far as they fit.</summary>
@@ -56,47 +119,111 @@ internal sealed class LineCounting(TimeProvider time)
     {
         lock (_gate)
         {
-            var (report, bytes) = (new CountReport { Overflowed = { _overflowed } }, 0);
-            _overflowed.Clear();
-            // Small partitions go first, so that a rule with thousands of groups does not delay the others.
-            var partitions = _pending.Partitions.Select(_pending.Find).OrderBy(groups => groups.Count());
-            report.Series.Add(partitions.SelectMany(groups => groups)
-                .TakeWhile(series => (bytes += series.CalculateSize()) <= ReportBytesMax));
-            foreach (var series in report.Series) _pending.Remove(series);
-            report.HasMore = !_pending.IsEmpty;
+            var report = new CountReport { ClockMs = ReadClock() };
+            report.Overflowed.Add(_pending.TakeOverflowed().Union(_late.TakeOverflowed()));
+            report.SinceMs = _sinceMs;
+            report.LostUntilMs = _late.LostUntilMs;
+            var bytes = 0;
+            foreach (var table in (CountTable[])[_pending, _late])
+            {
+                // Small partitions go first, so that a rule with thousands of groups does not delay the others.
+                var taken = table.Partitions.Select(table.Find).OrderBy(groups => groups.Count())
+                    .SelectMany(groups => groups)
+                    .TakeWhile(series => (bytes += series.CalculateSize()) <= ReportBytesMax).ToList();
+                taken.ForEach(table.Remove);
+                report.Series.Add(taken);
+            }
+
+            report.HasMore = !_pending.IsEmpty || !_late.IsEmpty;
+            if (!report.HasMore) _sinceMs = _late.LostUntilMs = 0;
             return report;
         }
     }
 
-    public List<CountSeries> CopyPending()
+    /// <summary>Makes a report that was taken before a step of the clock follow it.</summary>
+    public void Shift(CountReport report, long stepMs)
     {
-        lock (_gate) return [.. _pending.All.Select(series => series.Clone())];
+        if (report.SinceMs != 0) report.SinceMs += stepMs;
+        if (report.LostUntilMs != 0) report.LostUntilMs += stepMs;
+        foreach (var series in report.Series) CountBuckets.Shift(series, stepMs, GetBucketMs(series.Counter));
     }
 
-    public void Restore(IEnumerable<CountSeries> stored)
+    /// <summary>Copies the counts that are not in a report yet.</summary>
+    public void Save(StoredCountReports stored)
     {
-        lock (_gate) _pending = CountTable.Restore(stored);
-    }
-
-    private void Add(string destination, IReadOnlyCollection<BucketTally> tallies)
-    {
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         lock (_gate)
         {
+            stored.Pending.Add(_late.All.Concat(_pending.All).Select(series => series.Clone()));
+            stored.SinceMs = _sinceMs;
+            stored.LostUntilMs = _late.LostUntilMs;
+        }
+    }
+
+    /// <summary>Call it after <see cref="Install"/>.</summary>
+    public void Restore(StoredCountReports stored)
+    {
+        lock (_gate)
+        {
+            var now = ReadClock();
+            _sinceMs = stored.SinceMs;
+            _late.LostUntilMs = stored.LostUntilMs;
+            foreach (var series in stored.Pending.Select(one => one.Clone()))
+            {
+                if (!Counters.TryGetValue(series.Counter, out var counter)) continue;
+                if (counter.IsByArrival && series.Buckets is [0]) series.Buckets[0] = counter.GetBucket(now);
+                for (var i = 0; i < series.Buckets.Count; i++)
+                    (series.Buckets[i] < counter.GetFirstBucket(now) ? _late : _pending).Copy(counter, series, i);
+            }
+        }
+    }
+
+    private void Match(
+        LogBatch batch, string source, string destination, ReadOnlySpan<int> targetOf, string[] tenants, TimeSpan age)
+    {
+        if (_set is not { } set) return;
+        var counter = set.Rent();
+        if (counter.Count(batch, targetOf, tenants) is { Count: > 0 } tallies) Add(source, destination, tallies, age);
+        set.Return(counter);
+    }
+
+    /// <param name="age">How long ago the lines were read.</param>
+    private void Add(string source, string destination, IReadOnlyCollection<BucketTally> tallies, TimeSpan age)
+    {
+        lock (_gate)
+        {
+            var readAt = ReadClock() - (long)age.TotalMilliseconds;
             var wasEmpty = _pending.IsEmpty;
             foreach (var tally in tallies)
             {
                 var counter = tally.Counter;
-                if (!counter.IsByArrival && !counter.IsNeeded(tally.Bucket, now)) continue;
+                if (!_sources.TryGetValue(counter.Id, out var sources)) _sources[counter.Id] = sources = [];
+                sources.Add(source);
+                var bucket = counter.IsByArrival ? counter.GetBucket(readAt) : tally.Bucket;
+                if (!counter.IsNeeded(bucket, readAt)) continue;
                 var partition = new CountPartition(counter.Id, destination, tally.Tenant);
-                var series = _pending.Add(counter, partition, tally.Group, tally.Bucket, tally.Lines, tally.Value);
-                if (series is null) _overflowed.Add(counter.Id);
-                else series.Example = tally.Example;
+                if (_pending.Add(counter, partition, tally.Group, bucket, tally.Lines, tally.Value) is not { } series)
+                    continue;
+                series.Example = tally.Example;
+                for (var i = 0; i < tally.Streams?.Count; i++) StreamHashes.Add(series, tally.Streams[i]);
+                _sinceMs = _sinceMs == 0 ? readAt : Math.Min(_sinceMs, readAt);
             }
 
             if (wasEmpty && !_pending.IsEmpty) Counted.Set();
         }
     }
+
+    /// <summary>After a step of the clock, the counts keep their age.</summary>
+    private long ReadClock()
+    {
+        var now = _clock.Read(out var stepMs);
+        if (stepMs == 0) return now;
+        _pending.Shift(stepMs, GetBucketMs);
+        _late.Shift(stepMs, GetBucketMs);
+        if (_sinceMs != 0) _sinceMs += stepMs;
+        return now;
+    }
+
+    private long GetBucketMs(string id) => Counters.GetValueOrDefault(id)?.BucketMs ?? 0;
 
     private static LineCounter? Compile(CounterSpec spec)
     {
@@ -108,26 +235,5 @@ internal sealed class LineCounting(TimeProvider time)
         {
             return null;
         }
-    }
-
-    private sealed class CounterSet
-    {
-        private readonly LineCounter[] _counters;
-        private readonly Keywords?[] _keywords;
-        private readonly KeywordIndex _index;
-
-        public CounterSet(LineCounter[] counters)
-        {
-            (_counters, ById) = (counters, counters.ToDictionary(counter => counter.Id));
-            _keywords = [.. counters.Select(counter => Keywords.Find(counter.Filter))];
-            _index = new KeywordIndex(_keywords);
-        }
-
-        public Dictionary<string, LineCounter> ById { get; }
-
-        /// <summary>At most one for each thread that has counted at the same time.</summary>
-        public ConcurrentQueue<BatchCounter> Idle { get; } = new();
-
-        public BatchCounter Rent() => Idle.TryDequeue(out var idle) ? idle : new(_counters, _keywords, _index);
     }
 }

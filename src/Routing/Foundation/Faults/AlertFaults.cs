@@ -5,8 +5,8 @@ internal static class AlertFaults
 {
     public static readonly FaultKind RuleInvalid = new("alert.rule_invalid", FaultLevel.Warning)
     {
-        Meaning = "A rule is invalid, or cannot be counted on separate hosts, and is skipped. A rule file that cannot "
-            + "be read or parsed keeps its previous rules.",
+        Meaning = "A rule is invalid, or cannot be counted on separate hosts, and is skipped. If it was valid before, "
+            + "its last good form still runs.",
         Cause = "{subject}: {error}",
         Remedy = "correct the rule; `weir validate CONFIG` lists all errors, and rule files reload automatically",
     };
@@ -64,6 +64,21 @@ internal static class AlertFaults
         Remedy = "check its URL and credentials, then run `weir alerts test`",
     };
 
+    public static readonly FaultKind Rejected = new("alert.rejected", FaultLevel.Warning)
+    {
+        Meaning = "A receiver has rejected a message with a single alert. Weir sends the other alerts, and retries "
+            + "this one after the next reload or `repeat_interval`.",
+        Cause = "the receiver {subject} has rejected the alert {alert}[[ with status {status}]][[: {error}]]",
+        Remedy = "correct the rule's labels and annotations or the receiver, then run `weir reload`",
+    };
+
+    public static readonly FaultKind LinesUncounted = new("alert.lines_uncounted", FaultLevel.Note)
+    {
+        Meaning = "A new node has read more lines than it can keep before it got the rules. They were delivered.",
+        Cause = "alert rules have not seen {lines:line|lines} that this node read before it got the rules",
+        Remedy = "search the first lines of this node with `weir logs` or in Loki",
+    };
+
     public static readonly FaultKind QueueFull = new("alert.queue_full", FaultLevel.Warning)
     {
         Meaning = "In the last hour, resolved alerts were removed before a receiver had accepted them.",
@@ -87,7 +102,7 @@ internal static class AlertFaults
 
     public static readonly FaultKind OlderNode = new("alert.older_node", FaultLevel.Note)
     {
-        Meaning = "A node's release is too old to count lines for the rules. Absence rules wait for its counts.",
+        Meaning = "A node's release is too old to count lines for the rules. Absence rules fire without them.",
         Cause = "alert rules do not see the lines of {subject}, which runs an older release",
         Remedy = "upgrade the nodes that `weir alerts` names",
     };

@@ -1,0 +1,91 @@
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery.Counting;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>How soon a change has to be saved.</summary>
+internal enum Urgency : byte { None, Soon, Now }
+
+/// <summary>The alerts, silences and counts that survive a restart. Only their owner and its
+/// <see cref="Evaluator"/> have a reference to it.</summary>
+internal sealed class AlertMemory
+{
+    /// <param name="snapshot">Becomes a part of the memory.</param>
+    public AlertMemory(AlertSnapshot snapshot)
+    {
+        Snapshot = snapshot;
+        Counts = CountTable.Restore(snapshot.Counts);
+        snapshot.Counts.Clear();
+    }
+
+    /// <summary>Without its counts.</summary>
+    public AlertSnapshot Snapshot { get; }
+
+    public CountTable Counts { get; }
+
+    public Urgency Changes { get; set; }
+
+    /// <summary>When an evaluator saved it last.</summary>
+    public long SavedAt => Snapshot.SavedAt - Snapshot.SavedAheadMs;
+
+    /// <summary>Whether the nodes have sent lines of more than one tenant.</summary>
+    public bool HasSeveralTenants => Snapshot.Nodes.Values.SelectMany(node => node.Tenants)
+        .Concat(Snapshot.Counters.Values.SelectMany(counter => counter.Tenants)).Distinct().Skip(1).Any();
+
+    public static bool Mutes(SilenceRecord silence, AlertRecord alert, long now) => silence.EndsAt > now
+        && silence.Matchers.All(matcher => alert.Labels.GetValueOrDefault(matcher.Key, "") == matcher.Value);
+
+    public bool IsSilenced(AlertRecord alert, long now) =>
+        Snapshot.Silences.Values.Any(silence => Mutes(silence, alert, now));
+
+    public void NoteChange(Urgency urgency = Urgency.Soon)
+    {
+        if (urgency > Changes) Changes = urgency;
+    }
+
+    public byte[] Serialize()
+    {
+        Snapshot.Counts.Add(Counts.All);
+        var bytes = Snapshot.ToByteArray();
+        Snapshot.Counts.Clear();
+        return bytes;
+    }
+
+    /// <summary>Follows a step of the clock, so that everything keeps its age. A silence keeps the time of day at which
+    /// it ends.</summary>
+    public void Shift(long stepMs)
+    {
+        if (Snapshot.SavedAt > 0) Snapshot.SavedAheadMs -= stepMs;
+        Snapshot.DroppedAt = Move(Snapshot.DroppedAt);
+        Counts.Shift(stepMs, id => Snapshot.Counters.GetValueOrDefault(id)?.BucketMs ?? 0);
+        foreach (var alert in Snapshot.Active.Values.Concat(Snapshot.Resolved))
+        {
+            alert.ActiveAt = Move(alert.ActiveAt);
+            alert.FiredAt = Move(alert.FiredAt);
+            alert.ResolvedAt = Move(alert.ResolvedAt);
+            alert.ClearedAt = Move(alert.ClearedAt);
+            alert.HeldAt = Move(alert.HeldAt);
+            alert.RecurredAt = Move(alert.RecurredAt);
+            alert.AnnouncedAt = Move(alert.AnnouncedAt);
+        }
+
+        foreach (var counter in Snapshot.Counters.Values)
+        {
+            counter.CreatedAt = Move(counter.CreatedAt);
+            counter.ReadyAt = Move(counter.ReadyAt);
+            counter.OverflowedAt = Move(counter.OverflowedAt);
+            foreach (var stream in counter.Streams.Values)
+                (stream.SeenAt, stream.FormerSeenAt) = (Move(stream.SeenAt), Move(stream.FormerSeenAt));
+        }
+
+        foreach (var series in Counts.All) series.RotatedAt = Move(series.RotatedAt);
+        foreach (var node in Snapshot.Nodes.Values) node.StatusSince = Move(node.StatusSince);
+        foreach (var rule in Snapshot.Rules.Values) rule.MissingSince = Move(rule.MissingSince);
+        foreach (var (key, sentAt) in Snapshot.SentAt.ToList()) Snapshot.SentAt[key] = Move(sentAt);
+        foreach (var sent in Snapshot.Firings.Values)
+            (sent.Last, sent.Previous) = (Move(sent.Last), Move(sent.Previous));
+
+        long Move(long time) => time == 0 ? 0 : Math.Max(time + stepMs, 1);
+    }
+}

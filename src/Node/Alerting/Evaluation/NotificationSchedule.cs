@@ -1,0 +1,182 @@
+using Weir.Node.Alerting.Rules;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Alerting.Evaluation;
+
+/// <summary>Decides which messages are due. The queue is part of the alerts, which record who knows of them, so it
+/// survives a restart with them. It lives for one term of the evaluator.</summary>
+internal sealed class NotificationSchedule(AlertMemory memory)
+{
+    /// <summary>Prometheus' <c>resend-delay</c>.</summary>
+    public const long ResendMs = 60_000;
+
+    /// <summary>An alert that a receiver still rejects this long after its end is given up.</summary>
+    private const long RejectedMsMax = TimeSpan.MillisecondsPerDay;
+
+    private readonly Dictionary<Rejection, (long Until, Fault Fault)> _setAside = [];
+    private string _settingsDigest = "";
+
+    /// <summary>The alerts that were set aside are sent again.</summary>
+    public void NoteReload() => _setAside.Clear();
+
+    /// <returns>The faults of the alerts that are still set aside.</returns>
+    public IEnumerable<Fault> Review(AlertSettings settings, long now)
+    {
+        if (settings.Digest != _settingsDigest) NoteReload();
+        _settingsDigest = settings.Digest;
+        if (_setAside.Count == 0) return [];
+        var keys = memory.Snapshot.Active.Keys.Concat(memory.Snapshot.Resolved.Select(alert => alert.Key)).ToHashSet();
+        foreach (var (rejection, (until, _)) in _setAside)
+            if (now >= until || !keys.Contains(rejection.Key)) _setAside.Remove(rejection);
+        return _setAside.Values.Select(one => one.Fault).Distinct();
+    }
+
+    /// <param name="skipped">How many due messages to pass over, so that one that fails does not block the others.
+    /// </param>
+    /// <returns>The message that has waited longest; null if none is due.</returns>
+    public DueMessage? FindDue(AlertReceiver receiver, long now, int skipped)
+    {
+        var active = memory.Snapshot.Active.Values.Where(alert => alert.FiredAt > 0).ToList();
+        var due = memory.Snapshot.Resolved.Where(alert => alert.Owed.Contains(receiver.Name))
+            .Concat(active.Where(alert => receiver.Accepts(alert) && !memory.IsSilenced(alert, now)))
+            .GroupBy(alert => GetKey(receiver, alert))
+            .Select(alerts => (alerts.Key, Updates: Plan(receiver, alerts, now)))
+            .Where(group => group.Updates.Count > 0 && IsDue(receiver, group.Key, group.Updates, now))
+            .OrderBy(group => memory.Snapshot.SentAt.GetValueOrDefault(group.Key)).ToList();
+        if (due.Count == 0) return null;
+
+        var (key, updates) = due[skipped % due.Count];
+        var hidesExamples = receiver.Options.Tenants.Count == 0 && memory.HasSeveralTenants;
+        foreach (var update in updates) Show(receiver, update, hidesExamples);
+        var isFiring = updates.Exists(update => update.IsFiring) || active.Exists(alert =>
+            GetKey(receiver, alert) == key && (IsKnown(receiver, alert) || alert.Owed.Contains(receiver.Name)));
+        return new DueMessage(
+            key,
+            [.. updates.OrderBy(update => !IsKnown(receiver, update.Head) ? 0 : update.IsFiring ? 2 : 1)], isFiring,
+            updates.Exists(update => !IsKnown(receiver, update.Head)), now);
+    }
+
+    /// <summary>Records an accepted message. An alert that has resolved since then is still owed.</summary>
+    public void Confirm(AlertReceiver receiver, DueMessage message, long now)
+    {
+        memory.NoteChange();
+        foreach (var (head, isFiring, earlier) in message.Updates)
+        {
+            if (!isFiring || earlier.Count > 0 || !IsKnown(receiver, head)) memory.NoteChange(Urgency.Now);
+            if (!IsKnown(receiver, head))
+            {
+                head.Notified.Add(receiver.Name);
+                head.IsLate |= head.ResolvedAt > 0;
+                if (receiver.Type == ReceiverType.Alertmanager) head.AnnouncedAt = now;
+            }
+
+            if (!isFiring) head.Owed.Remove(receiver.Name);
+            foreach (var alert in earlier) alert.Owed.Remove(receiver.Name);
+        }
+
+        if (message.IsLast) NoteSent(receiver, message, now);
+    }
+
+    /// <summary>Records that the receiver has rejected a message with one update.</summary>
+    public void SetAside(AlertReceiver receiver, DueMessage message, Fault failure, long now)
+    {
+        var update = message.Updates[0];
+        var fault = AlertFaults.Rejected.Create(receiver.Name).With("alert", update.Head.Name)
+            .With("status", failure["status"]).With("error", failure["error"]);
+        var until = now + (long)receiver.Options.RepeatInterval.TotalMilliseconds;
+        _setAside[Identify(receiver, update)] = (until, fault);
+        if (update.Head.ResolvedAt > 0 && now - update.Head.ResolvedAt >= RejectedMsMax)
+            foreach (var alert in update.Earlier.Append(update.Head)) alert.Owed.Remove(receiver.Name);
+        // The parts before it must not be repeated.
+        if (message.IsLast && message.IsPart) NoteSent(receiver, message, now);
+    }
+
+    private static bool IsKnown(AlertReceiver receiver, AlertRecord alert) => alert.Notified.Contains(receiver.Name);
+
+    private static string GetKey(AlertReceiver receiver, AlertRecord alert) =>
+        $"{receiver.Name}\n{alert.Name}\n{alert.Tenant}";
+
+    private static Rejection Identify(AlertReceiver receiver, SeriesUpdate update) =>
+        new(receiver.Name, update.Head.Key, update.Head.FiredAt, update.IsFiring);
+
+    /// <summary>Of the alerts of a series that the receiver has missed, it gets the most severe, then the newest.
+    /// </summary>
+    /// <param name="alerts">Of one series, the oldest first.</param>
+    private static SeriesUpdate Choose(AlertReceiver receiver, List<AlertRecord> alerts, long now)
+    {
+        var missed = alerts.Where(alert => !IsKnown(receiver, alert)).Reverse().MaxBy(AlertTracker.RankSeverity);
+        var head = missed ?? alerts[^1];
+        // Alertmanager drops an alert that resolves within its group_wait.
+        var lingers = receiver.Type == ReceiverType.Alertmanager && head.IsLate && now - head.AnnouncedAt < ResendMs;
+        return new SeriesUpdate(
+            head, missed is not null || head.ResolvedAt == 0 || lingers,
+            [.. alerts.TakeWhile(alert => !ReferenceEquals(alert, head))]);
+    }
+
+    private static void Show(AlertReceiver receiver, SeriesUpdate update, bool hidesExample)
+    {
+        // An earlier alert with the same labels is not shown: its end would also end the head.
+        var replaced = update.Earlier.Where(alert => !receiver.IsChat && IsKnown(receiver, alert)
+            && AlertTracker.GetSeverity(alert) != AlertTracker.GetSeverity(update.Head));
+        foreach (var alert in replaced.Prepend(update.Head))
+        {
+            var copy = alert.Clone();
+            copy.Key += alert.Variant;
+            if (hidesExample) copy.Example = "";
+            if (update.IsFiring && ReferenceEquals(alert, update.Head))
+            {
+                copy.ResolvedAt = 0;
+                copy.IsRemoved = copy.IsSuperseded = false;
+            }
+
+            update.Shown.Add(copy);
+        }
+    }
+
+    private List<SeriesUpdate> Plan(AlertReceiver receiver, IEnumerable<AlertRecord> alerts, long now) =>
+    [
+        .. alerts.GroupBy(alert => alert.Key, (_, series) => Choose(receiver, [.. series], now))
+            .Where(update => !_setAside.ContainsKey(Identify(receiver, update))),
+    ];
+
+    private bool IsDue(AlertReceiver receiver, string key, List<SeriesUpdate> updates, long now)
+    {
+        var elapsed = now - memory.Snapshot.SentAt.GetValueOrDefault(key);
+        var news = updates.FindAll(update => !IsKnown(receiver, update.Head));
+        var ended = updates.FindAll(update => !update.IsFiring);
+        if (receiver.Type == ReceiverType.Alertmanager) return news.Count + ended.Count > 0 || elapsed >= ResendMs;
+
+        var interval = receiver.Options.GroupInterval.TotalMilliseconds;
+        var knowsFiring = updates.Count > news.Count + ended.Count;
+        if (!knowsFiring && news.Count == 0) return true;
+        if (elapsed >= receiver.Options.RepeatInterval.TotalMilliseconds) return true;
+        if (news.Count > 0 && elapsed >= interval) return true;
+
+        // A new firing is sent at once, twice in an interval, unless it only joins others that the receiver knows of.
+        var isPrompt = news.Count > 0 && (!knowsFiring || news.Exists(update => update.Head.IsRecurrence));
+        if (isPrompt && now - (memory.Snapshot.Firings.GetValueOrDefault(key)?.Previous ?? 0) >= interval) return true;
+
+        // A partial recovery waits, because the other alerts of an outage usually follow.
+        return elapsed >= interval && ended.Exists(update => now - update.Head.ResolvedAt >= interval);
+    }
+
+    private void NoteSent(AlertReceiver receiver, DueMessage message, long now)
+    {
+        var (times, firings, options) = (memory.Snapshot.SentAt, memory.Snapshot.Firings, receiver.Options);
+        var keptMs = (options.RepeatInterval + options.GroupInterval).TotalMilliseconds + ResendMs;
+        foreach (var (key, _) in times.Where(one => now - one.Value > keptMs).ToList())
+        {
+            if (!key.StartsWith($"{receiver.Name}\n", StringComparison.Ordinal)) continue;
+            times.Remove(key);
+            firings.Remove(key);
+        }
+
+        times[message.Key] = now;
+        if (message.HasNewFiring)
+            firings[message.Key] = new() { Last = now, Previous = firings.GetValueOrDefault(message.Key)?.Last ?? 0 };
+        memory.NoteChange();
+    }
+
+    private readonly record struct Rejection(string Receiver, string Key, long FiredAt, bool IsFiring);
+}

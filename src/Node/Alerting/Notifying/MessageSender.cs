@@ -1,0 +1,39 @@
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Alerting.State;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Alerting.Notifying;
+
+/// <summary>Gets one due message to a receiver. It halves a message that is too large or is rejected, until it finds
+/// the alerts that are rejected by themselves.</summary>
+/// <param name="post">Makes one request.</param>
+internal sealed class MessageSender(
+    AlertState state, AlertReceiver receiver, Func<Notification, Task<SendOutcome>> post)
+{
+    /// <returns>The failure after which the rest has to be retried; otherwise the default.</returns>
+    public async Task<SendOutcome> SendAsync(DueMessage message)
+    {
+        // A chat's text shows only the first alerts.
+        var isTooLarge = !receiver.IsChat && message.Updates.Count > 1 && message.Bytes > AlertLimits.MessageBytesMax;
+        if (!isTooLarge)
+        {
+            var externalUrl = state.Settings.Options.ExternalUrl;
+            var outcome = await post(new(message.Alerts, externalUrl, message.Now) { IsFiring = message.IsFiring });
+            if (outcome.Failure is { } failure && !IsRejection(failure)) return outcome;
+            if (outcome.Failure is null || message.Updates.Count == 1)
+            {
+                state.NoteAnswer(receiver, message, outcome.Failure);
+                return default;
+            }
+        }
+
+        var (first, second) = message.Split();
+        var firstOutcome = await SendAsync(first);
+        return firstOutcome.Failure is null ? await SendAsync(second) : firstOutcome;
+    }
+
+    /// <summary>401, 403 and 404 are not about the content, and end when the receiver has been fixed.</summary>
+    private static bool IsRejection(Fault failure) =>
+        failure["status"] is "400" or "413" or "422" || failure["template"].Length > 0;
+}

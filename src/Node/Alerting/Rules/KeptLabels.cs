@@ -1,0 +1,48 @@
+using Weir.Node.Store;
+using Weir.Routing.Expressions.LogQl;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>Finds the labels that reach the result of an outer query unchanged from each of its counters. A group
+/// belongs to a result if they agree in those labels, also where one of them lacks a label.</summary>
+internal static class KeptLabels
+{
+    /// <returns>The places where the query reads a counter, from left to right.</returns>
+    public static List<Leaf> Find(LogQlQuery outer) => [.. Walk(outer, _ => true)];
+
+    private static IEnumerable<Leaf> Walk(LogQlQuery query, Func<string, bool> isKept) => query switch
+    {
+        RangeQuery range => [new(
+            ((UnwrapStage)range.Lines.Stages[0]).Label, range.Function == "absent_over_time" ? _ => false : isKept)],
+        AggregateQuery { Function: "topk" or "bottomk" or "sort" or "sort_desc" } selection =>
+            Walk(selection.Inner, isKept),
+        AggregateQuery aggregate =>
+            Walk(aggregate.Inner, name => isKept(name) && (aggregate.By ?? []).Contains(name) != aggregate.IsWithout),
+        LabelReplaceQuery replace => Walk(replace.Inner, name => isKept(name) && name != replace.Target),
+        BinaryQuery binary => WalkOperands(binary, isKept),
+        _ => [],
+    };
+
+    private static IEnumerable<Leaf> WalkOperands(BinaryQuery binary, Func<string, bool> isKept)
+    {
+        var matching = binary.Matching;
+        Func<string, bool> isMatched = name => isKept(name) && matching.Labels.Contains(name) == matching.IsOn;
+        Func<string, bool> isOwn = name => isKept(name) && !matching.Included.Contains(name);
+        var (left, right) = binary switch
+        {
+            { Left: NumberQuery } or { Right: NumberQuery } or { Operator: "or" } => (isKept, isKept),
+            { Operator: "and" or "unless" } => (isKept, isMatched),
+            { Matching.Cardinality: MatchCardinality.ManyToOne } => (isOwn, isMatched),
+            { Matching.Cardinality: MatchCardinality.OneToMany } => (isMatched, isOwn),
+            _ => (isMatched, isMatched),
+        };
+        return Walk(binary.Left, left).Concat(Walk(binary.Right, right));
+    }
+
+    /// <param name="IsKept">Tests a label's name.</param>
+    internal sealed record Leaf(string Counter, Func<string, bool> IsKept)
+    {
+        public string GetKey(IReadOnlyDictionary<string, string> labels) =>
+            StoreSeries.KeyOf(labels.Where(label => IsKept(label.Key)).ToDictionary());
+    }
+}

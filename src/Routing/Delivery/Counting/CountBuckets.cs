@@ -1,0 +1,66 @@
+using Weir.Protocol.Cluster;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The buckets of one series, in rising order.</summary>
+internal static class CountBuckets
+{
+    /// <returns>The index of the first bucket that is not before the given one.</returns>
+    public static int Find(CountSeries series, long bucket)
+    {
+        var low = 0;
+        for (var high = series.Buckets.Count; low < high;)
+        {
+            var middle = (low + high) / 2;
+            if (series.Buckets[middle] < bucket) low = middle + 1;
+            else high = middle;
+        }
+
+        return low;
+    }
+
+    public static bool Contains(CountSeries series, long bucket)
+    {
+        var at = Find(series, bucket);
+        return at < series.Buckets.Count && series.Buckets[at] == bucket;
+    }
+
+    public static void Add(CountSeries series, LineCounter counter, long bucket, long lines, double value)
+    {
+        var at = Find(series, bucket);
+        if (at < series.Buckets.Count && series.Buckets[at] == bucket)
+        {
+            series.Lines[at] += lines;
+            series.Values[at] = counter.Combine(series.Values[at], value);
+            return;
+        }
+
+        series.Buckets.Insert(at, bucket);
+        series.Lines.Insert(at, lines);
+        series.Values.Insert(at, value);
+    }
+
+    public static void RemoveFirst(CountSeries series)
+    {
+        series.Buckets.RemoveAt(0);
+        series.Lines.RemoveAt(0);
+        series.Values.RemoveAt(0);
+    }
+
+    /// <summary>Release 0.4.0 stored buckets in the order of their arrival.</summary>
+    public static void Sort(CountSeries series)
+    {
+        var sorted = series.Buckets.Zip(series.Lines, series.Values).OrderBy(one => one.First).ToList();
+        for (var i = 0; i < sorted.Count; i++) (series.Buckets[i], series.Lines[i], series.Values[i]) = sorted[i];
+    }
+
+    /// <returns>The number of buckets that is nearest to a step of the clock.</returns>
+    public static long GetShift(long stepMs, long bucketMs) => (long)Math.Round((double)stepMs / bucketMs);
+
+    /// <param name="bucketMs">0 for an unknown counter, whose series stays as it is.</param>
+    public static void Shift(CountSeries series, long stepMs, long bucketMs)
+    {
+        var shift = bucketMs > 0 ? GetShift(stepMs, bucketMs) : 0;
+        for (var i = 0; i < series.Buckets.Count; i++) series.Buckets[i] += shift;
+    }
+}

@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+
+namespace Weir.Routing.Delivery.Counting;
+
+/// <summary>The counters of a node, with the index of their keywords. Any thread.</summary>
+internal sealed class CounterSet
+{
+    private readonly LineCounter[] _counters;
+    private readonly Keywords?[] _keywords;
+    private readonly KeywordIndex _index;
+
+    /// <summary>At most one for each thread that has counted at the same time.</summary>
+    private readonly ConcurrentQueue<BatchCounter> _idle = new();
+
+    /// <param name="counters">At least one.</param>
+    public CounterSet(LineCounter[] counters)
+    {
+        _counters = counters;
+        ById = counters.ToDictionary(counter => counter.Id);
+        _keywords = [.. counters.Select(counter => Keywords.Find(counter.Filter))];
+        _index = new KeywordIndex(_keywords);
+    }
+
+    public Dictionary<string, LineCounter> ById { get; }
+
+    /// <inheritdoc cref="BatchCounter.IsReplay"/>
+    public bool IsReplay { get; init; }
+
+    public BatchCounter Rent() =>
+        _idle.TryDequeue(out var idle) ? idle : new(_counters, _keywords, _index) { IsReplay = IsReplay };
+
+    public void Return(BatchCounter counter) => _idle.Enqueue(counter);
+}
