@@ -44,6 +44,16 @@ internal static class LossFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind Gap = new("source.gap", FaultLevel.Note)
+    {
+        Meaning = "A log was removed or replaced while Weir could not see it, and nothing shows that it had unread "
+            + "lines. The note lasts an hour.",
+        Cause = "{subject} was removed or replaced while Weir could not read it: if it was written to between {from} "
+            + "and {to}, those lines are missing",
+        Remedy = "if it was idle, nothing is needed; otherwise keep logs until Weir has read them",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind UdpOverflow = new("loss.udp_overflow", FaultLevel.Warning)
     {
         Meaning = "Datagrams arrived faster than Weir could store them.",

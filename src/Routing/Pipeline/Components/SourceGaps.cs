@@ -1,0 +1,80 @@
+using System.Globalization;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Pipeline.Components;
+
+/// <summary>Notes the logs of a component that disappeared while Weir could not see them, without evidence of unread
+/// lines. The note lasts an hour, also across restarts. With such evidence, a source counts a loss instead. Any thread.
+/// </summary>
+/// <seealso href="docs/formats/source-records.md"/>
+internal sealed class SourceGaps(string component, ISourcePositions positions, TimeProvider time)
+{
+    private const string Version = "1";
+
+    private readonly Lock _gate = new();
+    private readonly SourceKey _key = new("source gaps", component);
+    private Gap? _gap;
+
+    /// <summary>Gaps that are less than an hour apart become one note, which names the last subject.</summary>
+    /// <param name="subject">The path, container or pod.</param>
+    /// <param name="from">When Weir last knew that it had read everything.</param>
+    /// <param name="to">When the log was gone at the latest.</param>
+    public void Add(string subject, DateTimeOffset from, DateTimeOffset to)
+    {
+        lock (_gate)
+        {
+            var gap = new Gap(time.GetUtcNow(), 1, from.ToUnixTimeSeconds(), to.ToUnixTimeSeconds(), subject);
+            if (FindRecent() is { } known)
+            {
+                gap = gap with
+                {
+                    Count = known.Count + 1,
+                    From = Math.Min(known.From, gap.From),
+                    To = Math.Max(known.To, gap.To),
+                };
+            }
+
+            _gap = gap;
+            var context = string.Create(
+                CultureInfo.InvariantCulture, $"{Version} {gap.Count} {gap.From} {gap.To} {gap.Subject}");
+            positions.Begin(new SourcePosition(_key, UnixNanoseconds.Of(gap.At), context)).Release();
+        }
+    }
+
+    /// <summary>For <see cref="SourceProgress.Faults"/>. It does no I/O.</summary>
+    public IReadOnlyList<Fault> FindFaults()
+    {
+        lock (_gate)
+        {
+            if (FindRecent() is not { } gap) return [];
+            var fault = LossFaults.Gap.Create(gap.Subject).With("from", Format(gap.From)).With("to", Format(gap.To));
+            return [fault with { More = gap.Count - 1, Since = gap.At }];
+        }
+    }
+
+    private static string Format(long seconds) =>
+        DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private static Gap? Parse(SourcePosition? position)
+    {
+        if (position?.Context.Split(' ', 5) is not [Version, var countText, var fromText, var toText, var subject]
+            || !int.TryParse(countText, CultureInfo.InvariantCulture, out var count)
+            || !uint.TryParse(fromText, CultureInfo.InvariantCulture, out var from)
+            || !uint.TryParse(toText, CultureInfo.InvariantCulture, out var to)) return null;
+        return new Gap(UnixNanoseconds.ToTime(position.Offset), count, from, to, subject);
+    }
+
+    /// <summary>A clock that was set back by days must not keep the note for days.</summary>
+    private Gap? FindRecent()
+    {
+        _gap ??= Parse(positions.Find(_key));
+        return _gap is not null && (time.GetUtcNow() - _gap.At).Duration() < SpoolLosses.ShownFor ? _gap : null;
+    }
+
+    /// <param name="At">When the last one was noted.</param>
+    /// <param name="From">Unix seconds, as is <paramref name="To"/>.</param>
+    private sealed record Gap(DateTimeOffset At, int Count, long From, long To, string Subject);
+}
