@@ -13,6 +13,7 @@ public sealed class MetricRegistry
     private readonly ConcurrentDictionary<object, Action> _collectors = new();
     private readonly List<StreamMetric> _streams = [];
     private readonly Lock _rendering = new();
+    private int _typeChanges;
 
     /// <param name="help">One line: what is counted, in what unit.</param>
     public MetricFamily Counter(string name, string help, params string[] labelNames) =>
@@ -68,7 +69,7 @@ public sealed class MetricRegistry
         {
             var other = _streams.Find(other =>
                 other.Name == metric.Name && other.Kind != metric.Kind && other.Component != metric.Component);
-            if (other is not null)
+            if (other is not null && Volatile.Read(ref _typeChanges) == 0)
                 problem = $"the metric {metric.Name} is already a {MetricText.NameOf(other.Kind)} of {other.Component}";
             else if (_families.ContainsKey(metric.Name) || _aliases.ContainsKey(metric.Name))
                 problem = $"the metric {metric.Name} is reserved by Weir";
@@ -76,6 +77,14 @@ public sealed class MetricRegistry
         }
 
         return problem.Length == 0;
+    }
+
+    /// <summary>Until the result is disposed, a name may have two types, of which the older one is rendered. A reload
+    /// needs that while it changes the components that share a metric.</summary>
+    internal IDisposable AllowTypeChanges()
+    {
+        Interlocked.Increment(ref _typeChanges);
+        return new TypeChange(this);
     }
 
     public void Remove(StreamMetric metric)
@@ -116,7 +125,15 @@ public sealed class MetricRegistry
     private void RenderStreams(StringBuilder text)
     {
         StreamMetric[] streams;
-        lock (_streams) streams = [.. _streams];
+        lock (_streams)
+        {
+            streams =
+            [
+                .. _streams.GroupBy(metric => metric.Name)
+                    .SelectMany(named => named.Where(metric => metric.Kind == named.First().Kind)),
+            ];
+        }
+
         Array.Sort(streams, static (a, b) =>
             string.CompareOrdinal(a.Name, b.Name) is not 0 and var byName ? byName
                 : string.CompareOrdinal(a.Component, b.Component));
@@ -173,6 +190,11 @@ public sealed class MetricRegistry
         }
 
         return text.ToString();
+    }
+
+    private sealed class TypeChange(MetricRegistry registry) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref registry._typeChanges);
     }
 
     private sealed class Registration(MetricRegistry registry) : IDisposable

@@ -194,6 +194,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     {
         var change = new Change();
         var isComplete = false;
+        using var typeChanges = events.Metrics.AllowTypeChanges();
         try
         {
             // What is made in one round may be what the next one needs to know: the files of a module.
@@ -212,6 +213,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             }
             while (change.Errors.Count == 0 && change.TakeRound() > 0);
             if (change.Errors.Count == 0) change.Errors.AddRange(LoadError.Combine(plan.Awaited, []));
+            if (change.Errors.Count == 0) change.Errors.AddRange(MetricTypes.FindConflicts(change.Made, change.Kept));
             if (change.Errors.Count > 0 || isTrial) return change.Errors;
             isComplete = true;
             await SwitchAsync(change, plan);

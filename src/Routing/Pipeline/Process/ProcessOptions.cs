@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Stages;
 
@@ -6,7 +7,7 @@ namespace Weir.Routing.Pipeline.Process;
 
 /// <summary><c>loki.process</c> changes and drops lines in stages, one after another.</summary>
 [Component("loki.process", Exports = typeof(ProcessExports))]
-public sealed record ProcessOptions
+public sealed record ProcessOptions : IDefinesMetrics
 {
     /// <summary>Receivers of the lines.</summary>
     [Argument("forward_to", Required = true)]
@@ -14,6 +15,13 @@ public sealed record ProcessOptions
 
     [BlockSequence]
     public IReadOnlyList<IStageOptions> Stages { get; init; } = [];
+
+    IEnumerable<(string Name, MetricKind Kind)> IDefinesMetrics.ListMetrics() =>
+        ListMetrics(Stages).Select(metric => (metric.FullName, metric.Kind));
+
+    private static IEnumerable<MetricOptions> ListMetrics(IReadOnlyList<IStageOptions> stages) =>
+        stages.OfType<MetricsOptions>().SelectMany(stage => stage.Metrics.OfType<MetricOptions>())
+            .Concat(stages.OfType<MatchOptions>().SelectMany(match => ListMetrics(match.Stages)));
 }
 
 /// <summary>Exports of <c>loki.process</c>.</summary>

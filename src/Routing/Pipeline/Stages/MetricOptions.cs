@@ -70,7 +70,14 @@ public abstract record MetricOptions : IValidated
     [Argument("value")]
     public string Value { get; init; } = "";
 
-    private string FullName => (Prefix.Length == 0 ? DefaultPrefix : Prefix) + Name;
+    internal string FullName => (Prefix.Length == 0 ? DefaultPrefix : Prefix) + Name;
+
+    internal MetricKind Kind => this switch
+    {
+        CounterOptions => MetricKind.Counter,
+        GaugeOptions => MetricKind.Gauge,
+        _ => MetricKind.Histogram,
+    };
 
     public virtual void Validate(OptionProblems problems)
     {
@@ -85,8 +92,8 @@ public abstract record MetricOptions : IValidated
     }
 
     private protected MetricRule Compile(
-        StageCompiler compiler, MetricKind kind, double[] bounds, MetricAction action, MetricInput input) => new(
-        compiler.StreamMetric(FullName, Description, kind, bounds, MaxIdle),
+        StageCompiler compiler, double[] bounds, MetricAction action, MetricInput input) => new(
+        compiler.StreamMetric(FullName, Description, Kind, bounds, MaxIdle),
         action, input, compiler.Slots.Add(Source.Length == 0 ? Name : Source),
         Value.Length == 0 ? null : Encoding.UTF8.GetBytes(Value),
         compiler.Failed("metrics", "not_a_number"), compiler.Failed("metrics", "too_many_series"));
@@ -117,7 +124,7 @@ public sealed record CounterOptions : MetricOptions, IMetricOptions
     }
 
     MetricRule IMetricOptions.Compile(StageCompiler compiler) => Compile(
-        compiler, MetricKind.Counter, [],
+        compiler, [],
         Action == CounterAction.Add ? MetricAction.Add : MetricAction.Increment,
         !MatchAll ? MetricInput.Value : CountEntryBytes ? MetricInput.LineBytes : MetricInput.Line);
 }
@@ -140,7 +147,7 @@ public sealed record GaugeOptions : MetricOptions, IMetricOptions
             GaugeAction.Add => MetricAction.Add,
             _ => MetricAction.Subtract,
         };
-        return Compile(compiler, MetricKind.Gauge, [], action, MetricInput.Value);
+        return Compile(compiler, [], action, MetricInput.Value);
     }
 }
 
@@ -167,7 +174,6 @@ public sealed record HistogramOptions : MetricOptions, IMetricOptions
     }
 
     MetricRule IMetricOptions.Compile(StageCompiler compiler) => Compile(
-        compiler, MetricKind.Histogram,
-        Buckets.Count == 0 ? DefaultBuckets : [.. Buckets.Where(double.IsFinite)],
+        compiler, Buckets.Count == 0 ? DefaultBuckets : [.. Buckets.Where(double.IsFinite)],
         MetricAction.Observe, MetricInput.Value);
 }
