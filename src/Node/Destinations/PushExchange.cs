@@ -53,7 +53,11 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         catch (HttpRequestException fault)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(content, FailureText.Of(fault)) with { Failure = RequestFailures.Classify(fault) };
+            return Failed(content, FailureText.Of(fault)) with
+            {
+                Failure = RequestFailures.Classify(fault),
+                Proxy = ProxyException.FindIn(fault)?.Proxy,
+            };
         }
         catch (OperationCanceledException)
         {

@@ -12,6 +12,7 @@ internal static class RequestFailures
     public static FaultKind Classify(Exception? failure) => failure switch
     {
         null => EndpointFaults.Failed,
+        ProxyException => EndpointFaults.ProxyFailed,
         CredentialException => EndpointFaults.NoCredentials,
         HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } => EndpointFaults.Unresolved,
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }

@@ -34,6 +34,16 @@ internal static class EndpointFaults
         Runbook = Late,
     };
 
+    public static readonly FaultKind ProxyFailed = new("endpoint.proxy_failed", FaultLevel.Error)
+    {
+        Meaning = "The proxy from `proxy_url`, `HTTPS_PROXY` or `HTTP_PROXY` cannot be reached, or refuses to connect "
+            + "to the endpoint.",
+        Cause = "{answer}",
+        Remedy = "check that the proxy[[ {proxy}]] is running and allows the endpoint's host and port; to connect "
+            + "directly, add the host to NO_PROXY in Weir's environment and restart Weir, or remove proxy_url",
+        Runbook = Late,
+    };
+
     public static readonly FaultKind Timeout = new("endpoint.timeout", FaultLevel.Error)
     {
         Meaning = "The endpoint did not respond in time.",

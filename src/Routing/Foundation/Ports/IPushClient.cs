@@ -28,6 +28,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// <summary>Why there was no response; null if there was one, or if the client does not know.</summary>
     internal FaultKind? Failure { get; init; }
 
+    /// <summary>The host and port of the proxy at which the push failed; null for other failures.</summary>
+    internal string? Proxy { get; init; }
+
     internal static PushAnswer CreateUnsent(FaultKind failure, string detail) =>
         new(PushOutcome.NotSent, 0, default, detail) { Failure = failure };
 

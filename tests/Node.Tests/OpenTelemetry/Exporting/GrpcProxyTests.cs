@@ -4,9 +4,12 @@ using System.Text;
 using Weir.Node.OpenTelemetry.Exporting;
 using Weir.Node.Platform.Http.Clients;
 using Weir.Node.Tests.OpenTelemetry.Receiving;
+using Weir.Node.Tests.Platform.Http.Clients;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Writers;
+using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
 namespace Weir.Node.Tests.OpenTelemetry.Exporting;
@@ -28,6 +31,38 @@ public sealed class GrpcProxyTests : OtlpTrial
         var proxy = ConfiguredProxy.From(OfExporter, environment.GetValueOrDefault);
 
         Assert.Equal(isProxied, proxy?.IsBypassed(new Uri(server)) == false);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    [Trait("Kind", "Wording")]
+    [Provokes("endpoint.proxy_failed")]
+    public async Task The_remedy_names_a_proxy_that_refuses_or_is_down_and_NO_PROXY(bool isGrpc, bool isRunning)
+    {
+        await using var proxy = new ProxyTests.LoopbackProxy { Refuses = true };
+        var address = isRunning ? new Uri(proxy.Url()).Authority : $"127.0.0.1:{LoopbackPort.Pick()}";
+
+        var answer = await PushThroughAsync(address, isGrpc);
+
+        var fault = AnswerFaults.Create(new LaneKey("otelcol.exporter.otlp.out", "", "", 0), answer);
+        Assert.Equal(("endpoint.proxy_failed", PushOutcome.NotSent), (fault.Code, answer.Outcome));
+        Assert.Contains(address, fault.Remedy);
+        Assert.Contains("NO_PROXY", fault.Remedy);
+        Assert.DoesNotContain("hunter2", fault.Message);
+    }
+
+    [Fact]
+    public async Task A_failure_behind_an_open_tunnel_is_not_blamed_on_the_proxy()
+    {
+        await using var proxy = new ProxyTests.LoopbackProxy();
+        await using var server = await LoopbackServer.StartAsync();
+
+        var answer = await PushThroughAsync(new Uri(proxy.Url()).Authority, isGrpc: true, server.Port);
+
+        Assert.Equal("endpoint.tls", answer.Failure?.Code);
     }
 
     [Fact]
@@ -55,5 +90,17 @@ public sealed class GrpcProxyTests : OtlpTrial
         Assert.StartsWith(
             "CONNECT tempo.test:4317 ", Encoding.ASCII.GetString(head, 0, length), StringComparison.Ordinal);
         Assert.Single(Receiver.Spans);
+    }
+
+    private static async Task<PushAnswer> PushThroughAsync(string proxy, bool isGrpc, int? port = null)
+    {
+        var server = new Uri($"https://localhost:{port ?? LoopbackPort.Pick()}");
+        var options = OptionsOf(server, isGrpc, OtlpSignal.Traces, OtlpCompression.None) with
+        {
+            Http = new HttpClientOptions { Proxy = new() { Url = $"http://me:hunter2@{proxy}", IsForGrpc = isGrpc } },
+        };
+        using IPlainPushClient client = isGrpc
+            ? new OtlpGrpcClient(options, TimeProvider.System) : new OtlpHttpClient(options, TimeProvider.System);
+        return await client.PushPlainAsync([new byte[] { 0x0a, 4, 0x12, 2, 0x12, 0 }], "", default);
     }
 }

@@ -63,6 +63,10 @@ internal sealed class ConfiguredProxy : IWebProxy
             variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
     }
 
+    /// <returns>The proxy that has this address; null if it is another server's.</returns>
+    public Uri? FindAt(DnsEndPoint address) => Array.Find(
+        [_forHttp, _forHttps], proxy => proxy?.IdnHost == address.Host && proxy.Port == address.Port);
+
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _forHttps : _forHttp;
 
     public bool IsBypassed(Uri host) =>

@@ -67,7 +67,8 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
         catch (HttpRequestException refused) when (refused.HttpRequestError == HttpRequestError.ProxyTunnelError)
         {
             SetApart(server, pool); // the runtime would ask again on that connection, without the password
-            throw;
+            if (refused is ProxyException || _proxy?.GetProxy(request.RequestUri) is not { } proxy) throw;
+            throw new ProxyException(proxy, refused);
         }
         finally
         {
@@ -175,7 +176,9 @@ internal sealed class ConnectionsHandler : HttpMessageHandler
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
         _proxy?.AuthorizeTunnel(context.InitialRequestMessage);
-        return await Dialer.DialAsync(context.DnsEndPoint, cancel);
+        var proxy = _proxy?.FindAt(context.DnsEndPoint);
+        return await (proxy is null
+            ? Dialer.DialAsync(context.DnsEndPoint, cancel) : Dialer.DialProxyAsync(proxy, cancel));
     }
 
     /// <summary>Connections that are closed when their last user has left. Answers that have begun go on.</summary>

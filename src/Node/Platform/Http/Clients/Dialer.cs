@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text;
 using Weir.Routing.Configuration.Http;
 
@@ -23,16 +24,15 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
 
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     /// <returns>To a server of https, a stream that has its TLS already.</returns>
-    /// <exception cref="HttpRequestException">The proxy refused.</exception>
+    /// <exception cref="ProxyException">The proxy refused.</exception>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
         var request = context.InitialRequestMessage;
         var server = request.RequestUri!;
         var through = proxy is null || proxy.IsBypassed(server) ? null : proxy.GetProxy(server);
-        var dialled = through is null ? context.DnsEndPoint
-            : new DnsEndPoint(through.IdnHost, through.Port < 0 ? SocksTunnel.Port : through.Port);
-        var stream = await DialAsync(dialled, cancel);
+        var stream = await (through is null ? DialAsync(context.DnsEndPoint, cancel) : DialProxyAsync(through, cancel));
         var isOpen = false;
+        var isTunnelOpen = false;
         try
         {
             if (through is { Scheme: SocksTunnel.Scheme })
@@ -49,14 +49,34 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
                 await ReadAnswerAsync(stream, cancel);
             }
 
+            isTunnelOpen = true;
             if (server.Scheme == Uri.UriSchemeHttps)
                 stream = await SecureAsync(stream, TlsTo(NameOf(request), request.Version), cancel);
             isOpen = true;
             return stream;
         }
+        catch (Exception failure)
+            when (!isTunnelOpen && failure is HttpRequestException or IOException or AuthenticationException)
+        {
+            throw new ProxyException(through!, failure);
+        }
         finally
         {
             if (!isOpen) await stream.DisposeAsync();
+        }
+    }
+
+    /// <exception cref="ProxyException">The proxy cannot be reached.</exception>
+    public static async Task<Stream> DialProxyAsync(Uri proxy, CancellationToken cancel)
+    {
+        try
+        {
+            var port = proxy.Port < 0 ? SocksTunnel.Port : proxy.Port;
+            return await DialAsync(new DnsEndPoint(proxy.IdnHost, port), cancel);
+        }
+        catch (SocketException failure)
+        {
+            throw new ProxyException(proxy, failure);
         }
     }
 
