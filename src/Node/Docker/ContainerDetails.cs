@@ -13,4 +13,12 @@ public sealed record InspectedState(string? Status, bool Running, long Pid, stri
 
 public sealed record InspectedHostConfig(InspectedLogConfig? LogConfig);
 
-public sealed record InspectedLogConfig(string? Type);
+public sealed record InspectedLogConfig(string? Type, IDictionary<string, string>? Config = null)
+{
+    /// <summary>The journal also removes entries for their age, and at a reboot.</summary>
+    internal bool IsJournal => Type == "journald";
+
+    /// <summary>Whether the engine moves on to new files. Docker reads other drivers from a rotating cache.</summary>
+    internal bool Rotates =>
+        Type == "json-file" ? Config?.ContainsKey("max-size") == true : Type is not (null or "journald" or "k8s-file");
+}

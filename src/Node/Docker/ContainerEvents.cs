@@ -18,7 +18,7 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
     /// <summary>The key of the position.</summary>
     public const string Key = "events";
 
-    private const int QueuedMax = 4096, ExitedMax = 256, ShortIdLength = 12;
+    private const int QueuedMax = 4096;
 
     /// <summary>Events are never further out of order, so an earlier one means that the clock was set back.</summary>
     private const long DisorderMax = UnixNanoseconds.PerSecond;
@@ -71,37 +71,46 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
             if (message.TimeNano is not (long time and > 0)) return default;
             if (time <= resumed && time > resumed - DisorderMax) return default;
             if (time > latest || time <= latest - DisorderMax) latest = time;
-            if (Describe(message) is not { } line) return default;
+            var lines = Describe(message);
+            if (lines.Length == 0) return default;
             var deadline = startup.Left > TargetWait ? startup : new Deadline(Time, TargetWait);
-            return queue.WriteAsync(
-                new Queued(message.GetContainerId(), message.Action, line, time, latest, deadline), stop);
+            return queue.WriteAsync(new Queued(
+                message.GetContainerId(), message.Action, FindResult(message), lines, time, latest, deadline), stop);
         }
     }
 
-    /// <param name="stored">The short ids of the containers that have exited and not started again.</param>
+    /// <param name="stored">The text of <see cref="ContainerStates"/>.</param>
     private async Task WriteAsync(string stored, ChannelReader<Queued> queue, CancellationToken cancel)
     {
-        List<string> exited = [.. stored.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
+        var states = new ContainerStates(stored);
         using var inlet = new FanOut(context.Receivers) { Source = context.Host };
         while (true)
         {
             _isIdle = queue.Count == 0;
             var one = await queue.ReadAsync(cancel);
             _isIdle = false;
-            var id = one.Id[..Math.Min(one.Id.Length, ShortIdLength)];
-            if (one.Action == "start" && !exited.Remove(id)) continue;
+            if (one.Action == "start" && !states.NoteStart(one.Id)) continue;
+            if (one.Result is not null && !states.NoteHealth(one.Id, one.Result)) continue;
             if (await Targets.FindAsync(one.Id, one.Deadline, cancel) is not { } labels) continue;
-            if (one.Action == "die") exited = [.. exited.Where(other => other != id).TakeLast(ExitedMax - 1), id];
-            var checkpoint = context.Positions.Begin(new SourcePosition(_source, one.Offset, string.Join(' ', exited)));
-            var batch = new LogBatch(one.Line.Length, 1) { Checkpoint = checkpoint };
-            batch.Add(one.Time, labels, one.Line, resume: one.Offset - 1);
+            if (one.Action == "die") states.NoteExit(one.Id);
+            var checkpoint = context.Positions.Begin(new SourcePosition(_source, one.Offset, states.ToString()));
+            var batch = new LogBatch(one.Lines.Sum(line => line.Length), one.Lines.Length) { Checkpoint = checkpoint };
+            foreach (var line in one.Lines) batch.Add(one.Time, labels, line, resume: one.Offset - 1);
             await inlet.SendAsync(batch, cancel);
             await inlet.ReleaseAsync(ending: true, cancel); // no later line continues an event
         }
     }
 
-    /// <returns>The event in logfmt; null for other events.</returns>
-    private static byte[]? Describe(Message message)
+    /// <summary>Podman reports every health check, where Docker reports changes. Neither has a line for "starting".
+    /// </summary>
+    /// <returns>Null unless the event is such a check with a result.</returns>
+    private static string? FindResult(Message message) =>
+        message is { Action: "health_status", Actor.Attributes: { } attributes }
+            && attributes.TryGetValue(EventReader.HealthAttribute, out var result)
+            && result is "healthy" or "unhealthy" ? result : null;
+
+    /// <returns>The event in logfmt; empty for other events.</returns>
+    private static byte[][] Describe(Message message)
     {
         var container = $"container={Quote(Find("name") ?? message.GetContainerId())}";
         var line = message.Action?.Split(':', 2, StringSplitOptions.TrimEntries) switch
@@ -110,9 +119,13 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
             ["oom"] => $"event=oom {container}",
             ["start"] => $"event=restart {container}",
             ["health_status", var health] => $"event=health_status {container} health={Quote(health)}",
-            _ => null,
+            _ => FindResult(message) is { } result ? $"event=health_status {container} health={result}" : null,
         };
-        return line is null ? null : Encoding.UTF8.GetBytes(line);
+        if (line is null) return [];
+        // Podman has no event "oom".
+        return message.Action == "die" && Find("oomKilled") == "true"
+            ? [Encoding.UTF8.GetBytes($"event=oom {container}"), Encoding.UTF8.GetBytes(line)]
+            : [Encoding.UTF8.GetBytes(line)];
 
         string? Find(string name) =>
             message.Actor?.Attributes is { } all && all.TryGetValue(name, out var value) ? value : null;
@@ -123,5 +136,6 @@ internal sealed class ContainerEvents(TailContext context, Action<IOException?> 
     }
 
     /// <param name="Offset">The position after this event.</param>
-    private sealed record Queued(string Id, string Action, byte[] Line, long Time, long Offset, Deadline Deadline);
+    private sealed record Queued(
+        string Id, string Action, string? Result, byte[][] Lines, long Time, long Offset, Deadline Deadline);
 }

@@ -41,6 +41,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     private long _resume = place.Resume;
     private long _finished = place.Finished;
     private LinePrefix _flushed = place.Flushed;
+    private PodRun? _run = place.Run;
     private Stream _stdout = new(place.Stdout);
     private Stream _stderr = new(place.Stderr);
     private DockerLogReader? _reader;
@@ -64,7 +65,11 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         get
         {
             var resume = Math.Min(_resume, _reader?.UnfinishedSince ?? long.MaxValue);
-            return new ContainerPlace(resume, _stdout.Place, _stderr.Place, _finished) { Flushed = _flushed };
+            return new ContainerPlace(resume, _stdout.Place, _stderr.Place, _finished)
+            {
+                Flushed = _flushed,
+                Run = _run,
+            };
         }
     }
 
@@ -128,11 +133,17 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     /// <summary>Adds lines to the batch.</summary>
     /// <param name="ended">The connection has ended in order: what is unfinished is a line all the same.</param>
     /// <returns>False when the batch is full: there may be more.</returns>
-    public bool Fill(LogBatch batch, TailLabels labels, bool ended)
+    public bool Fill(LogBatch batch, TailLabels labels, bool ended) => Fill(batch, labels, ended, gaps: null);
+
+    /// <summary>Adds lines to the batch, up to the next gap.</summary>
+    /// <returns>False when the batch is full, or a gap was found.</returns>
+    internal bool Fill(LogBatch batch, TailLabels labels, bool ended, GapGuard? gaps)
     {
         while (batch.BytesUsed < LogBatch.ArenaDefault - LineBytesMax / 4 && batch.Count < BatchLinesMax)
         {
-            if (_reader is null || !(ended ? _reader.TryFlush(out var line) : _reader.TryRead(out line))) return true;
+            if (_reader is null) return true;
+            if (gaps is { IsWatching: true } && gaps.FindGap(_resume, _reader.PeekTimestamp())) return false;
+            if (!(ended ? _reader.TryFlush(out var line) : _reader.TryRead(out line))) return true;
             Take(line, batch, labels);
         }
 
@@ -170,6 +181,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         _reader?.Reset();
         (_resume, _finished, _flushed) = (place.Resume, place.Finished, place.Flushed);
         (_stdout, _stderr) = (new Stream(place.Stdout), new Stream(place.Stderr));
+        _run = place.Run;
     }
 
     private static string ToComplaint(ReadOnlySpan<byte> text) =>

@@ -25,6 +25,11 @@ public readonly record struct StreamPlace(long Timestamp, int Lines, long Latest
 /// <param name="Length">In bytes; 0: there is no such line.</param>
 internal readonly record struct LinePrefix(long Timestamp, int Length);
 
+/// <summary>The run of a pod's container that is being read. Each run has a log of its own.</summary>
+/// <param name="Number">The container's restart count.</param>
+/// <param name="After">Lines up to this timestamp belong to earlier runs.</param>
+internal sealed record PodRun(int Number, long After);
+
 /// <summary>Where reading stands in the log of a container. The position's context holds it; its offset is
 /// <see cref="Resume"/>.</summary>
 /// <remarks>
@@ -48,15 +53,24 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     /// <summary>Timestamps that are out of order by more than this mean that a clock was set back.</summary>
     private const long StepMin = UnixNanoseconds.PerSecond;
 
-    private const string Version = "1";
     private const int Fields = 8;
-    private const int FieldsMax = 10;
+    private const int FieldsWithFlushed = 10;
+    private const int FieldsWithRun = 12;
 
     /// <summary>Nothing was read.</summary>
     public static ContainerPlace Start { get; } = new(0, default, default, 0);
 
     /// <summary>What was delivered of the line after this place.</summary>
     internal LinePrefix Flushed { get; init; }
+
+    /// <summary>Null for Docker, and until the status of a pod is known.</summary>
+    internal PodRun? Run { get; init; }
+
+    /// <summary>The latest timestamp that was read; 0 if none was.</summary>
+    internal long Latest => Math.Max(Resume, Math.Max(Stdout.Latest, Stderr.Latest));
+
+    /// <summary>Whether the log had a line at this place. <see cref="OfSeconds"/> only names a time.</summary>
+    internal bool IsAtLine => Stdout.Lines > 0 || Stderr.Lines > 0 || Resume % UnixNanoseconds.PerSecond != 0;
 
     /// <summary>From when on the engine is asked for lines, in Unix nanoseconds.</summary>
     /// <param name="isTerminal">One stream only: its lines are in order, so <see cref="TerminalOverlap"/> does.</param>
@@ -73,7 +87,8 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     internal bool IsClockSetBack(long now) => Math.Max(Stdout.Latest, Stderr.Latest) - StepMin > Math.Min(now, Resume);
 
     public SourcePosition ToPosition(SourceKey source) => new(source, Resume, string.Create(
-        CultureInfo.InvariantCulture, $"{Version} {Resume} {Text(Stdout)} {Text(Stderr)} {Finished}{Text(Flushed)}"));
+        CultureInfo.InvariantCulture,
+        $"{(Run is null ? 1 : 2)} {Resume} {Text(Stdout)} {Text(Stderr)} {Finished}{FormatOptional()}"));
 
     /// <summary>The place that a position stands for.</summary>
     /// <remarks>
@@ -87,7 +102,10 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
         if (place.Resume == position.Offset) return place;
         var next = position.Offset + 1;
         return new ContainerPlace(
-            Math.Min(place.Resume, next), place.Stdout.HeldBackTo(next), place.Stderr.HeldBackTo(next), 0);
+            Math.Min(place.Resume, next), place.Stdout.HeldBackTo(next), place.Stderr.HeldBackTo(next), 0)
+        {
+            Run = place.Run,
+        };
 
         static StreamPlace At(long offset) => new(offset + 1, 0, offset + 1);
     }
@@ -107,15 +125,21 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     private static string Text(StreamPlace stream) =>
         string.Create(CultureInfo.InvariantCulture, $"{stream.Timestamp} {stream.Lines} {stream.Latest}");
 
-    private static string Text(LinePrefix prefix) =>
-        prefix.Length == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" {prefix.Timestamp} {prefix.Length}");
+    private string FormatOptional()
+    {
+        if (Run is null && Flushed.Length == 0) return "";
+        var flushed = string.Create(CultureInfo.InvariantCulture, $" {Flushed.Timestamp} {Flushed.Length}");
+        return Run is null
+            ? flushed : string.Create(CultureInfo.InvariantCulture, $"{flushed} {Run.Number} {Run.After}");
+    }
 
     private static bool TryParse(string context, out ContainerPlace place)
     {
         place = Start;
         var parts = context.Split(' ');
-        if (parts.Length - 1 is not (Fields or FieldsMax) || parts[0] != Version) return false;
-        Span<long> numbers = stackalloc long[FieldsMax];
+        if ((parts[0], parts.Length - 1) is not (("1", Fields or FieldsWithFlushed) or ("2", FieldsWithRun)))
+            return false;
+        Span<long> numbers = stackalloc long[FieldsWithRun];
         numbers.Clear();
         for (var i = 0; i < parts.Length - 1; i++)
         {
@@ -123,7 +147,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
                 return false;
         }
 
-        if (numbers[2] > int.MaxValue || numbers[5] > int.MaxValue || numbers[9] > int.MaxValue) return false;
+        if ((numbers[2] | numbers[5] | numbers[9] | numbers[10]) > int.MaxValue) return false;
         place = new ContainerPlace(
             numbers[0],
             new StreamPlace(numbers[1], (int)numbers[2], numbers[3]),
@@ -131,6 +155,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
             numbers[7])
         {
             Flushed = new LinePrefix(numbers[8], (int)numbers[9]),
+            Run = parts[0] == "2" ? new PodRun((int)numbers[10], numbers[11]) : null,
         };
         return true;
     }

@@ -18,6 +18,8 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
     private volatile string _state = "waiting";
     private volatile string _lastError = "";
     private long _position;
+    private volatile bool _isReadToEnd;
+    private volatile bool _isSending;
 
     public string Id => id;
 
@@ -45,6 +47,23 @@ internal sealed class ContainerProgress(string id, string name, TailLabels label
         get => _lastError;
         set => _lastError = value;
     }
+
+    /// <summary>The server has ended the last connection normally, and no request has failed since.</summary>
+    public bool IsReadToEnd
+    {
+        get => _isReadToEnd;
+        set => _isReadToEnd = value;
+    }
+
+    /// <summary>The reader waits for its pipeline.</summary>
+    public bool IsSending
+    {
+        get => _isSending;
+        set => _isSending = value;
+    }
+
+    /// <summary>False if the rules drop both streams. Nothing can be lost then.</summary>
+    public bool IsWanted => (_labels.Stdout ?? _labels.Stderr) is not null;
 
     public TailStatus Status
     {

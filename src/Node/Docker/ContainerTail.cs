@@ -3,6 +3,7 @@ using Weir.Node.Sources;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Docker;
 using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -15,10 +16,12 @@ namespace Weir.Node.Docker;
 /// <param name="OwnId">The container that Weir runs in; "" for none.</param>
 public abstract record LogContext(IComponentHost Host, ISourcePositions Positions, string OwnId = "")
 {
-    /// <summary>As <c>since</c>, asks for the last line only.</summary>
-    internal const long LastLine = -1;
-
     internal ReadRounds Rounds { get; } = new(Host.Time);
+
+    internal abstract OpenLogs Logs { get; }
+
+    /// <summary>As <c>since</c>, asks only for the last line from that time on. The result is negative.</summary>
+    internal static long LastLineSince(long since) => ~since;
 
     /// <summary>Opens the log of a container.</summary>
     /// <param name="since">Unix nanoseconds; lines before may come, too.</param>
@@ -33,6 +36,11 @@ public abstract record LogContext(IComponentHost Host, ISourcePositions Position
     internal virtual ValueTask<LogOrigin> ReadOriginAsync(
         string id, HttpResponseMessage log, bool isTerminal, CancellationToken cancel) =>
         new(new LogOrigin(LogServer.Kubelet));
+
+    /// <summary>Whether a container that has no tail was removed.</summary>
+    /// <param name="name">"" if it is unknown.</param>
+    /// <exception cref="IOException">It cannot be known now.</exception>
+    internal abstract Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel);
 
     internal abstract void Count(in LineCounts counts);
 }
@@ -52,6 +60,8 @@ public sealed record TailContext(
     private static readonly TimeSpan LookBack = TimeSpan.FromHours(1);
 
     private readonly long _startedAt = Host.Time.GetTimestamp();
+
+    internal override OpenLogs Logs { get; } = new(Host, Positions, Losses.ContainerLogRemoved);
 
     /// <summary>Whether a container that ended then did so after the component first ran.</summary>
     internal bool IsWatched(DateTimeOffset finished)
@@ -77,6 +87,9 @@ public sealed record TailContext(
         return started > DateTimeOffset.UnixEpoch
             ? origin with { Started = UnixNanoseconds.Of(started.Value) } : origin;
     }
+
+    internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel) =>
+        await Engine.InspectAsync(id, cancel) is null;
 
     internal override void Count(in LineCounts counts) => Metrics.Add(counts);
 }
@@ -187,9 +200,14 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
                 // A start is answered at once: the log of a container that removes itself goes with it.
                 while (details is not (null or { State.Running: true }) && !_finishing
                     && await IsStartedAsync(cancel))
+                {
+                    _progress.IsReadToEnd = false;
                     details = await ReadAsync(pump, details, cancel);
+                }
+
                 failures = 0;
-                if (details is null) IsGone = true;
+                IsGone = details is null;
+                if (IsGone) context.Logs.CloseGone(id, lines.Place.Latest, _progress.IsReadToEnd);
                 if (IsGone || (_finishing && details is not { State.Running: true })) return;
                 if (details is { State.Running: true }) await _wake.WaitAsync(RetryDelayMin, context.Host.Time, cancel);
             }
@@ -205,11 +223,13 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
     private async Task<ContainerDetails?> ReadAsync(LogPump pump, ContainerDetails known, CancellationToken cancel)
     {
         _progress.State = "following";
+        if (_progress.IsWanted && !_keepsNoLog) context.Logs.Open(id, name); // it may be gone before its log opens
+        var rule = CreateGapRule(known.HostConfig?.LogConfig);
         var details = (ContainerDetails?)known;
         while (true)
         {
             var (isStopped, finished) = (details is not { State.Running: true }, FinishOf(details));
-            var ending = await pump.ReadAsync(known.Config is { Tty: true }, cancel);
+            var ending = await pump.ReadAsync(known.Config is { Tty: true }, rule, cancel);
             var isMore = ending == LogPump.Ending.More;
             if (!isMore || !isStopped) details = await context.Engine.InspectAsync(id, cancel);
             if (details is null) break;
@@ -220,9 +240,16 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         }
 
         if (details is not { State.Running: true }) await pump.FinishAsync(FinishOf(details), cancel);
+        if (details is not (null or { State.Running: true })) context.Logs.Close(id);
         _progress.State = "waiting";
         return details;
     }
+
+    private GapRule CreateGapRule(InspectedLogConfig? driver) => new(driver is { Rotates: true }, gap =>
+    {
+        context.Logs.ReportGap(id, driver is { IsJournal: true } ? gap with { IsLoss = false } : gap);
+        return true;
+    });
 
     private async Task<bool> IsStartedAsync(CancellationToken cancel) =>
         await _wake.WaitAsync(LookInterval, context.Host.Time, cancel) && Interlocked.Exchange(ref _started, 0) == 1;
@@ -243,7 +270,9 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
         var isUnreadable = problem.Kind == DockerFaults.DriverUnreadable;
         var isPermanent = problem.Kind != DockerFaults.LogUnreadable || fault.InnerException is TimeoutException;
         // The engine answers 409 while it removes a container, which can take minutes.
-        if (_finishing && fault is DockerException { Status: HttpStatusCode.Conflict }) _progress.ClearProblem();
+        var isBeingRemoved = fault is DockerException { Status: HttpStatusCode.Conflict };
+        if (!isBeingRemoved) _progress.IsReadToEnd = false;
+        if (_finishing && isBeingRemoved) _progress.ClearProblem();
         else if (!_keepsNoLog) _progress.NoteFailure(problem, isPermanent);
         context.Metrics.Reconnections.Increment();
         if (_progress.LastError != fault.Message)

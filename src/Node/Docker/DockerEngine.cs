@@ -101,11 +101,11 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
 
     /// <summary>Opens the log of a container: what it has from <paramref name="since"/> on, and with
     /// <paramref name="follow"/> what comes while it runs.</summary>
-    /// <param name="since">Unix nanoseconds, included; 0 for all; or <see cref="LogContext.LastLine"/>.</param>
+    /// <param name="since">Unix nanoseconds, included; 0 for all; or <see cref="LogContext.LastLineSince"/>.</param>
     /// <returns>The caller disposes it; null: there is no such container (any more).</returns>
     public Task<HttpResponseMessage?> OpenLogAsync(string id, long since, bool follow, CancellationToken cancel)
     {
-        var from = since == LogContext.LastLine ? "since=0.0&tail=1" : $"since={FormatTime(since)}";
+        var from = since < 0 ? $"since={FormatTime(~since)}&tail=1" : $"since={FormatTime(since)}";
         var path = $"containers/{Uri.EscapeDataString(id)}/logs?follow={(follow ? 1 : 0)}"
             + $"&stdout=1&stderr=1&timestamps=1&{from}";
         return FindContainerAsync(_transport.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancel));

@@ -1,6 +1,4 @@
 using Weir.Node.Sources;
-using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -43,7 +41,7 @@ public sealed class DockerSource(
     /// <inheritdoc/>
     public override async Task RunAsync(CancellationToken cancel)
     {
-        var watchedSince = await WatchedSinceAsync(cancel);
+        var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(Host, positions, cancel);
         await _arguments.RunAsync(async (arguments, either) =>
         {
             using var engine = open(arguments.Options);
@@ -80,22 +78,6 @@ public sealed class DockerSource(
 
     private LegacyPositions ReadLegacy(DockerSourceOptions options) =>
         LegacyPositions.Read(Alloy.PositionsOf(Id, options.LegacyPositionsFile), Host);
-
-    /// <summary>Containers that ended before this component first ran are history; those that end later are not, read
-    /// or
-    /// not: Weir may have been down just then.</summary>
-    private async Task<DateTimeOffset> WatchedSinceAsync(CancellationToken cancel)
-    {
-        var source = new SourceKey(Id, WatchedSinceKey);
-        var position = await positions.ResumeAsync(source, cancel);
-        if (position is null)
-        {
-            position = new SourcePosition(source, UnixNanoseconds.Of(Time.GetUtcNow()), "");
-            positions.Begin(position).Release();
-        }
-
-        return UnixNanoseconds.ToTime(position.Offset);
-    }
 
     private sealed record Arguments(DockerSourceOptions Options, IReadOnlyDictionary<string, TailTarget> Targets);
 }

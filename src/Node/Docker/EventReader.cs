@@ -11,6 +11,9 @@ internal static class EventReader
     /// <summary>An event carries the labels of its container.</summary>
     public const int EventBytesMax = 1024 * 1024;
 
+    /// <summary>The attribute with the result of a Podman health check.</summary>
+    public const string HealthAttribute = "health_status";
+
     /// <param name="take">Gets each event, in order. The stream is not read meanwhile.</param>
     /// <exception cref="JsonException">The stream contains something else.</exception>
     public static async Task ReadAsync(
@@ -40,7 +43,15 @@ internal static class EventReader
         var json = new Utf8JsonReader(unread, isFinalBlock: false, default);
         change = null;
         if (!JsonDocument.TryParseValue(ref json, out var document)) return false;
-        using (document) change = document.Deserialize(EngineJson.Default.Message);
+        using (document)
+        {
+            change = document.Deserialize(EngineJson.Default.Message);
+            // Docker's model has no such field.
+            if (change?.Actor?.Attributes is { } attributes
+                && document.RootElement.TryGetProperty("HealthStatus", out var health)
+                && health.ValueKind == JsonValueKind.String) attributes[HealthAttribute] = health.GetString()!;
+        }
+
         unread = unread.Slice(json.BytesConsumed);
         return true;
     }

@@ -63,30 +63,53 @@ internal sealed class LogProbe(LogContext context, string id)
         }
     }
 
+    /// <param name="since">Earlier lines are of no interest. Without it, Podman scans the whole journal of the
+    /// container, and Docker before 27.4 decompresses every rotated file.</param>
     /// <returns>The timestamp of the last line; 0 if there is none.</returns>
     /// <exception cref="IOException">The log cannot be read now.</exception>
-    public async Task<long> FindEndAsync(bool isTerminal, CancellationToken cancel)
+    public async Task<long> FindEndAsync(long since, bool isTerminal, CancellationToken cancel)
     {
         var end = 0L;
         using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
-        var scan = await ScanAsync(
-            reader, isTerminal, LogContext.LastLine, line => (end = line.Timestamp) > 0, SilenceMax, cancel);
+        var scan = await ScanAsync(reader, isTerminal, LogContext.LastLineSince(since),
+            line => (end = line.Timestamp) > 0, SilenceMax, cancel);
         return scan == ScanEnd.Silence ? throw CreateTimeout(SilenceMax) : end;
+    }
+
+    /// <returns>The first timestamp that is not before <paramref name="since"/>; 0 if there is none.</returns>
+    /// <exception cref="IOException">The log cannot be read now.</exception>
+    public async Task<long> FindFirstAsync(long since, bool isTerminal, CancellationToken cancel)
+    {
+        var first = 0L;
+        using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
+        // Podman leaves out a line whose timestamp equals the filter.
+        var scan = await ScanAsync(reader, isTerminal, Math.Max(0, since - 1), Visit, SilenceMax, cancel);
+        if (scan == ScanEnd.Silence) throw CreateTimeout(SilenceMax);
+        while (first == 0 && reader.TryFlush(out var last)) Visit(last);
+        return first;
+
+        bool Visit(DockerLine line)
+        {
+            if (first == 0 && line.Timestamp >= since) first = line.Timestamp;
+            return first > 0;
+        }
     }
 
     /// <summary>Whether a new connection would bring lines that are later than this place.</summary>
     /// <exception cref="IOException">The log cannot be read now.</exception>
     public async Task<bool> HasLinesAfterAsync(ContainerPlace place, bool isTerminal, CancellationToken cancel)
     {
-        var (latest, isFound) = (Math.Max(place.Stdout.Latest, place.Stderr.Latest), false);
-        if (await FindEndAsync(isTerminal, cancel) <= latest) return false;
+        var latest = Math.Max(place.Stdout.Latest, place.Stderr.Latest);
+        var since = place.Since(isTerminal, UnixNanoseconds.Of(context.Host.Time.GetUtcNow()));
+        if (await FindEndAsync(since, isTerminal, cancel) <= latest) return false;
         // The last line is cheap to get but no proof. It can be the end of a long line, with a timestamp of its own.
         // And a server can search a large log for minutes, so the reader's request is repeated without a time limit.
-        var since = place.Since(isTerminal, UnixNanoseconds.Of(context.Host.Time.GetUtcNow()));
+        var found = 0L;
         using var reader = new DockerLogReader(isTerminal, ContainerLines.LineBytesMax);
-        await ScanAsync(
-            reader, isTerminal, since, line => isFound |= line.Timestamp > latest, Timeout.InfiniteTimeSpan, cancel);
-        return isFound;
+        await ScanAsync(reader, isTerminal, since, line => (found = Math.Max(found, line.Timestamp)) > latest,
+            Timeout.InfiniteTimeSpan, cancel);
+        if (found > latest) context.Logs.NoteLine(id, found);
+        return found > latest;
     }
 
     /// <summary>Checks a place after the clock was set back, when timestamps cannot tell new lines from old ones. If

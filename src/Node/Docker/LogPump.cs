@@ -30,6 +30,9 @@ internal sealed class LogPump(
     private readonly MemoryReservation _memory = new(context.Host.Events.Memory.GetAccount(source.Component));
     private readonly LogProbe _probe = new(context, progress.Id);
     private readonly StallGuard _stall = new(new(context, progress.Id), context.Host.Time, progress.NoteSuccess);
+    private readonly GapGuard _gaps = new(context, progress);
+    private volatile ContainerPlace _sent = ContainerPlace.Start;
+    private long _knownEnd;
     private (LinePrefix Line, long Since) _unfinished;
     private IOException? _fault;
     private long _serverAhead;
@@ -58,7 +61,7 @@ internal sealed class LogPump(
 
     /// <summary>Reads one connection to its end.</summary>
     /// <exception cref="IOException">It broke; what had come is handed on.</exception>
-    public async Task<Ending> ReadAsync(bool isTerminal, CancellationToken cancel)
+    public async Task<Ending> ReadAsync(bool isTerminal, GapRule rule, CancellationToken cancel)
     {
         if (lines.Place.IsClockSetBack(Now)) lines.MoveTo(await _probe.VerifyAsync(lines.Place, isTerminal, cancel));
         var now = Now;
@@ -68,7 +71,7 @@ internal sealed class LogPump(
         var watching = _stall.WatchAsync(lines.Place, isTerminal, connection);
         try
         {
-            return await FollowAsync(isTerminal, since, now, clock, cancel);
+            return await FollowAsync(isTerminal, rule, since, now, clock, cancel);
         }
         catch (OperationCanceledException) when (clock.IsSetBack && !cancel.IsCancellationRequested)
         {
@@ -97,27 +100,49 @@ internal sealed class LogPump(
         return true;
     }
 
+    /// <summary>Between two connections: commits a change of the place.</summary>
+    public Task StoreAsync(CancellationToken cancel) => SendAsync(CreateSmallBatch(), cancel, evenIfEmpty: true);
+
     private async Task<Ending> FollowAsync(
-        bool isTerminal, long since, long now, ClockGuard clock, CancellationToken cancel)
+        bool isTerminal, GapRule rule, long since, long now, ClockGuard clock, CancellationToken cancel)
     {
-        var findEndAsync = progress.Backlog.FindEndAsync = () => _probe.FindEndAsync(isTerminal, cancel);
+        progress.Backlog.FindEndAsync = () => MeasureBacklogAsync(isTerminal, cancel);
         using var answer = await _probe.OpenAsync(since, HasNewAsync, clock.Token);
         if (answer is null) return Ending.Gone;
+        if (progress.IsWanted) context.Logs.Open(progress.Id, progress.Name);
         if (!_hasBodyFailed) NoteSuccess();
         await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
         // The header has whole seconds.
         _serverAhead = answer.Headers.Date is { } date
             ? Math.Max(0, UnixNanoseconds.Of(date) + UnixNanoseconds.PerSecond - now) : 0;
         lines.Begin(isTerminal, await context.ReadOriginAsync(progress.Id, answer, isTerminal, cancel));
+        _gaps.Begin(lines.Place, isTerminal, rule, now + _serverAhead);
         Error = "";
-        return await JudgeAsync(DrainAsync(stream, clock, cancel));
+        var wasReadToEnd = progress.IsReadToEnd;
+        progress.IsReadToEnd = false;
+        var ending = await JudgeAsync(DrainAsync(stream, clock, cancel));
+        if (_gaps.Found is not null) return Ending.More;
+        progress.IsReadToEnd = ending != Ending.Failed || wasReadToEnd;
+        return ending;
 
         async Task<bool> HasNewAsync()
         {
-            if (await findEndAsync() > lines.Place.Resume) return true;
+            if (await _probe.FindEndAsync(since, isTerminal, cancel) > lines.Place.Resume) return true;
             progress.NoteSuccess();
             return false;
         }
+    }
+
+    /// <summary>While the reader is behind: finds the end of the log, and stores what is known to be unread.</summary>
+    private async Task<long> MeasureBacklogAsync(bool isTerminal, CancellationToken cancel)
+    {
+        var sent = _sent;
+        context.Logs.NoteLine(progress.Id, sent.Latest);
+        var since = sent.Since(isTerminal, Now);
+        if (_knownEnd <= Now) since = Math.Max(since, _knownEnd - 1); // a server may scan all that follows
+        _knownEnd = await _probe.FindEndAsync(since, isTerminal, cancel);
+        context.Logs.NoteLine(progress.Id, _knownEnd);
+        return _knownEnd;
     }
 
     private void NoteSuccess()
@@ -202,10 +227,11 @@ internal sealed class LogPump(
                     if (read <= 0) break;
                     lines.Advance(read, Now + _serverAhead);
                     batch ??= read < ShortReadBytes || !isReserved ? CreateSmallBatch() : new LogBatch();
-                    while (!lines.Fill(batch, progress.Labels, ended: false))
+                    while (!lines.Fill(batch, progress.Labels, ended: false, _gaps))
                     {
                         (var full, batch) = (batch, null);
                         await SendAsync(full, cancel);
+                        if (!await TryPassGapAsync(cancel)) return;
                         await Task.Yield(); // it has much to say: others of its round go first
                         batch = new LogBatch();
                     }
@@ -265,6 +291,13 @@ internal sealed class LogPump(
         }
     }
 
+    private async Task<bool> TryPassGapAsync(CancellationToken cancel)
+    {
+        if (await _gaps.TryPassAsync(cancel)) return true;
+        lines.MoveTo(lines.Place); // drops what has come after the gap
+        return false;
+    }
+
     private void ThrowIfBroken()
     {
         if (_fault is not { } fault) return;
@@ -305,27 +338,35 @@ internal sealed class LogPump(
 
     private async Task SendAsync(LogBatch batch, CancellationToken cancel, bool evenIfEmpty = false)
     {
-        context.Count(lines.TakeCounts());
+        var counts = lines.TakeCounts();
+        context.Count(counts);
         if (lines.TakeComplaint() is { Length: > 0 } complaint) ReportComplaint(complaint);
         var place = lines.Place;
         if (lines.HasNew) _stall.NoteNewLines(place);
-        if (batch.Count == 0 && !evenIfEmpty)
+        // A position that stayed behind dropped lines could be rotated away, which would look like a loss.
+        var hasDropped = counts.Empty + counts.Unwanted > 0 && progress.IsWanted;
+        if (batch.Count == 0 && !evenIfEmpty && !hasDropped)
         {
             batch.Dispose();
             return;
         }
 
         batch.Checkpoint = context.Positions.Begin(place.ToPosition(source));
+        _sent = place;
         if (batch.Count > 0) progress.Backlog.NoteSending(batch.Entries[0].Timestamp);
+        var began = context.Host.Time.GetTimestamp();
+        progress.IsSending = true;
         try
         {
             await inlet.SendAsync(batch, cancel);
         }
         finally
         {
+            progress.IsSending = false;
             progress.Backlog.NoteWaiting();
         }
 
+        _gaps.NoteSent(context.Host.Time.GetElapsedTime(began), place.Resume, Now + _serverAhead);
         progress.MoveTo(place.Resume);
         if (progress.Id == context.OwnId) await Task.Delay(OwnPause, context.Host.Time, cancel);
     }

@@ -1,47 +1,107 @@
+using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Docker;
 
-/// <summary>Forgets the positions of containers that no longer exist, a day after their last line at the
-/// earliest.</summary>
-/// <remarks>
-/// Not at once: an engine that was started on another data folder by mistake knows none of its containers, and would
-/// deliver their logs a second time when it comes back on the right one.
-/// </remarks>
-internal sealed class PositionKeeper(TailContext context)
+/// <summary>Looks after the stored positions that no tail uses. It reports logs that disappeared while Weir was
+/// stopped, and limits the positions of removed containers. It has its own loop, so that it never delays a
+/// tail.</summary>
+/// <remarks>A position outlives its container: an engine that was started on another data folder by mistake knows none
+/// of its containers, and their logs would be delivered again when it returns to the right one.</remarks>
+/// <param name="missingMin">Only tests change it.</param>
+internal sealed class PositionKeeper(LogContext context, int missingMin = PositionLimit.MissingMin)
 {
+    /// <summary>By then, discovery has usually reported the containers that still exist.</summary>
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
-    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(1);
 
-    // Containers that were missing at the check before.
-    private HashSet<string> _missing = [];
-    private long? _checkedAt; // a timestamp: the wall clock may be set back
+    private readonly PositionLimit _limit = new(context.Host.Id, context.Positions, missingMin);
+    private volatile HashSet<string> _followed = [];
+    private volatile int _followedMax;
+    private bool _hasChecked;
 
-    /// <param name="tailed">Containers that are being read: these exist.</param>
-    public async Task KeepAsync(IReadOnlyCollection<string> tailed, CancellationToken cancel)
+    /// <summary>When the component first ran. Runs of containers that ended before are history. Later ones are read,
+    /// even if Weir was stopped just then.</summary>
+    public static async Task<DateTimeOffset> ReadWatchedSinceAsync(
+        IComponentHost host, ISourcePositions positions, CancellationToken cancel)
     {
-        var time = context.Host.Time;
-        if (_checkedAt is { } at && time.GetElapsedTime(at) < CheckInterval) return;
-        _checkedAt = time.GetTimestamp();
-        var old = UnixNanoseconds.Of(time.GetUtcNow() - KeptFor);
-        var missing = new HashSet<string>(StringComparer.Ordinal);
+        var source = new SourceKey(host.Id, DockerSource.WatchedSinceKey);
+        var position = await positions.ResumeAsync(source, cancel);
+        if (position is null)
+        {
+            position = new SourcePosition(source, UnixNanoseconds.Of(host.Time.GetUtcNow()), "");
+            positions.Begin(position).Release();
+        }
+
+        return UnixNanoseconds.ToTime(position.Offset);
+    }
+
+    /// <summary>From the loop that starts the tails.</summary>
+    public void NoteFollowed(IEnumerable<string> ids)
+    {
+        _followed = ids.ToHashSet(StringComparer.Ordinal);
+        _followedMax = Math.Max(_followedMax, _followed.Count);
+    }
+
+    public Task RunAsync(CancellationToken cancel) => context.Host.Supervisor
+        .CreateChild("positions", "loop", $"{context.Host.Id}/positions")
+        .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
+
+    /// <returns>False if the server did not answer. Nothing is known to be gone then.</returns>
+    public async Task<bool> TryCheckAsync(CancellationToken cancel)
+    {
         try
         {
-            foreach (var position in context.Positions.List(context.Host.Id))
-            {
-                var id = position.Source.Key;
-                if (position.Offset > old || id == DockerSource.WatchedSinceKey || tailed.Contains(id)) continue;
-                if (id.StartsWith(ContainerEvents.Key, StringComparison.Ordinal)) continue;
-                if (await context.Engine.InspectAsync(id, cancel) is not null) continue;
-                if (_missing.Contains(id)) context.Positions.Forget(position.Source);
-                else missing.Add(id);
-            }
-
-            _missing = missing;
+            await CloseUnfollowedAsync(cancel);
+            await PruneAsync(cancel);
+            return true;
         }
         catch (IOException)
         {
-            // Without the engine nothing is known to be gone; the next check sees.
+            return false;
         }
     }
+
+    private async Task RunOnceAsync(CancellationToken cancel)
+    {
+        for (var delay = FirstDelay; ; delay = await TryCheckAsync(cancel) ? CheckInterval : RetryDelay)
+            await Task.Delay(delay, context.Host.Time, cancel);
+    }
+
+    private async Task CloseUnfollowedAsync(CancellationToken cancel)
+    {
+        foreach (var (id, name) in context.Logs.List())
+        {
+            if (_followed.Contains(id)) continue;
+            var isGone = await context.IsGoneAsync(id, name, cancel);
+            if (_followed.Contains(id)) continue;
+            if (isGone) context.Logs.CloseGone(id, lastRead: null, isReadToEnd: false);
+            else if (_hasChecked) context.Logs.Close(id); // at the first check, discovery may only be slow
+        }
+
+        _hasChecked = true;
+    }
+
+    private async Task PruneAsync(CancellationToken cancel)
+    {
+        _limit.NoteFollowed(_followedMax);
+        var unused = context.Positions.List(context.Host.Id).Where(one => IsUnused(one.Source.Key)).ToList();
+        var excess = _limit.CountExcess(unused.Count);
+        if (excess == 0) return;
+        foreach (var source in unused.OrderBy(position => position.Offset).Select(position => position.Source))
+        {
+            if (!await context.IsGoneAsync(source.Key, name: "", cancel) || !IsUnused(source.Key)) continue;
+            context.Positions.Forget(source);
+            if (--excess == 0) return;
+        }
+    }
+
+    private bool IsUnused(string key) => !_followed.Contains(key) && key != DockerSource.WatchedSinceKey
+        && !key.StartsWith(ContainerEvents.Key, StringComparison.Ordinal)
+        && !key.StartsWith(OpenLogs.Prefix, StringComparison.Ordinal);
 }

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Weir.Node.Sources;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -25,6 +26,8 @@ internal sealed class SourceRun(
     // new that the engine lists it but has no details of it yet. Then its start follows.
     private readonly HashSet<string> _gone = new(StringComparer.Ordinal);
     private readonly PositionKeeper _keeper = new(context);
+    private readonly Signal _hasLeavers = new();
+    private volatile IReadOnlyList<Tail> _leavers = [];
     private volatile IReadOnlyList<ContainerTail> _shown = [];
     private readonly Lock _reporting = new();
     private volatile IOException? _changesError, _eventsError, _pingError;
@@ -43,6 +46,7 @@ internal sealed class SourceRun(
     public SourceProgress ReadProgress()
     {
         var logs = TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))]);
+        logs = logs with { Faults = context.Logs.FindNotes() };
         lock (_reporting) return logs with { LastContact = new[] { logs.LastContact, _contact }.Max() };
     }
 
@@ -52,28 +56,31 @@ internal sealed class SourceRun(
         var feed = EngineEventFeed.CreateForChanges(
             context.Engine, _changes.Writer, error => NoteOutcome(_changesError = error), context.Host.Time);
         _events = options().Events ? new ContainerEvents(context, error => NoteOutcome(_eventsError = error)) : null;
-        var events = Task.WhenAll(feed.RunAsync(all.Token), _events?.RunAsync(all.Token) ?? Task.CompletedTask);
+        var leaving = context.Host.Supervisor.CreateChild("leaving", "loop", $"{context.Host.Id}/leaving");
+        var loops = Task.WhenAll(
+            feed.RunAsync(all.Token), _events?.RunAsync(all.Token) ?? Task.CompletedTask, _keeper.RunAsync(all.Token),
+            leaving.RunAsync(LeaveAllAsync, RestartPolicy.Forever, all.Token));
         try
         {
             while (true)
             {
-                await ReconcileAsync(all.Token);
-                await _keeper.KeepAsync(_tails.Keys, all.Token);
+                Reconcile();
                 await WaitAsync(all.Token);
             }
         }
         finally
         {
             await all.CancelAsync();
+            foreach (var tail in _tails.Values) await tail.Cancel.CancelAsync();
             foreach (var tail in _tails.Values)
                 await tail.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await events.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (var tail in _tails.Values) tail.Cancel.Dispose();
+            await loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             context.Metrics.Containers.Set(0);
         }
     }
 
-    private async Task ReconcileAsync(CancellationToken cancel)
+    /// <summary>It sends no request, because a short-lived container has to be read at once.</summary>
+    private void Reconcile()
     {
         var wanted = targets();
         _events?.Targets.Update(wanted.Values, mayExpire: _events.IsIdle && _eventsError is null);
@@ -81,7 +88,6 @@ internal sealed class SourceRun(
         foreach (var (id, tail) in _tails.Where(pair => pair.Value.Running.IsCompleted).ToList())
         {
             if (tail.Actor.IsGone) _gone.Add(id);
-            tail.Cancel.Dispose();
             _tails.Remove(id);
         }
 
@@ -92,11 +98,12 @@ internal sealed class SourceRun(
                 known.Actor.Label(target.Labels);
                 known.Actor.Finish(false);
             }
-            else if (!_gone.Contains(id)) _tails[id] = Start(target, cancel);
+            else if (!_gone.Contains(id)) _tails[id] = Start(target);
         }
 
-        foreach (var (id, tail) in _tails)
-            if (!wanted.ContainsKey(id) && !tail.Cancel.IsCancellationRequested) await LeaveAsync(tail, cancel);
+        _keeper.NoteFollowed(_tails.Keys);
+        _leavers = [.. _tails.Values.Where(tail => !wanted.ContainsKey(tail.Actor.Id))];
+        if (_leavers.Count > 0) _hasLeavers.Set();
         _shown = [.. _tails.Values.Select(tail => tail.Actor).OrderBy(actor => actor.Id, StringComparer.Ordinal)];
         context.Metrics.Containers.Set(_tails.Count);
         // A stopped container is no target, but the rest of its log is still due.
@@ -108,14 +115,24 @@ internal sealed class SourceRun(
         if (!Interlocked.Exchange(ref _problems, problems).SequenceEqual(problems)) ReportHealth();
     }
 
-    private Tail Start(TailTarget target, CancellationToken cancel)
+    private Tail Start(TailTarget target)
     {
         var actor = new ContainerTail(context, target.Id, target.Name, target.Labels, Look);
-        var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var stop = new CancellationTokenSource(); // two loops use it; it is not linked, so it needs no disposal
         var running = actor.RunAsync(stop.Token);
         // Once the task is complete, not before: the loop would miss its end until the next refresh.
         _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
         return new Tail(actor, stop, running);
+    }
+
+    private async Task LeaveAllAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await _hasLeavers.WaitAsync(cancel);
+            foreach (var tail in _leavers)
+                if (!tail.Running.IsCompleted && !tail.Cancel.IsCancellationRequested) await LeaveAsync(tail, cancel);
+        }
     }
 
     /// <summary>The container is no target any more: it is stopped and to be read to its end, or is not to be
@@ -125,8 +142,15 @@ internal sealed class SourceRun(
         try
         {
             var details = await context.Engine.InspectAsync(tail.Actor.Id, cancel);
-            if (details is not { State.Running: true }) tail.Actor.Finish(true);
-            else await tail.Cancel.CancelAsync();
+            if (targets().ContainsKey(tail.Actor.Id)) return;
+            if (details is not { State.Running: true })
+            {
+                tail.Actor.Finish(true);
+                return;
+            }
+
+            await tail.Cancel.CancelAsync();
+            context.Logs.Close(tail.Actor.Id);
             // The configuration has dropped it, so its events are not wanted either.
             if (details is { State.Status: "running" }
                 && context.Host.Time.GetUtcNow() - details.GetStartedAt() > StableAfter)

@@ -67,6 +67,12 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         return _raw.IsInside || DockerPiece.ReadTimestamp(rest, out _) > 0 ? [] : rest;
     }
 
+    /// <summary>The timestamp of the next message. Consumes nothing.</summary>
+    /// <returns>0: it has not come completely, has no timestamp, or continues a line.</returns>
+    internal long PeekTimestamp() =>
+        Fault.Length == 0 && _pieceTaken == 0 && TryPeekPiece(ends: false, out var piece)
+            && _partials[(int)piece.Stream].Length == 0 ? piece.Timestamp : 0;
+
     /// <summary>Free memory to read into.</summary>
     /// <remarks>Voids the last line.</remarks>
     /// <param name="bytes">The least that is needed.</param>

@@ -192,7 +192,7 @@ public sealed class RealEngineTests(EngineFixture engine)
         await engine.WaitAsync(id);
         using var client = DockerEngine.Connect(engine.Host, new HttpClientOptions(), TimeProvider.System);
 
-        using var log = await client.OpenLogAsync(id, LogContext.LastLine, follow: false, default);
+        using var log = await client.OpenLogAsync(id, LogContext.LastLineSince(1), follow: false, default);
 
         Assert.Matches(@"^\S+ last\s+$", await log!.Content.ReadAsStringAsync());
         await engine.RemoveAsync(id);

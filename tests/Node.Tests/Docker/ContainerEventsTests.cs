@@ -83,6 +83,37 @@ public sealed class ContainerEventsTests
             await trial.Receiver.LinesAsync(3));
     }
 
+    [Fact]
+    public async Task Podman_gives_the_same_lines_as_Docker_also_across_a_restart()
+    {
+        await using var trial = await StartWithWebAsync();
+        await CheckAsync("starting", "healthy", "healthy", "unhealthy", "unhealthy");
+        await trial.Receiver.LinesAsync(3);
+        await trial.StopAsync();
+        await Signals.PollAsync("the streams to close", () => trial.Engine.Listeners == 0);
+        await CheckAsync("unhealthy");
+        await trial.Engine.EventAsync("die", "web", exitCode: "137", isOomKilled: true);
+        await trial.Engine.EventAsync("start", "web");
+        await CheckAsync("unhealthy");
+        await trial.Engine.EventAsync("die", "web", exitCode: "0", isOomKilled: false);
+
+        await trial.StartAsync(Target("web"));
+
+        Assert.Equal(
+            [
+                "up", "event=health_status container=web health=healthy",
+                "event=health_status container=web health=unhealthy", "event=oom container=web",
+                "event=die container=web exit_code=137", "event=restart container=web",
+                "event=health_status container=web health=unhealthy", "event=die container=web exit_code=0",
+            ],
+            await trial.Receiver.LinesAsync(8));
+
+        async Task CheckAsync(params string[] results)
+        {
+            foreach (var result in results) await trial.Engine.EventAsync("health_status", "web", health: result);
+        }
+    }
+
     private static async Task<SourceTrial> StartWithWebAsync(TimeProvider? time = null)
     {
         var trial = await CreateAsync(time);

@@ -108,6 +108,20 @@ public sealed class ContainerLinesTests
         Assert.Equal(["c", "d"], again.Lines);
     }
 
+    [Theory]
+    [InlineData("1 5 5 1 5 0 0 0 7", null)]
+    [InlineData("1 5 5 1 5 0 0 0 0 5 3", null)]
+    [InlineData("2 5 5 1 5 0 0 0 0 0 0 4 2", 4)]
+    public void Each_version_of_a_position_is_written_as_it_was_read(string context, int? run)
+    {
+        var position = new SourcePosition(new SourceKey("c", "id"), 5, context);
+
+        var place = ContainerPlace.Of(position);
+
+        Assert.Equal(position, place.ToPosition(position.Source));
+        Assert.Equal(run, ContainerPlace.Of(position with { Offset = 3 }).Run?.Number);
+    }
+
     [Fact]
     public void A_position_of_an_unknown_form_is_taken_by_its_offset()
     {

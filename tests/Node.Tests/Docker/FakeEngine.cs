@@ -109,17 +109,22 @@ internal sealed class FakeEngine : IAsyncDisposable
     public void AnswerLog(string id, LogScript script) =>
         _logs.GetOrAdd(id, _ => new ConcurrentQueue<LogScript>()).Enqueue(script);
 
-    public async Task EventAsync(string action, string id, string type = "container", string? exitCode = null)
+    /// <param name="health">The result of a check, as Podman sends it.</param>
+    public async Task EventAsync(
+        string action, string id, string type = "container", string? exitCode = null, string? health = null,
+        bool? isOomKilled = null)
     {
         var time = UnixNanoseconds.Of(TimeProvider.System.GetUtcNow());
         var attributes = new JsonObject { ["name"] = id };
         if (exitCode is not null) attributes["exitCode"] = exitCode;
+        if (isOomKilled is not null) attributes["oomKilled"] = isOomKilled.Value ? "true" : "false";
         if (type == "network") attributes["container"] = id;
         var text = new JsonObject
         {
             ["Type"] = type,
             ["Action"] = action,
             ["timeNano"] = time,
+            ["HealthStatus"] = health,
             ["Actor"] = new JsonObject { ["ID"] = type == "network" ? "net" : id, ["Attributes"] = attributes },
         }.ToJsonString() + "\n";
         _events.Enqueue((time, text));
@@ -249,6 +254,7 @@ internal sealed class FakeEngine : IAsyncDisposable
                 ["FinishedAt"] = (string?)container["FinishedAt"] ?? "0001-01-01T00:00:00Z",
             },
             ["Config"] = new JsonObject { ["Tty"] = (bool)container["Tty"]! },
+            ["HostConfig"] = new JsonObject { ["LogConfig"] = container["LogConfig"]?.DeepClone() },
         };
     }
 

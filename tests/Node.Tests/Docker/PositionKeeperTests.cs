@@ -1,62 +1,72 @@
 using Weir.Node.Docker;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
+using static Weir.Node.Tests.Docker.LogText;
+using static Weir.Node.Tests.Docker.SourceTrial;
 
 namespace Weir.Node.Tests.Docker;
 
 public sealed class PositionKeeperTests
 {
-    private static readonly DateTimeOffset Start = DateTimeOffset.FromUnixTimeSeconds(1_700_000_000);
-
-    [Fact]
-    public async Task Positions_of_containers_long_gone_are_forgotten_and_no_others()
+    [Theory]
+    [InlineData(4, 0, "exists", "gone", "gone later", "gone last")]
+    [InlineData(2, 0, "exists", "gone last")]
+    [InlineData(2, 500, "exists", "gone", "gone later", "gone last")]
+    public async Task Only_beyond_the_limit_are_the_oldest_positions_of_removed_containers_forgotten(
+        int limit, int status, params string[] kept)
     {
         await using var engine = await FakeEngine.StartAsync();
         engine.Put("exists", state: "exited");
-        var time = new ManualTime(Start);
-        var host = new RecordingHost("loki.source.docker.t", time);
+        engine.FailWith = status;
+        var host = new RecordingHost("loki.source.docker.t");
         var positions = new MemoryPositions();
-        using var api = DockerEngine.Connect(engine.Host, new HttpClientOptions(), time);
-        foreach (var id in new[] { "exists", "gone", "tailed", DockerSource.WatchedSinceKey })
-            positions.Put(Position(host.Id, id, Start - TimeSpan.FromDays(2)));
-        positions.Put(Position(host.Id, "gone lately", Start - TimeSpan.FromHours(20)));
-        var keeper = new PositionKeeper(new TailContext(
-            host, api, positions, new DockerMetrics(host.Events, host.Id), () => [], Start, ""));
+        using var api = DockerEngine.Connect(engine.Host, new HttpClientOptions(), host.Time);
+        string[] others = [DockerSource.WatchedSinceKey, "events", "tailed"];
+        foreach (var (age, id) in others.Concat(["exists", "gone", "gone later", "gone last"]).Index())
+            positions.Put(new SourcePosition(new SourceKey(host.Id, id), age, ""));
+        var context = new TailContext(
+            host, api, positions, new DockerMetrics(host.Events, host.Id), () => [], default, "");
+        var keeper = new PositionKeeper(context, limit);
+        keeper.NoteFollowed(["tailed"]);
 
-        await keeper.KeepAsync(["tailed"], default);
-        var atFirst = positions.List(host.Id).Count;
-        time.Advance(TimeSpan.FromHours(1));
-        await keeper.KeepAsync(["tailed"], default);
+        Assert.Equal(status == 0, await keeper.TryCheckAsync(default));
 
-        Assert.Equal(5, atFirst);
         Assert.Equal(
-            ["exists", "gone lately", "tailed", DockerSource.WatchedSinceKey],
-            positions.List(host.Id).Select(position => position.Source.Key).Order(StringComparer.Ordinal));
+            others.Concat(kept), positions.List(host.Id).OrderBy(one => one.Offset).Select(one => one.Source.Key));
+        Assert.Equal(limit == 4, engine.Requests.Count == 0);
     }
 
-    [Fact]
-    public async Task Nothing_is_forgotten_while_the_engine_does_not_answer()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_container_is_read_while_a_request_about_an_old_one_hangs(bool isPruned)
     {
-        await using var engine = await FakeEngine.StartAsync();
-        engine.FailWith = 500;
-        var time = new ManualTime(Start);
-        var host = new RecordingHost("loki.source.docker.t", time);
-        var positions = new MemoryPositions();
-        using var api = DockerEngine.Connect(engine.Host, new HttpClientOptions(), time);
-        positions.Put(Position(host.Id, "perhaps", Start - TimeSpan.FromDays(2)));
-        var keeper = new PositionKeeper(new TailContext(
-            host, api, positions, new DockerMetrics(host.Events, host.Id), () => [], Start, ""));
-
-        for (var hour = 0; hour < 3; hour++)
+        var time = new SkippingTime();
+        await using var trial = await CreateAsync(time);
+        for (var i = 0; isPruned && i <= PositionLimit.MissingMin; i++)
+            trial.Positions.Put(new SourcePosition(new SourceKey(trial.Host.Id, $"old{i}"), i, ""));
+        trial.Engine.Put("first");
+        trial.Engine.AnswerLog("first", Sends(staysOpen: true, Out(1, "a")));
+        await trial.StartAsync(Target("first"));
+        await trial.Receiver.LinesAsync(1);
+        var hangs = new TaskCompletionSource();
+        trial.Engine.Intercept = (context, closed) =>
         {
-            await keeper.KeepAsync([], default);
-            time.Advance(TimeSpan.FromHours(1));
-        }
+            if (context.Request.Path != (isPruned ? "/containers/old0/json" : "/containers/first/json")) return null;
+            hangs.TrySetResult();
+            return Task.Delay(Timeout.Infinite, closed);
+        };
+        if (isPruned) time.Skip(TimeSpan.FromSeconds(3));
+        else await trial.ApplyAsync(trial.Options with { Targets = [] });
+        await hangs.Task.WaitAsync(Signals.Patience);
 
-        Assert.Single(positions.List(host.Id));
+        trial.Engine.Put("job");
+        trial.Engine.AnswerLog("job", Sends(staysOpen: true, Out(1, "b")));
+        await trial.ApplyAsync(trial.Options with { Targets = [Target("job")] });
+
+        // Well before the request times out.
+        Assert.Equal(["a", "b"], await trial.Receiver.LinesAsync(2).WaitAsync(DockerEngine.AnswerTimeout / 2));
     }
-
-    private static SourcePosition Position(string component, string id, DateTimeOffset lastLine) =>
-        new(new SourceKey(component, id), (lastLine - DateTimeOffset.UnixEpoch).Ticks * 100, "");
 }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Weir.Node.Docker;
 using Weir.Node.Tests.Docker;
 using Weir.Protocol.Time;
 using Weir.Support;
@@ -10,6 +12,8 @@ namespace Weir.Node.Tests.Faults;
 /// <summary>A denied socket needs another user, and is in <c>OrdinaryUserTests</c>.</summary>
 public sealed class DockerMatrixTests : TailMatrixTrial
 {
+    private const int SkippedLines = 5;
+
     private readonly ConcurrentQueue<LogMessage> _log = new();
     private FakeEngine _engine = null!;
     private string _host = "";
@@ -17,6 +21,9 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     private volatile int _connections, _stalledUpTo;
     private volatile bool _checksStall;
     private Task _search = Task.CompletedTask;
+
+    // Lines before _rotatedAway are deleted. Connections up to _skipsUpTo leave out a file that begins at _skipsFrom.
+    private volatile int _rotatedAway, _skipsUpTo, _skipsFrom;
 
     protected override string Source => $$"""
         discovery.docker "d" { host = "{{_host}}" }
@@ -32,7 +39,7 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     {
         _engine = await FakeEngine.StartAsync();
         (_host, _engine.Intercept) = (_engine.Host, AnswerAsync);
-        _engine.Put("web");
+        _engine.Put("web")["LogConfig"] = JsonNode.Parse("""{"Type": "json-file", "Config": {"max-size": "1m"}}""");
     }
 
     public override async Task DisposeAsync()
@@ -171,11 +178,172 @@ public sealed class DockerMatrixTests : TailMatrixTrial
         await StayHealthyAsync(AlarmTime);
     }
 
+    [Fact]
+    public async Task The_stall_check_does_not_make_the_engine_search_the_whole_log()
+    {
+        await StartHealthyAsync();
+
+        await UntilAsync("a check", () => _engine.Requests.Any(request => request.Contains("tail=1")));
+
+        var since = (_log.Last().Timestamp - UnixNanoseconds.Of(ContainerPlace.Disorder)) / UnixNanoseconds.PerSecond;
+        Assert.Contains($"since={since}.", _engine.Requests.First(request => request.Contains("tail=1")));
+    }
+
+    [Theory]
+    [InlineData("running")]
+    [InlineData("blocked")]
+    [InlineData("stopped")]
+    [Provokes("loss.container_log_removed")]
+    public async Task Unread_lines_that_are_rotated_away_are_a_loss(string weir)
+    {
+        await InterruptAsync(weir);
+        await WriteUnreadAsync();
+        _rotatedAway = _log.Count;
+        await WriteAsync(1);
+
+        await ResumeAsync(weir);
+
+        await ExpectProblemsAsync("loss.container_log_removed");
+        await ExpectLineAsync($"line {_log.Count} ");
+        Assert.Equal(_log.Count - SkippedLines, Lines.Count);
+    }
+
+    [Theory]
+    [InlineData("blocked")]
+    [InlineData("stopped")]
+    public async Task Unread_lines_in_rotated_files_that_still_exist_all_arrive(string weir)
+    {
+        await InterruptAsync(weir);
+        _rotatedAway = _log.Count - 1;
+        await WriteUnreadAsync();
+        await WriteAsync(1);
+
+        await ResumeAsync(weir);
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_position_that_is_gone_from_a_journal_or_an_emptied_log_is_only_a_note(bool isJournal)
+    {
+        if (isJournal) _engine.Put("web")["LogConfig"] = JsonNode.Parse("""{"Type": "journald"}""");
+        await InterruptAsync("stopped");
+        _rotatedAway = _log.Count;
+        if (isJournal) await WriteAsync(1);
+
+        await ResumeAsync("stopped");
+        await UntilAsync("a connection", () => _connections > 1);
+        Time.Skip(TimeSpan.FromSeconds(5));
+
+        await ExpectRecoveryAsync();
+        await ExpectNoteAsync();
+    }
+
+    /// <summary>Weir is stopped when <c>docker compose up</c> recreates it with the services.</summary>
+    [Theory]
+    [InlineData("running")]
+    [InlineData("stopped")]
+    public async Task A_container_that_is_replaced_unseen_is_a_note_for_an_hour(string weir)
+    {
+        await InterruptAsync(weir);
+        _engine.Remove("web");
+        _engine.Put("next");
+        _engine.Intercept = (_, _) => null;
+
+        await ResumeAsync(weir);
+
+        await ExpectNoteAsync();
+        await StopAsync();
+        Time.Skip(TimeSpan.FromHours(1));
+        await StartSourceAsync();
+        await StayHealthyAsync(TimeSpan.FromSeconds(30));
+        Assert.Empty(Faults);
+    }
+
+    [Fact]
+    public async Task A_container_that_is_removed_after_a_stop_with_a_backlog_is_a_loss()
+    {
+        await InterruptAsync("blocked");
+        await WriteUnreadAsync();
+        var checks = _engine.Requests.Count(request => request.Contains("tail=1"));
+        await UntilAsync("two checks", () => _engine.Requests.Count(one => one.Contains("tail=1")) > checks + 1);
+        await StopAsync();
+        _engine.Remove("web");
+
+        await StartSourceAsync();
+
+        await ExpectProblemsAsync("loss.container_log_removed");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_container_that_is_read_to_its_end_and_removed_leaves_no_note(bool isBlocked)
+    {
+        await (isBlocked ? InterruptAsync("blocked") : StartHealthyAsync());
+
+        _engine.Remove("web");
+        _fault = "removed";
+        await _engine.EventAsync("destroy", "web");
+        _engine.Signals.Raise();
+
+        await ExpectLineAsync($"line {_log.Count} ");
+        await StayHealthyAsync(TimeSpan.FromSeconds(20));
+        await StopAsync();
+        await StartSourceAsync();
+        await StayHealthyAsync(TimeSpan.FromSeconds(20));
+        Assert.Empty(Faults);
+    }
+
     protected override Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)
     {
         foreach (var (time, text) in lines) _log.Enqueue(new LogMessage(false, UnixNanoseconds.Of(time), text + "\n"));
         _engine.Signals.Raise();
         return Task.CompletedTask;
+    }
+
+    /// <summary>Reads some lines, and then keeps Weir from reading more.</summary>
+    private async Task InterruptAsync(string weir)
+    {
+        await WriteAsync(1);
+        await StartSourceAsync(weir == "blocked" ? 1 : 100_000);
+        await ExpectRecoveryAsync();
+        if (weir == "stopped") await StopAsync();
+        else if (weir == "running")
+        {
+            _fault = "error in log";
+            _engine.Signals.Raise();
+            await ExpectProblemsAsync("docker.log_unreadable");
+        }
+        else
+        {
+            await WriteAsync(60);
+            await UntilAsync("a backlog", () => Running.Running().Any(one => one.Progress?.Lag > TimeSpan.Zero));
+        }
+    }
+
+    private async Task ResumeAsync(string weir)
+    {
+        Time.Skip(TimeSpan.FromSeconds(2));
+        _fault = "";
+        if (weir == "stopped") await StartSourceAsync();
+    }
+
+    /// <summary>Writes a file that open connections leave out, as Docker does after two rotations.</summary>
+    private async Task WriteUnreadAsync()
+    {
+        _skipsFrom = _log.Count;
+        _skipsUpTo = _connections;
+        await WriteAsync(SkippedLines);
+        Time.Skip(TimeSpan.FromSeconds(2));
+    }
+
+    private async Task ExpectNoteAsync()
+    {
+        await UntilAsync("the note", () => Faults.Any(fault => fault is { Code: "source.gap", Subject: "web" }));
+        await ExpectHealthyAsync();
     }
 
     private Task? AnswerAsync(HttpContext context, CancellationToken closed) =>
@@ -198,12 +366,15 @@ public sealed class DockerMatrixTests : TailMatrixTrial
         var (query, fault) = (context.Request.Query, _fault);
         var connection = query["follow"] == "1" ? Interlocked.Increment(ref _connections) : 0;
         if (query["tail"] != "1" && !_search.IsCompleted) await WaitSilentlyAsync(_search);
-        for (var sent = query["tail"] == "1" ? _log.Count - 1 : 0; _fault == fault;)
+        for (var sent = query["tail"] == "1" ? _log.Count - 1 : _rotatedAway; _fault == fault;)
         {
             if (connection == 0 ? _checksStall : connection <= _stalledUpTo)
                 await WaitSilentlyAsync(Task.Delay(Timeout.Infinite, closed));
             var messages = _log.Skip(sent).ToList();
+            var first = sent;
             sent += messages.Count;
+            if (connection > 0 && connection <= _skipsUpTo)
+                messages = [.. messages.Where((_, i) => first + i - _skipsFrom is < 0 or >= SkippedLines)];
             if (LogText.Frames(LogText.SinceOf(query), messages) is { Length: > 0 } frames)
                 await context.Response.Body.WriteAsync(frames, closed);
             if (query["follow"] != "1") return;

@@ -14,6 +14,7 @@ namespace Weir.Node.Tests.Kubernetes;
 internal sealed class FakeCluster : IAsyncDisposable
 {
     private const int Page = 2; // so that lists take several
+    private const string Previous = " before";
     private const string NotFound = """{"message":"not found"}""";
 
     private readonly WebApplication _application;
@@ -103,9 +104,13 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>The container runs anew: its log is empty, and all connections end.</summary>
     public void Restart(string container)
     {
+        _logs[container + Previous] = _logs.GetValueOrDefault(container, []);
         _logs[container] = [];
         Break();
     }
+
+    /// <summary>The log continues in a new file, and only that one is served.</summary>
+    public void ReplaceFile(string container) => _logs[container] = [];
 
     /// <summary>Open logs stay open and bring nothing more, as with a kubelet before 1.29.</summary>
     public void RotateLogs() => Interlocked.Increment(ref _rotations);
@@ -232,7 +237,14 @@ internal sealed class FakeCluster : IAsyncDisposable
 
     private async Task FollowLogAsync(HttpContext context, CancellationToken cancel)
     {
-        var log = _logs.GetOrAdd(context.Request.Query["container"]!, _ => []);
+        var name = context.Request.Query["container"] + (context.Request.Query["previous"] == "true" ? Previous : "");
+        if (name.EndsWith(Previous, StringComparison.Ordinal) && !_logs.ContainsKey(name))
+        {
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            return;
+        }
+
+        var log = _logs.GetOrAdd(name, _ => []);
         var since = context.Request.Query["sinceTime"].ToString() is { Length: > 0 } text
             ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture) : DateTimeOffset.MinValue;
         var first = context.Request.Query["tailLines"] == "1" ? log.Count - 1 : 0;

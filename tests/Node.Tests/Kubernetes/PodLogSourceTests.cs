@@ -90,9 +90,11 @@ public sealed class PodLogSourceTests : IAsyncLifetime
     {
         _cluster.Put(KubernetesTargetsTests.Pods, KubernetesTargetsTests.Pod("p", phase: "Succeeded"));
         _cluster.EndsLogs = true;
+        var requests = 0;
         _cluster.OnAsked = path =>
         {
-            if (path.EndsWith("/pods/p", StringComparison.Ordinal)) Write(0, 1);
+            // The first request comes before the connection.
+            if (path.EndsWith("/pods/p", StringComparison.Ordinal) && ++requests == 2) Write(0, 1);
         };
 
         await StartAsync(Target("web"));

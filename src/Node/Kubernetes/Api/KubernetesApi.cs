@@ -137,10 +137,11 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
     /// <param name="since">Unix nanoseconds; 0: all there is; negative: the last line.</param>
     /// <param name="silence">Ends the log when it falls silent, if the kubelet may be one that loses rotated
     /// logs. Null: the log is not followed.</param>
+    /// <param name="isPrevious">Asks for the last run that has ended.</param>
     /// <returns>Null: there is no such container.</returns>
     /// <exception cref="KubernetesException">The server refused or did not answer.</exception>
     public async Task<HttpResponseMessage?> OpenLogAsync(
-        string path, string container, long since, LogSilence? silence, CancellationToken cancel)
+        string path, string container, long since, LogSilence? silence, bool isPrevious, CancellationToken cancel)
     {
         var from = since < 0 ? "&tailLines=1" : since == 0 ? "" : "&sinceTime=" + Uri.EscapeDataString(
             UnixNanoseconds.ToTime(since).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", null));
@@ -148,7 +149,8 @@ internal sealed class KubernetesApi(KubernetesServer server, TimeProvider time) 
         try
         {
             var follow = silence is null ? "" : "follow=true&";
-            var log = await OpenAsync($"{path}/log?{follow}timestamps=true&container={container}{from}", cancel);
+            var run = isPrevious ? "&previous=true" : "";
+            var log = await OpenAsync($"{path}/log?{follow}timestamps=true&container={container}{run}{from}", cancel);
             if (isOld && silence is not null)
                 log.Content = new StreamContent(silence.Guard(await log.Content.ReadAsStreamAsync(cancel)));
             return log;

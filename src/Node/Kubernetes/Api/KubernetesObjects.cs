@@ -105,13 +105,14 @@ internal sealed record PodCondition(string Type, string Status);
 
 /// <param name="ImageId">The image by its digest.</param>
 internal sealed record ContainerStatus(
-    string Name, string? ContainerId, ContainerState? State, string? ImageId, int RestartCount);
+    string Name, string? ContainerId, ContainerState? State, string? ImageId, int RestartCount,
+    ContainerState? LastState);
 
 internal sealed record ContainerState(ContainerEnd? Terminated, ContainerWait? Waiting);
 
 internal sealed record ContainerWait(string? Reason);
 
-internal sealed record ContainerEnd(int ExitCode, DateTimeOffset? FinishedAt);
+internal sealed record ContainerEnd(int ExitCode, DateTimeOffset? FinishedAt, DateTimeOffset? StartedAt);
 
 internal sealed record Service : KubernetesObject
 {

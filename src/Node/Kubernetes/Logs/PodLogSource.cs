@@ -34,6 +34,7 @@ internal sealed class PodLogSource(
             Host, positions, api, _metrics, () => _arguments.Current!.Options.ForwardTo, FromEnd: false)
         {
             Find = key => _arguments.Current!.Targets.GetValueOrDefault(key),
+            IsClustered = () => _arguments.Current!.Options.IsClustered,
         };
         var tails = new PodTails(context, target => !_arguments.Current!.Options.IsClustered
             || sharing()?.IsOurs(Id, target.Hash) != false, Report);

@@ -48,6 +48,7 @@ internal sealed class PodLogsSource(
             Host, positions, api, _metrics, () => _arguments.Current!.ForwardTo, options.TailFromEnd)
         {
             Find = key => _targets.GetValueOrDefault(key),
+            IsClustered = () => options.IsClustered,
         };
         var tails = _tails = new PodTails(
             context, target => !options.IsClustered || sharing()?.IsOurs(Id, target.Hash) != false, changed.Set);

@@ -2,6 +2,7 @@ using System.Net;
 using Weir.Node.Docker;
 using Weir.Node.Kubernetes.Api;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -21,6 +22,17 @@ internal sealed record PodContext(
     /// <summary>Of one container: each tail reads with a copy of its own.</summary>
     public LogSilence Silence { get; init; } = Api.CreateLogSilence();
 
+    /// <summary>Whether the nodes of a cluster divide the containers among them.</summary>
+    public Func<bool> IsClustered { get; init; } = () => false;
+
+    /// <summary>When the component first ran.</summary>
+    public DateTimeOffset WatchedSince { get; init; }
+
+    /// <summary>Opens the log of the last run that has ended.</summary>
+    public bool IsPrevious { get; init; }
+
+    internal override OpenLogs Logs { get; } = new(Host, Positions, Losses.PodLogRemoved);
+
     /// <inheritdoc/>
     public override async Task<HttpResponseMessage?> OpenLogAsync(
         string id, long since, bool follow, CancellationToken cancel)
@@ -28,12 +40,21 @@ internal sealed record PodContext(
         if (Find(id) is not { } target) return null;
         try
         {
-            return await Api.OpenLogAsync(PathOf(target), target.Container, since, follow ? Silence : null, cancel);
+            var silence = follow && !IsPrevious ? Silence : null;
+            return await Api.OpenLogAsync(PathOf(target), target.Container, since, silence, IsPrevious, cancel);
         }
         catch (KubernetesException early) when (early.Status == HttpStatusCode.BadRequest)
         {
-            return null; // the container has not started
+            return null; // the container has not started, or has no previous run
         }
+    }
+
+    /// <summary>Without its name, a pod cannot be looked up. It counts as gone if it is no target.</summary>
+    internal override async Task<bool> IsGoneAsync(string id, string name, CancellationToken cancel)
+    {
+        if (name.Split('/', ':') is not [var space, var podName, _]) return Find(id) is null;
+        var pod = await Api.FindAsync<Pod>($"api/v1/namespaces/{space}/pods/{podName}", cancel);
+        return pod is null || !id.StartsWith(pod.Metadata.Uid + "/", StringComparison.Ordinal);
     }
 
     /// <inheritdoc/>
@@ -53,6 +74,9 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     /// <summary>A server may stop sending without closing the connection: it is opened anew after this time.</summary>
     private static readonly TimeSpan ConnectionMax = TimeSpan.FromHours(1);
 
+    /// <summary>A container that is no target any more has this long to say its last.</summary>
+    private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(10);
+
     private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(30));
 
     private readonly LogSilence _silence = context.Api.CreateLogSilence();
@@ -60,7 +84,11 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private readonly ContainerProgress _progress =
         new(target.Key, target.Name, new TailLabels(target.Labels, null), context.Host.Time, changed);
 
+    private readonly Signal _restarted = new();
+    private string _containerId = target.ContainerId;
     private bool _isRunning; // when its fate was last looked up
+    private bool _isReplaced; // another pod has taken the name, and its log is not this container's
+    private long? _handedOverAt;
 
     private enum Fate : byte
     {
@@ -81,8 +109,15 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
 
     public ContainerProgress Progress => _progress;
 
-    /// <summary>Lines that are read from now on get these labels.</summary>
-    public void Label(LabelSet labels) => _progress.Labels = new TailLabels(labels, null);
+    /// <summary>Lines that are read from now on get the new labels. A new run is read at once, because the kubelet
+    /// keeps only the last two.</summary>
+    public void Update(PodTarget latest)
+    {
+        _progress.Labels = new TailLabels(latest.Labels, null);
+        if (latest.ContainerId == _containerId) return;
+        _containerId = latest.ContainerId;
+        _restarted.Set();
+    }
 
     /// <summary>Runs until the container has ended for good, or cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -90,6 +125,29 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         await context.Host.Supervisor.CreateChild(target.Name, "container", $"{_source.Component}/{target.Key}")
             .RunAsync(RunOnceAsync, RestartPolicy.Forever, cancel);
         _progress.State = "ended";
+    }
+
+    /// <summary>The container is no target any more. Returns when its tail may be cancelled. The connection to a
+    /// deleted pod is kept while it delivers lines, because no other one can be opened.</summary>
+    /// <returns>Whether the pod is gone; null if that is unknown.</returns>
+    public async Task<bool?> WaitToLeaveAsync(CancellationToken cancel)
+    {
+        var isGone = false;
+        while (true)
+        {
+            var position = Status.Position;
+            await Task.Delay(LeaveTime, context.Host.Time, cancel);
+            try
+            {
+                isGone = isGone || await context.IsGoneAsync(target.Key, target.Name, cancel);
+            }
+            catch (IOException)
+            {
+                return null;
+            }
+
+            if (!isGone || (!_progress.IsSending && Status.Position == position)) return isGone;
+        }
     }
 
     private async Task RunOnceAsync(CancellationToken cancel)
@@ -114,10 +172,17 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         var position = await context.Positions.ResumeAsync(_source, cancel);
         using var lines = new ContainerLines(position is null ? StartOf() : ContainerPlace.Of(position));
         using var inlet = new FanOut(context.Receivers) { Source = context.Host };
-        var pump = new LogPump(context with { Silence = _silence }, _source, lines, inlet, _progress);
+        var own = context with { Silence = _silence };
+        var pump = new LogPump(own, _source, lines, inlet, _progress);
+        var previous = new LogPump(own with { IsPrevious = true }, _source, lines, inlet, _progress);
+        _handedOverAt ??= context.IsClustered() || !context.Logs.Contains(target.Key) ? lines.Place.Latest : 0;
+        var runs = new PodRuns(own, _progress, lines, pump, previous) { HandedOverAt = _handedOverAt.Value };
         try
         {
-            await TailAsync(pump, cancel);
+            var fate = await TailAsync(pump, runs, cancel);
+            if (fate == Fate.Gone) context.Logs.CloseGone(target.Key, lines.Place.Latest, _progress.IsReadToEnd);
+            else context.Logs.Close(target.Key);
+            HasEnded = true;
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -129,13 +194,14 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     private ContainerPlace StartOf() => !context.FromEnd ? ContainerPlace.Start
         : ContainerPlace.OfSeconds($"{context.Host.Time.GetUtcNow().ToUnixTimeSeconds()}") ?? ContainerPlace.Start;
 
-    private async Task TailAsync(LogPump pump, CancellationToken cancel)
+    private async Task<Fate> TailAsync(LogPump pump, PodRuns runs, CancellationToken cancel)
     {
-        for (var (failures, fate) = (0, Fate.Open); ;)
+        var fate = Fate.Open;
+        for (var failures = 0; ;)
         {
             try
             {
-                var ending = await ReadAsync(pump, cancel);
+                var ending = await ReadAsync(pump, runs, cancel);
                 if (ending == LogPump.Ending.More) failures = 0;
                 if (_silence.TakeEnd()) continue;
                 if (ending != LogPump.Ending.More)
@@ -151,24 +217,28 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             }
             catch (IOException fault)
             {
+                _progress.IsReadToEnd = false;
                 Complain(fault);
             }
 
-            await Task.Delay(Retries.Delay(++failures), context.Host.Time, cancel);
+            await _restarted.WaitAsync(Retries.Delay(++failures), context.Host.Time, cancel);
         }
 
         _progress.ClearProblem();
         await pump.FinishAsync(0, cancel); // its last line may lack a line break
-        HasEnded = true;
+        return fate;
     }
 
-    private async Task<LogPump.Ending> ReadAsync(LogPump pump, CancellationToken cancel)
+    private async Task<LogPump.Ending> ReadAsync(LogPump pump, PodRuns runs, CancellationToken cancel)
     {
         try
         {
             _progress.State = "following";
             var isFlushed = await pump.TryFlushAsync(IsStoppedAsync, cancel);
-            var ending = await pump.ReadAsync(isTerminal: true, cancel);
+            var status = await FindStatusAsync(cancel);
+            // A target that was written by hand may never have had the right UID.
+            if (_isReplaced && runs.HasSeenPod) return LogPump.Ending.Gone;
+            var ending = await runs.ReadAsync(_isReplaced ? null : status, cancel);
             return isFlushed ? LogPump.Ending.More : ending;
         }
         catch (IOException fault)
@@ -204,17 +274,21 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
     };
 
     /// <summary>Whether the container's last run has ended, as in a crash loop.</summary>
-    private async Task<bool> IsStoppedAsync(CancellationToken cancel)
+    private async Task<bool> IsStoppedAsync(CancellationToken cancel) =>
+        (await FindStatusAsync(cancel))?.State is { Terminated: not null } or { Waiting: not null };
+
+    private async Task<ContainerStatus?> FindStatusAsync(CancellationToken cancel)
     {
         try
         {
-            var status = (await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel))?.Status;
-            return (status?.ContainerStatuses ?? []).Concat(status?.InitContainerStatuses ?? []).Any(one =>
-                one.Name == target.Container && one.State is { Terminated: not null } or { Waiting: not null });
+            var pod = await context.Api.FindAsync<Pod>(PodContext.PathOf(target), cancel);
+            _isReplaced = pod is not null && pod.Metadata.Uid != target.Uid;
+            return (pod?.Status?.ContainerStatuses ?? []).Concat(pod?.Status?.InitContainerStatuses ?? [])
+                .FirstOrDefault(one => one.Name == target.Container);
         }
         catch (KubernetesException)
         {
-            return false; // the log may be readable all the same
+            return null; // the log may be readable all the same
         }
     }
 

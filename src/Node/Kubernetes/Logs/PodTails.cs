@@ -1,6 +1,5 @@
 using Weir.Node.Docker;
 using Weir.Node.Sources;
-using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
@@ -12,16 +11,12 @@ namespace Weir.Node.Kubernetes.Logs;
 /// <param name="changed">Called when <see cref="Faults"/> have changed.</param>
 internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs, Action changed)
 {
-    /// <summary>A container that is no target any more has this long to say its last.</summary>
-    private static readonly TimeSpan LeaveTime = TimeSpan.FromSeconds(10);
-
     /// <summary>Other nodes may come and go.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan PositionsKeptFor = TimeSpan.FromDays(1);
-
     private readonly Dictionary<string, Tail> _tails = new(StringComparer.Ordinal);
     private readonly Signal _look = new();
+    private readonly PositionKeeper _keeper = new(context);
     private volatile IReadOnlyList<PodTail> _shown = [];
     private IReadOnlyList<Fault> _faults = [];
 
@@ -31,7 +26,8 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
     public IReadOnlyList<TailStatus> Status => [.. _shown.Select(tail => tail.Status)];
 
     public SourceProgress ReadProgress() =>
-        TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))]);
+        TimestampBacklog.Combine([.. _shown.Select(tail => (tail.Progress.Name, tail.Progress.Backlog))])
+            with { Faults = context.Logs.FindNotes() };
 
     /// <summary>The targets have changed.</summary>
     public void Look() => _look.Set();
@@ -40,13 +36,15 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
     /// <param name="targets">The containers that are wanted as it stands, by key.</param>
     public async Task RunAsync(Func<IReadOnlyDictionary<string, PodTarget>> targets, CancellationToken cancel)
     {
+        var watchedSince = await PositionKeeper.ReadWatchedSinceAsync(context.Host, context.Positions, cancel);
+        var shared = context with { WatchedSince = watchedSince };
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var keeping = _keeper.RunAsync(all.Token);
         try
         {
             while (true)
             {
-                Reconcile(targets(), all.Token);
-                ForgetOld(targets());
+                Reconcile(shared, targets(), all.Token);
                 await _look.WaitAsync(LookInterval, context.Host.Time, all.Token);
             }
         }
@@ -54,35 +52,28 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         {
             await all.CancelAsync();
             foreach (var tail in _tails.Values)
-            {
                 await tail.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                tail.Stop.Dispose();
-            }
-
+            await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             context.Metrics.Containers.Set(0);
         }
     }
 
-    private void Reconcile(IReadOnlyDictionary<string, PodTarget> wanted, CancellationToken cancel)
+    private void Reconcile(PodContext shared, IReadOnlyDictionary<string, PodTarget> wanted, CancellationToken cancel)
     {
         foreach (var (key, tail) in _tails.ToList())
         {
             var isWanted = wanted.TryGetValue(key, out var target) && isOurs(target);
-            if (isWanted) tail.Actor.Label(target!.Labels);
-            else if (!tail.IsLeft)
-            {
-                tail.IsLeft = true;
-                tail.Stop.CancelAfter(LeaveTime);
-            }
+            if (isWanted) tail.Actor.Update(target!);
+            else tail.Left.TrySetResult();
 
             // One that has ended stays as long as its target: it is not read again.
             if (!tail.Running.IsCompleted || (isWanted && tail.Actor.HasEnded)) continue;
-            tail.Stop.Dispose();
             _tails.Remove(key);
         }
 
         foreach (var (key, target) in wanted)
-            if (!_tails.ContainsKey(key) && isOurs(target)) _tails[key] = Start(target, cancel);
+            if (!_tails.ContainsKey(key) && isOurs(target)) _tails[key] = Start(shared, target, cancel);
+        _keeper.NoteFollowed(_tails.Keys);
         _shown = [.. _tails.OrderBy(pair => pair.Value.Name, StringComparer.Ordinal).Select(pair => pair.Value.Actor)];
         context.Metrics.Containers.Set(_tails.Values.Count(tail => !tail.Actor.HasEnded));
         var faults = Fault.Merge(_tails.Values.Where(tail => !tail.IsLeft).Select(tail => tail.Actor.Progress.Problem)
@@ -90,39 +81,39 @@ internal sealed class PodTails(PodContext context, Func<PodTarget, bool> isOurs,
         if (!Interlocked.Exchange(ref _faults, faults).SequenceEqual(faults)) changed();
     }
 
-    private Tail Start(PodTarget target, CancellationToken cancel)
+    private Tail Start(PodContext shared, PodTarget target, CancellationToken cancel)
     {
-        var actor = new PodTail(context, target, Look);
-        var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        return new Tail(actor, target.Name, stop, RunAsync(actor, stop.Token));
+        var actor = new PodTail(shared, target, Look);
+        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = RunAsync(actor, left.Task, cancel);
+        // Once the task is complete, not before: the loop would miss its end until the next look.
+        _ = running.ContinueWith(_ => Look(), TaskScheduler.Default);
+        return new Tail(actor, target.Name, left, running);
     }
 
-    private async Task RunAsync(PodTail actor, CancellationToken cancel)
+    /// <param name="left">Completes when the container is no target any more.</param>
+    private async Task RunAsync(PodTail actor, Task left, CancellationToken cancel)
     {
-        try
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var reading = actor.RunAsync(stop.Token);
+        var leaving = WaitToLeaveAsync();
+        await Task.WhenAny(reading, leaving);
+        await stop.CancelAsync();
+        await Task.WhenAll(reading, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isGone = leaving.IsCompletedSuccessfully ? await leaving : null;
+        // If that is unknown, the keeper decides.
+        if (isGone == true) context.Logs.CloseGone(actor.Progress.Id, lastRead: null, actor.Progress.IsReadToEnd);
+        else if (isGone == false) context.Logs.Close(actor.Progress.Id);
+
+        async Task<bool?> WaitToLeaveAsync()
         {
-            await actor.RunAsync(cancel);
-        }
-        finally
-        {
-            Look();
+            await left.WaitAsync(stop.Token);
+            return await actor.WaitToLeaveAsync(stop.Token);
         }
     }
 
-    /// <summary>Forgets positions of containers that are no targets, a day after their last line.</summary>
-    private void ForgetOld(IReadOnlyDictionary<string, PodTarget> wanted)
+    private sealed record Tail(PodTail Actor, string Name, TaskCompletionSource Left, Task Running)
     {
-        if (wanted.Count == 0) return; // the cluster may not have answered yet
-        var old = UnixNanoseconds.Of(context.Host.Time.GetUtcNow() - PositionsKeptFor);
-        foreach (var position in context.Positions.List(context.Host.Id))
-        {
-            if (position.Offset <= old && !wanted.ContainsKey(position.Source.Key))
-                context.Positions.Forget(position.Source);
-        }
-    }
-
-    private sealed record Tail(PodTail Actor, string Name, CancellationTokenSource Stop, Task Running)
-    {
-        public bool IsLeft { get; set; }
+        public bool IsLeft => Left.Task.IsCompleted;
     }
 }

@@ -13,6 +13,9 @@ internal sealed record PodTarget(
     private const string Meta = "__meta_";
     private const string Kubernetes = "__meta_kubernetes_";
 
+    /// <summary>Changes with each run; "" if discovery does not tell.</summary>
+    public string ContainerId { get; init; } = "";
+
     /// <summary>For people.</summary>
     public string Name => $"{Namespace}/{Pod}:{Container}";
 
@@ -33,7 +36,10 @@ internal sealed record PodTarget(
         shown.TryAdd("instance", $"{space}/{pod}:{container}");
         var key = $"{uid}/{container}";
         return new PodTarget(
-            key, space, pod, uid, container, sets.Of(shown), sets.Of([new Label("container", key)]).Hash);
+            key, space, pod, uid, container, sets.Of(shown), sets.Of([new Label("container", key)]).Hash)
+        {
+            ContainerId = target.GetValueOrDefault(Kubernetes + "pod_container_id", ""),
+        };
 
         string Find(string own, string discovered) =>
             target.GetValueOrDefault(own) is { Length: > 0 } value ? value

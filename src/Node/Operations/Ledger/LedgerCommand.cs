@@ -76,7 +76,7 @@ internal static class LedgerCommand
 
         foreach (var (reason, lines) in MissedIn(answer))
         {
-            var meaning = reason == Losses.FileRemoved
+            var meaning = reason is Losses.FileRemoved or Losses.ContainerLogRemoved or Losses.PodLogRemoved
                 ? "this counts files that were removed unread, because their number of lines is unknown"
                 : "Weir could not accept these lines, and their source cannot replay them";
             screen.WriteLine($"missed, {reason}: {Readable.Count(lines)}; {meaning}", Tone.Bad);

@@ -10,6 +10,10 @@ internal static class Losses
     /// <summary>Counts files, because the number of their unread lines is unknown.</summary>
     public const string FileRemoved = "file_removed";
 
+    // These count logs, for the same reason.
+    public const string ContainerLogRemoved = "container_log_removed";
+    public const string PodLogRemoved = "pod_log_removed";
+
     // Losses of the spool itself, which are not outcomes in the ledger.
     public const string FragmentsDamaged = "fragments_damaged";
     public const string HeldDamaged = "held_damaged";
@@ -40,6 +44,8 @@ internal static class Losses
             "journal_removed" => LossFaults.JournalRemoved,
             "udp_queue_full" or "udp_socket_full" => LossFaults.UdpOverflow,
             FileRemoved => LossFaults.FileRemoved,
+            ContainerLogRemoved => DockerFaults.LogRemoved,
+            PodLogRemoved => KubernetesFaults.LogRemoved,
             FragmentsDamaged => LossFaults.Damaged,
             HeldDamaged => LossFaults.HeldDamaged,
             IndexDamaged => LossFaults.IndexDamaged,

@@ -74,6 +74,16 @@ internal static class DockerFaults
         Summary = "{count:container log} cannot be read",
     };
 
+    public static readonly FaultKind LogRemoved = new("loss.container_log_removed", FaultLevel.Warning)
+    {
+        Meaning = "The engine rotated Weir's position out of a container's log, or a container was removed with lines "
+            + "that Weir knew to be unread. The number of lost lines is unknown.",
+        Cause = "{count:container log} lost unread lines to a rotation or removal",
+        Remedy = "the node's log names the containers and times; raise max-size and max-file in the options of the "
+            + "logging driver, and remove containers only after Weir has caught up",
+        Runbook = "WeirEntriesLost",
+    };
+
     public static readonly FaultKind DriverUnreadable = new("docker.driver_unreadable", FaultLevel.Warning)
     {
         Meaning = "A container's logging driver keeps no log that the engine can return.",

@@ -64,6 +64,16 @@ internal static class KubernetesFaults
         Summary = "{count:container log} cannot be read",
     };
 
+    public static readonly FaultKind LogRemoved = new("loss.pod_log_removed", FaultLevel.Warning)
+    {
+        Meaning = "A whole run of a container was missed, the kubelet rotated Weir's position out of a log, or a pod "
+            + "was deleted with lines that Weir knew to be unread. The number of lost lines is unknown.",
+        Cause = "{count:container log} lost unread lines to a restart, rotation or deletion",
+        Remedy = "the node's log names the pods and times; raise the kubelet's containerLogMaxSize, or read "
+            + "/var/log/pods with loki.source.file, because the API serves only the newest file of the last two runs",
+        Runbook = "WeirEntriesLost",
+    };
+
     public static readonly FaultKind PodLogsInvalid = new("kubernetes.podlogs_invalid", FaultLevel.Error)
     {
         Meaning = "A PodLogs object has an invalid selector or relabeling rule. The other objects still apply.",

@@ -1,0 +1,132 @@
+using System.Globalization;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Docker;
+
+/// <summary>The container logs that a component has begun to read and not finished. They are stored as positions, so
+/// that a log which disappears while Weir is stopped is reported too. Any thread.</summary>
+/// <seealso href="docs/formats/docker-positions.md"/>
+internal sealed class OpenLogs
+{
+    public const string Prefix = "open/";
+
+    private const string Version = "1";
+
+    private readonly Dictionary<string, OpenLog> _logs = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+    private readonly IComponentHost _host;
+    private readonly ISourcePositions _positions;
+    private readonly string _lossReason;
+    private readonly SourceGaps _gaps;
+
+    /// <param name="lossReason">Under which the ledger counts a loss.</param>
+    public OpenLogs(IComponentHost host, ISourcePositions positions, string lossReason)
+    {
+        _host = host;
+        _positions = positions;
+        _lossReason = lossReason;
+        _gaps = new SourceGaps(host.Id, positions, host.Time);
+        foreach (var (source, end, context) in positions.List(host.Id))
+        {
+            if (source.Key.StartsWith(Prefix, StringComparison.Ordinal)
+                && context.Split(' ', 3) is [Version, var opened, var name]
+                && long.TryParse(opened, NumberStyles.None, CultureInfo.InvariantCulture, out var openedAt))
+                _logs[source.Key[Prefix.Length..]] = new OpenLog(name, openedAt, end);
+        }
+    }
+
+    private long Now => UnixNanoseconds.Of(_host.Time.GetUtcNow());
+
+    public IReadOnlyList<Fault> FindNotes() => _gaps.FindFaults();
+
+    public IReadOnlyList<(string Id, string Name)> List()
+    {
+        lock (_gate) return [.. _logs.Select(log => (log.Key, log.Value.Name))];
+    }
+
+    public bool Contains(string id)
+    {
+        lock (_gate) return _logs.ContainsKey(id);
+    }
+
+    public void Open(string id, string name)
+    {
+        lock (_gate)
+            if (!_logs.ContainsKey(id)) Store(id, new OpenLog(name, Now, End: 0));
+    }
+
+    /// <summary>The log has a line with this timestamp, and the reader may not get that far.</summary>
+    public void NoteLine(string id, long timestamp)
+    {
+        lock (_gate)
+        {
+            if (_logs.TryGetValue(id, out var log) && timestamp > log.End && timestamp > FindCommitted(id))
+                Store(id, log with { End = timestamp });
+        }
+    }
+
+    /// <summary>The log was read to its end, or is not wanted any more.</summary>
+    public void Close(string id) => Remove(id);
+
+    /// <summary>The container is gone. Reports what may have gone with it.</summary>
+    /// <param name="lastRead">The timestamp of the last line that was read. Null: the committed one.</param>
+    /// <param name="isReadToEnd">The server had ended the last connection normally.</param>
+    public void CloseGone(string id, long? lastRead, bool isReadToEnd)
+    {
+        if (Remove(id) is not { } log) return;
+        var last = lastRead ?? FindCommitted(id);
+        if (log.End > last || !isReadToEnd) Report(log, new LogGap(last, Now, IsLoss: log.End > last));
+    }
+
+    /// <summary>A part of an open log is gone.</summary>
+    public void ReportGap(string id, LogGap gap)
+    {
+        OpenLog? log;
+        lock (_gate) log = _logs.GetValueOrDefault(id);
+        if (log is not null) Report(log, log.End > gap.From && log.End < gap.To ? gap with { IsLoss = true } : gap);
+    }
+
+    private void Report(OpenLog log, LogGap gap)
+    {
+        var from = UnixNanoseconds.ToTime(gap.From > 0 ? gap.From : Math.Min(log.OpenedAt, gap.To));
+        var to = UnixNanoseconds.ToTime(Math.Max(gap.From, gap.To));
+        if (!gap.IsLoss)
+        {
+            _gaps.Add(log.Name, from, to);
+            return;
+        }
+
+        _host.Events.Log.Write(LogSeverity.Warn, _host.Id, "lines of a container were removed before they were read",
+            new("container", log.Name), new("from", Format(from)), new("to", Format(to)));
+        _host.Events.Ledger.Missed(_host.Id, _lossReason, lines: 1);
+
+        static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
+    }
+
+    private long FindCommitted(string id) =>
+        _positions.Find(new SourceKey(_host.Id, id)) is { } position ? ContainerPlace.Of(position).Latest : 0;
+
+    private void Store(string id, OpenLog log)
+    {
+        _logs[id] = log;
+        var context = string.Create(CultureInfo.InvariantCulture, $"{Version} {log.OpenedAt} {log.Name}");
+        _positions.Begin(new SourcePosition(new SourceKey(_host.Id, Prefix + id), log.End, context)).Release();
+    }
+
+    private OpenLog? Remove(string id)
+    {
+        lock (_gate)
+        {
+            if (!_logs.Remove(id, out var log)) return null;
+            _positions.Forget(new SourceKey(_host.Id, Prefix + id));
+            return log;
+        }
+    }
+
+    /// <param name="End">The latest line that was seen unread; 0 if none was.</param>
+    private sealed record OpenLog(string Name, long OpenedAt, long End);
+}
