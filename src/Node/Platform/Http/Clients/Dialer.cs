@@ -56,7 +56,7 @@ internal sealed class Dialer(ConfiguredProxy? proxy, HttpClientOptions options, 
             return stream;
         }
         catch (Exception failure)
-            when (!isTunnelOpen && failure is HttpRequestException or IOException or AuthenticationException)
+            when (failure is HttpRequestException or IOException or AuthenticationException && !isTunnelOpen)
         {
             throw new ProxyException(through!, failure);
         }
