@@ -15,8 +15,9 @@ public sealed record InspectedHostConfig(InspectedLogConfig? LogConfig);
 
 public sealed record InspectedLogConfig(string? Type, IDictionary<string, string>? Config = null)
 {
-    /// <summary>The journal also removes entries for their age, and at a reboot.</summary>
-    internal bool IsJournal => Type == "journald";
+    /// <summary>Whether a missing position has another cause than size. The journal also removes entries for their age
+    /// and at a reboot, and only an operator shortens a file without a limit. Unknown options prove nothing.</summary>
+    internal bool HasNoSizeLimit => Type == "journald" || (Type == "json-file" && Config is not null && !Rotates);
 
     /// <summary>Whether the engine moves on to new files. Docker reads other drivers from a rotating cache.</summary>
     internal bool Rotates =>

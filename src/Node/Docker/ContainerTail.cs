@@ -247,7 +247,7 @@ public sealed class ContainerTail(TailContext context, string id, string name, T
 
     private GapRule CreateGapRule(InspectedLogConfig? driver) => new(driver is { Rotates: true }, gap =>
     {
-        context.Logs.ReportGap(id, driver is { IsJournal: true } ? gap with { IsLoss = false } : gap);
+        context.Logs.ReportGap(id, driver is { HasNoSizeLimit: true } ? gap with { IsLoss = false } : gap);
         return true;
     });
 

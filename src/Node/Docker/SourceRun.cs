@@ -56,10 +56,9 @@ internal sealed class SourceRun(
         var feed = EngineEventFeed.CreateForChanges(
             context.Engine, _changes.Writer, error => NoteOutcome(_changesError = error), context.Host.Time);
         _events = options().Events ? new ContainerEvents(context, error => NoteOutcome(_eventsError = error)) : null;
-        var leaving = context.Host.Supervisor.CreateChild("leaving", "loop", $"{context.Host.Id}/leaving");
         var loops = Task.WhenAll(
-            feed.RunAsync(all.Token), _events?.RunAsync(all.Token) ?? Task.CompletedTask, _keeper.RunAsync(all.Token),
-            leaving.RunAsync(LeaveAllAsync, RestartPolicy.Forever, all.Token));
+            SuperviseAsync("changes", feed.RunAsync, all.Token), SuperviseAsync("leaving", LeaveAllAsync, all.Token),
+            _events?.RunAsync(all.Token) ?? Task.CompletedTask, _keeper.RunAsync(all.Token));
         try
         {
             while (true)
@@ -78,6 +77,10 @@ internal sealed class SourceRun(
             context.Metrics.Containers.Set(0);
         }
     }
+
+    private Task SuperviseAsync(string name, Func<CancellationToken, Task> run, CancellationToken cancel) =>
+        context.Host.Supervisor.CreateChild(name, "loop", $"{context.Host.Id}/{name}")
+            .RunAsync(run, RestartPolicy.Forever, cancel);
 
     /// <summary>It sends no request, because a short-lived container has to be read at once.</summary>
     private void Reconcile()

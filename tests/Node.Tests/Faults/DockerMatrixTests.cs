@@ -224,14 +224,15 @@ public sealed class DockerMatrixTests : TailMatrixTrial
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_position_that_is_gone_from_a_journal_or_an_emptied_log_is_only_a_note(bool isJournal)
+    [InlineData("""{"Type": "journald"}""", false)]
+    [InlineData("""{"Type": "json-file", "Config": {}}""", false)]
+    [InlineData("""{"Type": "local", "Config": {}}""", true)]
+    public async Task A_position_that_is_gone_for_another_reason_than_size_is_only_a_note(string driver, bool isEmpty)
     {
-        if (isJournal) _engine.Put("web")["LogConfig"] = JsonNode.Parse("""{"Type": "journald"}""");
+        _engine.Put("web")["LogConfig"] = JsonNode.Parse(driver);
         await InterruptAsync("stopped");
         _rotatedAway = _log.Count;
-        if (isJournal) await WriteAsync(1);
+        if (!isEmpty) await WriteAsync(1);
 
         await ResumeAsync("stopped");
         await UntilAsync("a connection", () => _connections > 1);
