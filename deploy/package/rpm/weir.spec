@@ -38,6 +38,8 @@ fi
 # An upgrade restarts it at the end of the transaction, when weir-writer has been replaced too.
 %posttrans
 if [ -d /run/systemd/system ]; then
+  # Adds the links that an earlier version of the socket did not have.
+  if [ "$(systemctl is-enabled weir.socket 2> /dev/null)" = enabled ]; then systemctl --quiet enable weir.socket || :; fi
   systemctl daemon-reload || :
   systemctl try-restart weir.service || :
   for taken in /etc/systemd/system/*.service.d/weir.conf; do

@@ -41,6 +41,7 @@ for name, added in [("unchanged", ""), ("changed", FILE)]:
     check(f"{name}: the service has restarted", run("systemctl", "show", "-p", "MainPID", "weir") != before)
     check(f"{name}: the configuration is {'kept' if added else 'replaced'}",
           open(CONFIGURATION).read() == (former if added else packaged))
+    check(f"{name}: the service starts the enabled socket", "weir.socket" in run("systemctl", "show", "-p", "Wants", "weir"))
     print_numbers(name, LINES)
     wait(lambda: len(set(journal(name))) == 2 * LINES)
     found = journal(name)
@@ -48,5 +49,13 @@ for name, added in [("unchanged", ""), ("changed", FILE)]:
     if added:
         census(f"{name}: each line of the file arrives once", 2 * LINES, NODE, "files")
     run("dpkg", "--purge", "weir")
+
+run("dpkg", "-i", "/root/weir-former.deb")
+run("systemctl", "stop", "weir.service")
+run("systemctl", "disable", "--now", "weir.socket")
+run("dpkg", "-i", "/root/weir.deb")
+check("a disabled socket stays closed", run("systemctl", "show", "--value", "-p", "ActiveState", "weir.socket").strip() == "inactive")
+check("the service runs without it", wait(lambda: lines(NODE, "journal")) is not None)
+run("dpkg", "--purge", "weir")
 run("rm", "-r", "/root/new", "/var/log/upgrade.log")
 end()

@@ -84,8 +84,8 @@ internal sealed partial class HandedSockets
     }
 
     /// <summary>Undoes <see cref="Suspend"/>. Call it when the listener of that address is closed.</summary>
-    /// <remarks>After a crash, systemd finds the socket shut down and closes it. <c>Wants=weir.socket</c> opens it
-    /// again.</remarks>
+    /// <remarks>After a crash, systemd finds the socket shut down and closes it. If <c>weir.socket</c> is enabled,
+    /// the restart of the service opens it again.</remarks>
     public void Resume(IPEndPoint address)
     {
         lock (_lock)
