@@ -32,6 +32,7 @@ internal static class CheckingFeature
         yield return new ConfigurationRoutes(state, settings.Configuration, CreateReader)
         {
             Name = settings.ConfigurationName,
+            Scratch = new ScratchFolder(settings.SpoolPath),
         };
         yield return new XRayRoutes(running, state, reader, () =>
             settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Weir.Node.Checking;
 using Weir.Node.Checking.Planning;
+using Weir.Node.Checking.Trials;
 using Weir.Node.Cluster;
 using Weir.Node.Cluster.Enrolment;
 using Weir.Node.Configuration;
@@ -167,8 +168,11 @@ internal sealed class NodeProcess(
         MetricAliases.Register(_metrics, reader.IsPromtail);
         NodeGauges.Register(_metrics, configuration.ListAll);
 
+        var scratch = new ScratchFolder(settings.SpoolPath);
+        scratch.Clear();
         var planner = new HostPlanner(events, state, node.Running)
         {
+            Scratch = scratch,
             FindRoutes = destination => node.Fleet.Route?.GetRoutes(destination) ?? [],
         };
         var plans = CheckingFeature.ServePlans(planner, settings, state, node.Cluster, stop);

@@ -124,9 +124,12 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
 
     /// <summary>The same in a folder that goes with the node: no position is kept.</summary>
     /// <param name="name">Of the folder, after <c>weir-</c>.</param>
-    public async Task<T> TryOutAsync<T>(string name, Func<BuiltNode, Task<T>> use)
+    public async Task<T> TryOutAsync<T>(string name, Func<BuiltNode, Task<T>> use) =>
+        await TryOutAsync(CreateTemporaryFolder(name), use);
+
+    /// <param name="folder">An empty one, which is deleted afterwards.</param>
+    public async Task<T> TryOutAsync<T>(DirectoryInfo folder, Func<BuiltNode, Task<T>> use)
     {
-        var folder = CreateTemporaryFolder(name);
         try
         {
             var spool = Spool with { Directory = folder.FullName };

@@ -29,6 +29,9 @@ internal sealed class ManagedRollout(
     private readonly Dictionary<string, DateTimeOffset> _admittedAt = [];
     private Revision? _next = find(nextId), _previous = find(previousId);
 
+    /// <summary>See <see cref="RolloutLog.FindRollbackConsentMs"/>.</summary>
+    public Func<long, long?> FindRollbackConsentMs { get; init; } = _ => null;
+
     /// <summary>Reads the revisions that were missing so far.</summary>
     /// <returns>Whether the one that all hosts should reach is available.</returns>
     public bool ReadFiles(RolloutRecord record)
@@ -88,11 +91,13 @@ internal sealed class ManagedRollout(
         // Outside the waves, a host that collects nothing yet has nothing better to revert to.
         var isNewHost = state.File.Length == 0 && host.State.Destinations.Count == 0
             && !(isNext && record.State == RolloutState.Running);
+        var rollbackConsentMs = FindRollbackConsentMs(id);
         return new RunRevision
         {
             Rollout = id, Revision = revision.Id, File = file, Text = revision.Files.GetValueOrDefault(file, ""),
             TrialMs = isNewHost || state.Rollout > id ? 0 : record.TrialMs,
             ConsentMs = isNewHost ? 0 : isNext ? record.ConsentMs : record.PreviousConsentMs,
+            IsRollback = rollbackConsentMs is not null, RollbackConsentMs = isNewHost ? 0 : rollbackConsentMs ?? 0,
             LineWaitMs = RolloutWaves.HasLines(host)
                 && (record.State != RolloutState.Running || record.Canaries.Contains(host.Id))
                 ? BurstWaitMs : QuietWaitMs,

@@ -44,5 +44,5 @@ internal sealed class Revision
     public string? FindFile(Member host) => host.State.Managed is { } managed
         ? FileSelection.Find(_names, [host.Id, host.State.Name], managed.Attributes) : null;
 
-    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    public static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

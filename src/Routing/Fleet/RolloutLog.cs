@@ -44,6 +44,16 @@ internal sealed class RolloutLog
     /// restored from.</summary>
     public bool IsUnknown(long rollout) => rollout > GetStable(Latest).Id && !All.Exists(one => one.Id == rollout);
 
+    /// <returns>The consent of the apply that a rollback returns to; null if the rollout is no rollback.</returns>
+    public long? FindRollbackConsentMs(long rollout)
+    {
+        var all = All;
+        if (all.Find(one => one.Id == rollout) is not { IsRollback: true } rollback) return null;
+        var applied = all.Find(
+            one => one is { State: RolloutState.Complete, IsRollback: false } && one.Revision == rollback.Revision);
+        return applied?.ConsentMs ?? 0;
+    }
+
     /// <exception cref="InvalidDataException">Another rollout is running.</exception>
     public RolloutRecord DraftApply(string revision, string author, long trialMs)
     {
@@ -77,7 +87,7 @@ internal sealed class RolloutLog
         return record;
     }
 
-    /// <summary>Cancels the running rollout, or returns all hosts at once to a revision that they have run.</summary>
+    /// <summary>Cancels the running rollout, or returns all hosts at once to a completed revision.</summary>
     /// <param name="wanted">The start of a revision's id, "local", or "" for the previous revision.</param>
     /// <exception cref="InvalidDataException">There is no such revision.</exception>
     public RolloutRecord DraftRollback(string wanted, string author)

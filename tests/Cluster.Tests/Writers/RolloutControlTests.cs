@@ -52,16 +52,20 @@ public sealed class RolloutControlTests(ITestOutputHelper output)
         await writer.SeeHostsAsync("trial", 1);
         await Task.WhenAll(writer.StopAsync(), upgraded.StopAsync());
         (writer.Program, upgraded.Program) = (FleetNode.OrdinaryBuild, WeirProcess.Binary);
-        var temporary = Path.Combine(fleet.Folder, "no-tmp");
-        upgraded.Variables.Add($"TMPDIR={temporary}");
+        upgraded.Variables.Add($"TMPDIR={fleet.Folder}/no-tmp");
+        var scratch = Path.Combine(upgraded.Storage, "spool", "scratch");
+        await File.WriteAllTextAsync(scratch, "");
         await Task.WhenAll(writer.StartAsync(), upgraded.StartAsync());
         (await applying).Expect(0, "2 current", "complete");
 
         // The upgraded host cannot plan. Only a rollout that this release began needs consent for that.
         var next = await fleet.ApplyAsync(fleet.Describe("two"), "1s");
         fleet.Say(next.Errors + next.Expect(
-            1, "the plan failed on h0", temporary, "1 declined, 1 current", "revision.plan_failed", "complete"));
-        (await fleet.ApplyAsync(fleet.Describe("two"), "1s", "--yes")).Expect(0, "2 current");
+            1, "the plan failed on h0", scratch, "1 declined, 1 current", "revision.plan_failed", "complete"));
+
+        // Its storage folder is enough for a plan.
+        File.Delete(scratch);
+        (await fleet.ApplyAsync(fleet.Describe("two"), "1s")).Expect(0, "2 current");
         await fleet.ExpectVersionAsync("two", fleet.Hosts);
         await fleet.ExpectEachLineOnceAsync();
     }

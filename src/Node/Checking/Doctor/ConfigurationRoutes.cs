@@ -29,6 +29,9 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
     /// <summary>Names a configuration that has no path.</summary>
     public string Name { get; init; } = BuiltInConfiguration.Name;
 
+    /// <summary>Null: checks need the system's temporary folder.</summary>
+    public ScratchFolder? Scratch { get; init; }
+
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync);
 
     private async Task AnswerAsync(HttpContext context)
@@ -41,7 +44,7 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
         }
 
         var onDisk = path is null ? inForce
-            : await ComponentTrial.RunAsync(reader().ReadPath(path), context.RequestAborted);
+            : await ComponentTrial.RunAsync(reader().ReadPath(path), Scratch, context.RequestAborted);
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
             path ?? Name, state.InForceSince, onDisk.Plans is not null,
             Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)]));

@@ -32,6 +32,9 @@ internal sealed class HostPlanner(
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Null: plans need the system's temporary folder.</summary>
+    public ScratchFolder? Scratch { get; init; }
+
     /// <summary>The writers' endpoints for a destination; none outside a fleet.</summary>
     public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
@@ -52,7 +55,7 @@ internal sealed class HostPlanner(
         return new RevisionForecast(
             plan.Failure is { } failure ? ManagedHost.CreateFault(RolloutFaults.PlanFailed, failure)
             : plan.Errors is [var error, ..] ? ManagedHost.CreateFault(RolloutFaults.NotLoaded, error) : plan.Objection,
-            HasLines: plan.LinesSampled > 0);
+            HasLines: plan.LinesSampled > 0) { IsConclusive = plan.IsConclusive };
     }
 
     public async Task<HostPlan> PlanAsync(ReadConfiguration candidate, SampleTimes sample, CancellationToken cancel)
@@ -76,7 +79,7 @@ internal sealed class HostPlanner(
         deadline.CancelAfter(sample.Length + sample.DroppingMax + PlanLimits.EvaluationMax);
         try
         {
-            candidate = await ComponentTrial.RunAsync(candidate, deadline.Token);
+            candidate = await ComponentTrial.RunAsync(candidate, Scratch, deadline.Token);
             return candidate.Plans is null ? new() { Errors = [.. candidate.Errors] }
                 : await SampleAsync(current, candidate, sample, deadline.Token);
         }

@@ -22,15 +22,36 @@ internal static class ComponentTrial
     ];
 
     /// <returns>The same, with what a node would refuse.</returns>
-    public static async Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel)
+    public static Task<ReadConfiguration> RunAsync(ReadConfiguration read, CancellationToken cancel) =>
+        RunAsync(read, scratch: null, cancel);
+
+    /// <param name="scratch">Null outside a running node.</param>
+    public static async Task<ReadConfiguration> RunAsync(
+        ReadConfiguration read, ScratchFolder? scratch, CancellationToken cancel)
     {
         read = AlertingTrial.Run(await TenantsFileTrial.RunAsync(read, cancel));
         // What an unset variable goes into is empty here, and need not be where it runs.
         if (read.Plans is null || read.Findings.Any(finding => finding.Code == UnsetVariable)) return read;
-        var builder = NodeBuilder.Bare(new ProcessLog(TextWriter.Null, TimeProvider.System));
-        var errors = await builder.TryOutAsync("validate", node => TryOutAsync(builder, node, read.Plan, cancel));
+        var errors = await FindErrorsAsync(read.Plan, scratch, cancel);
         if (TlsProblem(read.Plans) is { } problem) errors = [.. errors, problem];
         return errors.Count == 0 ? read : Refuse(read, errors);
+    }
+
+    private static async Task<IReadOnlyList<LoadError>> FindErrorsAsync(
+        PlanGraph plan, ScratchFolder? scratch, CancellationToken cancel)
+    {
+        var log = new ProcessLog(TextWriter.Null, TimeProvider.System);
+        try
+        {
+            var builder = NodeBuilder.Bare(log);
+            return await builder.TryOutAsync("validate", node => TryOutAsync(builder, node, plan, cancel));
+        }
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
+        {
+            if (scratch is null) throw;
+            var builder = NodeBuilder.Bare(log);
+            return await builder.TryOutAsync(scratch.CreateChild(), node => TryOutAsync(builder, node, plan, cancel));
+        }
     }
 
     private static async Task<IReadOnlyList<LoadError>> TryOutAsync(

@@ -124,7 +124,13 @@ internal sealed class RolloutCoordinator(
                 ?.State.Name;
             if ((record = history.Latest) is null) return false;
             if (_current is null || _current.Value.Id != record.Id)
-                _current = (record.Id, new(record.Revision, record.PreviousRevision, store.Find, history.IsUnknown));
+            {
+                _current = (record.Id, new(record.Revision, record.PreviousRevision, store.Find, history.IsUnknown)
+                {
+                    FindRollbackConsentMs = history.FindRollbackConsentMs,
+                });
+            }
+
             rollout = _current.Value.Rollout;
             if (!rollout.ReadFiles(record)) return true;
             // After a takeover, hosts that are still reconnecting would be mistaken for offline ones.

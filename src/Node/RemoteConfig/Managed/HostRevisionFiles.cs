@@ -3,6 +3,7 @@ using System.Text.Json;
 using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Fleet;
 
 namespace Weir.Node.RemoteConfig.Managed;
 
@@ -20,6 +21,7 @@ internal sealed class HostRevisionFiles(string folder)
     private readonly string _trial = Path.Combine(folder, "revision-trial");
     private readonly string _untested = Path.Combine(folder, "revision-untested");
     private readonly string _leftovers = Path.Combine(folder, "revision-leftovers");
+    private readonly string _consent = Path.Combine(folder, "revision-consent");
 
     /// <summary>The host had no lines to plan its revision with, and none has passed it since.</summary>
     public bool IsUntested => File.Exists(_untested);
@@ -41,6 +43,12 @@ internal sealed class HostRevisionFiles(string folder)
 
     public Task StoreGoodAsync(RunRevision good) => WholeFile.ReplaceAsync(
         _good, JsonText.Write(new StoredRevision(good.Rollout, good.Revision, good.File, good.Text)), Private);
+
+    public RevisionConsent ReadConsent() =>
+        RevisionConsent.Decode(File.Exists(_consent) ? File.ReadAllLines(_consent) : []);
+
+    public Task StoreConsentAsync(RevisionConsent consent) =>
+        WholeFile.ReplaceAsync(_consent, consent.Encode(), Private);
 
     /// <returns>The rollout whose trial never ended; null if there is none.</returns>
     public long? ReadTrial() => File.Exists(_trial)

@@ -10,7 +10,11 @@ namespace Weir.Node.RemoteConfig.Managed;
 
 /// <summary>The result of planning a revision on a host's own lines.</summary>
 /// <param name="Objection">Why the host must not load it without consent; null if it may.</param>
-internal sealed record RevisionForecast(Fault? Objection, bool HasLines);
+internal sealed record RevisionForecast(Fault? Objection, bool HasLines)
+{
+    /// <summary>False if the host had no lines that show whether the revision would deliver any.</summary>
+    public bool IsConclusive { get; init; } = HasLines;
+}
 
 /// <summary>Connects a <see cref="ManagedHost"/> to the running node.</summary>
 /// <param name="LoadAsync">Loads <see cref="ManagedHost.File"/>, and returns the errors.</param>
@@ -37,6 +41,8 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     private RunRevision? _waiting;
     private (RunRevision Order, CancellationTokenSource Superseded)? _trial;
     private (long Rollout, Fault Fault)? _failure;
+    private long _retried; // the rollout that a reload has asked to try again; 0: none
+    private RevisionConsent _consent = new();
     private DropWatch? _watch;
     private volatile bool _hadLines;
 
@@ -51,6 +57,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     {
         try
         {
+            _consent = files.ReadConsent();
             _loaded = _good = files.ReadGood();
             // The host may require signatures since it stored the file.
             if (FindRejection(_good) is { } rejection) AbandonStored(rejection);
@@ -69,10 +76,14 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         lock (_gate) _loaded = _good = new RunRevision();
     }
 
-    /// <summary>Forgets a failure, so that the coordinator sends the revision again.</summary>
+    /// <summary>Forgets a failure, so that the coordinator sends the revision and the host tries it again.</summary>
     public void Retry()
     {
-        lock (_gate) _failure = null;
+        lock (_gate)
+        {
+            _retried = _failure?.Rollout ?? _retried;
+            _failure = null;
+        }
     }
 
     public ManagedState Describe()
@@ -137,17 +148,20 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
             await AwaitOrderAsync(node, stop);
             var superseded = new CancellationTokenSource(); // has no timer, and an order may still cancel it
             RunRevision order;
+            bool isRetry;
             lock (_gate)
             {
                 if (_waiting is null) continue;
                 (order, _trial, _waiting, _failure) = (_waiting, (_waiting, superseded), null, null);
+                isRetry = _retried == order.Rollout;
+                _retried = 0;
             }
 
             node.Report();
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, superseded.Token);
             try
             {
-                if (await TryOutAsync(node, order, ended.Token) is { } fault) Fail(order.Rollout, fault);
+                if (await TryOutAsync(node, order, isRetry, ended.Token) is { } fault) Fail(order.Rollout, fault);
             }
             catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
             {
@@ -183,20 +197,31 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     }
 
     /// <summary>Plans the revision, runs its trial, and keeps it if it passes.</summary>
+    /// <param name="isRetry">The operator has reloaded the host since this rollout failed on it.</param>
     /// <returns>The fault; null if the revision is good.</returns>
-    private async Task<Fault?> TryOutAsync(ManagedNode node, RunRevision order, CancellationToken cancel)
+    private async Task<Fault?> TryOutAsync(ManagedNode node, RunRevision order, bool isRetry, CancellationToken cancel)
     {
         if (FindRejection(order) is { } rejection) return CreateFault(RolloutFaults.NotLoaded, rejection);
         var isChanged = order.Text != _good.Text;
+        var refusal = isChanged ? _consent.FindRefusal(order) : null;
+        if (refusal is not null && !isRetry && !RevisionConsent.IsNewApply(order, refusal)) return refusal.Fault;
         if (isChanged) await files.BeginTrialAsync(order.Rollout);
         var hasTrial = isChanged && order.TrialMs > 0;
-        // An earlier rollout than the one that the host has passed is a rollback.
-        var needsConsent = isChanged && order.ConsentMs > 0 && order.Rollout > _good.Rollout;
+        var consentMs = isChanged ? _consent.GetConsentMs(order, _good.Rollout) : 0;
+        var needsConsent = consentMs > 0;
+        if (needsConsent) order = new RunRevision(order) { ConsentMs = consentMs };
         var measuring = hasTrial ? node.Trial.MeasureBusyAsync(cancel) : Task.FromResult(false);
         var forecast = (hasTrial || needsConsent) && order.File.Length > 0
             ? await node.ForecastAsync(order, cancel) : new RevisionForecast(null, HasLines: false);
         var expectsData = await measuring && forecast.Objection is null;
-        if (needsConsent && forecast.Objection is { } objection) return objection;
+        // A quiet moment does not refute a plan that had lines.
+        var isStillDeclined = refusal?.Fault.Kind == RolloutFaults.StopsDelivery && !forecast.IsConclusive;
+        var objection = isStillDeclined ? refusal!.Fault : forecast.Objection;
+        if (needsConsent && objection is not null)
+        {
+            await NoteObjectionAsync(order, objection);
+            return objection;
+        }
 
         var before = node.Trial.ReadTraffic();
         var fault = !hasTrial ? await LoadAsync(node, order, cancel) : await node.Trial.RunAsync(
@@ -210,8 +235,18 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         return null;
     }
 
+    private Task NoteObjectionAsync(RunRevision order, Fault objection)
+    {
+        if (!Refusals.Contains(objection.Kind)) return Task.CompletedTask;
+        _consent.NoteDeclined(order, objection);
+        return files.StoreConsentAsync(_consent);
+    }
+
     private async Task KeepAsync(RunRevision order, DropWatch? watch)
     {
+        _consent.NoteRun(_good); // 0.4.0 did not record it
+        _consent.NoteRun(order);
+        await files.StoreConsentAsync(_consent);
         if (watch is { IsOver: false }) await files.MarkUntestedAsync();
         else files.MarkTested();
         await files.StoreGoodAsync(order);

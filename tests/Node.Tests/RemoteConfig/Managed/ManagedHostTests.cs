@@ -37,16 +37,86 @@ public sealed class ManagedHostTests : IAsyncLifetime
     [InlineData("revision.plan_failed", true)]
     [InlineData("revision.source_unreadable", true)]
     [InlineData("revision.undeliverable", false)]
-    public async Task An_objection_needs_consent_except_in_a_rollback(string code, bool declines)
+    public async Task An_objection_needs_consent_except_in_a_return_to_what_has_run(string code, bool declines)
     {
+        await OrderAsync(1);
         _forecast = new(FaultCatalogue.Find(code)!.Create(), HasLines: true);
 
         var refused = await OrderAsync(2);
 
-        Assert.Equal((0L, code, declines), (refused.Rollout, refused.Fault.Code, refused.HasDeclined));
-        Assert.Null(_host.File);
+        Assert.Equal((1L, code, declines), (refused.Rollout, refused.Fault.Code, refused.HasDeclined));
+        Assert.Equal("// 1", _host.File?.Text);
         Assert.Equal(3, (await OrderAsync(3, consentMs: 0)).Rollout);
+        await RestartAsync();
         Assert.Equal(1, (await OrderAsync(1)).Rollout);
+        Assert.Equal(4, (await SendAsync(CreateOrder("manual rollback", 4, "// 3"))).Rollout);
+    }
+
+    // The host is quiet in the second attempt, so a new plan would find nothing.
+    [Theory]
+    [InlineData("resent", 1, false)]
+    [InlineData("automatic rollback", 1, false)]
+    [InlineData("manual rollback", 3, false)]
+    [InlineData("rollback by 0.4.0", 3, false)]
+    [InlineData("catch-up with a rollback", 3, false)]
+    [InlineData("apply", 3, false)]
+    [InlineData("--yes", 3, true)]
+    [InlineData("--yes by 0.4.0", 3, true)]
+    [InlineData("--trial 0s", 3, true)]
+    public async Task A_declined_file_needs_consent_after_a_restart(string kind, long rollout, bool loads)
+    {
+        await DeclineFirstAndRunSecondAsync();
+        await RestartAsync();
+        _forecast = new(null, HasLines: false);
+
+        var state = await SendAsync(CreateOrder(kind, rollout, "// 1"));
+
+        Assert.Equal((loads ? "// 1" : "// 2", !loads), (_host.File?.Text, state.HasDeclined));
+        Assert.Equal(loads ? null : "stage.drop", _host.FindProblem(hasLocalConfiguration: true)?["rules"]);
+    }
+
+    [Theory]
+    [InlineData("automatic rollback", 1)]
+    [InlineData("manual rollback", 3)]
+    public async Task Only_a_reload_plans_a_declined_file_again_in_a_rollback(string kind, long rollout)
+    {
+        await DeclineFirstAndRunSecondAsync();
+        var order = CreateOrder(kind, rollout, "// 1");
+        Assert.True((await SendAsync(order)).HasDeclined);
+
+        _forecast = new(RolloutFaults.Unreadable.Create(), HasLines: true);
+        _host.Retry();
+        Assert.Equal("revision.source_unreadable", (await SendAsync(order)).Fault?.Code);
+
+        _forecast = new(null, HasLines: true);
+        _host.Retry();
+        Assert.Equal(rollout, (await SendAsync(order)).Rollout);
+    }
+
+    [Fact]
+    public async Task A_declined_file_that_a_later_apply_has_loaded_needs_no_consent_in_a_rollback()
+    {
+        await DeclineFirstAndRunSecondAsync();
+        Assert.Equal(3, (await SendAsync(CreateOrder("apply", 3, "// 1"))).Rollout);
+        await OrderAsync(4);
+        _forecast = new(RolloutFaults.StopsDelivery.Create(), HasLines: true);
+
+        Assert.Equal(5, (await SendAsync(CreateOrder("manual rollback", 5, "// 1"))).Rollout);
+    }
+
+    [Theory]
+    [InlineData("automatic rollback", 1)]
+    [InlineData("apply", 2)] // other attributes select another file
+    [InlineData("manual rollback", 3)]
+    public async Task A_file_that_the_host_has_never_run_is_planned(string kind, long rollout)
+    {
+        await OrderAsync(2);
+        _forecast = new(RolloutFaults.StopsDelivery.Create(), HasLines: true);
+
+        await _host.AnswerAsync(new Request { RunRevision = CreateOrder(kind, rollout, "// 1") }, default);
+
+        await AdvanceUntilAsync(() => _host.Describe().HasDeclined || _host.File?.Text != "// 2");
+        Assert.Equal("// 2", _host.File?.Text);
     }
 
     [Theory]
@@ -168,12 +238,39 @@ public sealed class ManagedHostTests : IAsyncLifetime
         },
     ];
 
-    private async Task<ManagedState> OrderAsync(long rollout, int consentMs = 1000)
+    /// <summary>The order that a coordinator sends for each kind of change.</summary>
+    private static RunRevision CreateOrder(string kind, long rollout, string text)
     {
-        var order = new RunRevision
+        RunRevision order = kind switch
         {
-            Rollout = rollout, File = "default.alloy", Text = $"// {rollout}", TrialMs = 1000, ConsentMs = consentMs,
+            "apply" or "resent" => new() { IsRollback = false, TrialMs = 1000, ConsentMs = 1000 },
+            "--yes" => new() { IsRollback = false, TrialMs = 1000 },
+            "--yes by 0.4.0" => new() { TrialMs = 1000 },
+            "--trial 0s" => new() { IsRollback = false },
+            "automatic rollback" => new() { IsRollback = false, ConsentMs = 1000 },
+            "manual rollback" => new() { IsRollback = true, RollbackConsentMs = 1000 },
+            "catch-up with a rollback" => new() { IsRollback = true, TrialMs = 1000 },
+            _ => new(),
         };
+        return new RunRevision(order) { Rollout = rollout, File = "default.alloy", Text = text };
+    }
+
+    private async Task DeclineFirstAndRunSecondAsync()
+    {
+        _forecast = new(RolloutFaults.StopsDelivery.Create().With("rules", "stage.drop"), HasLines: true);
+        Assert.True((await OrderAsync(1)).HasDeclined);
+        _forecast = new(null, HasLines: true);
+        Assert.Equal(2, (await OrderAsync(2)).Rollout);
+    }
+
+    private Task<ManagedState> OrderAsync(long rollout, int consentMs = 1000) => SendAsync(new RunRevision
+    {
+        Rollout = rollout, File = "default.alloy", Text = $"// {rollout}", TrialMs = 1000, ConsentMs = consentMs,
+    });
+
+    private async Task<ManagedState> SendAsync(RunRevision order)
+    {
+        var rollout = order.Rollout;
         await _host.AnswerAsync(new Request { RunRevision = order }, default);
         await AdvanceUntilAsync(() => _host.Describe() is { IsOnTrial: false } state
             && (state.Rollout == rollout || state.FailedRollout == rollout));

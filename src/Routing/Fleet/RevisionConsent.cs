@@ -1,0 +1,97 @@
+using System.Buffers.Text;
+using System.Globalization;
+using Google.Protobuf;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Routing.Fleet;
+
+/// <summary>Why a host declined a file.</summary>
+/// <param name="Rollout">The latest one in which it declined the file.</param>
+/// <param name="ConsentMs">As in <see cref="RunRevision.ConsentMs"/>, for the next attempt.</param>
+internal sealed record RevisionRefusal(Fault Fault, long Rollout, long ConsentMs);
+
+/// <summary>Remembers the files that a host has run or declined, and decides which orders need consent. Files are
+/// identified by their text, because a rollback or another revision can contain the same one. One caller.</summary>
+/// <seealso href="docs/formats/revisions.md"/>
+internal sealed class RevisionConsent
+{
+    /// <summary>More than twice the rollouts that writers keep, and a rollback can reach only those.</summary>
+    public const int FilesMax = 128;
+
+    private const string Header = "weir revision-consent 1";
+
+    /// <summary>The oldest first. A file without a refusal has run.</summary>
+    private readonly OrderedDictionary<string, RevisionRefusal?> _files = [];
+
+    /// <summary>Skips what it cannot read. The host then plans those files as if they were new.</summary>
+    public static RevisionConsent Decode(string[] lines)
+    {
+        var consent = new RevisionConsent();
+        if (lines is not [Header, ..]) return consent;
+        foreach (var fields in lines.Select(line => line.Split(' ')))
+        {
+            if (fields is ["ran", var hash]) consent.Add(hash, null);
+            else if (DecodeRefusal(fields) is { } refusal) consent.Add(fields[1], refusal);
+        }
+
+        return consent;
+    }
+
+    public string Encode() => $"{Header}\n" + string.Concat(_files.Select(file => file.Value is not { } refusal
+        ? $"ran {file.Key}\n"
+        : string.Create(CultureInfo.InvariantCulture, $"declined {file.Key} {refusal.Rollout} {refusal.ConsentMs} ")
+            + $"{FaultMessages.Write(refusal.Fault).ToByteString().ToBase64()}\n"));
+
+    /// <returns>Null unless the host has declined the order's file, and has not run it since.</returns>
+    public RevisionRefusal? FindRefusal(RunRevision order) => _files.GetValueOrDefault(Revision.Hash(order.Text));
+
+    /// <summary>Whether the order comes from an apply that began after the refusal.</summary>
+    /// <remarks>A writer of 0.4.0 sends a rollback exactly as it sends <c>--trial 0s</c>, so neither counts.</remarks>
+    public static bool IsNewApply(RunRevision order, RevisionRefusal refusal) =>
+        order.Rollout > refusal.Rollout && (order.HasIsRollback ? !order.IsRollback : order.TrialMs > 0);
+
+    /// <param name="running">The rollout that the host has passed last.</param>
+    /// <returns>How long the host may sample before it declines the order's file; 0 if it needs no consent.</returns>
+    public long GetConsentMs(RunRevision order, long running)
+    {
+        if (!_files.TryGetValue(Revision.Hash(order.Text), out var refusal))
+            return Math.Max(order.ConsentMs, order.RollbackConsentMs);
+        if (refusal is not null) return IsNewApply(order, refusal) ? order.ConsentMs : refusal.ConsentMs;
+        return order.Rollout > running && !order.IsRollback ? order.ConsentMs : 0;
+    }
+
+    public void NoteRun(RunRevision order) => Add(Revision.Hash(order.Text), null);
+
+    /// <summary>A refusal also replaces an earlier run, because the host's lines may have changed since.</summary>
+    public void NoteDeclined(RunRevision order, Fault fault)
+    {
+        var hash = Revision.Hash(order.Text);
+        var rollout = Math.Max(order.Rollout, _files.GetValueOrDefault(hash)?.Rollout ?? 0);
+        Add(hash, new RevisionRefusal(fault, rollout, order.ConsentMs));
+    }
+
+    private static RevisionRefusal? DecodeRefusal(string[] fields)
+    {
+        if (fields is not ["declined", _, var rolloutText, var consentText, var encoded] || !Base64.IsValid(encoded)
+            || !long.TryParse(rolloutText, CultureInfo.InvariantCulture, out var rollout)
+            || !int.TryParse(consentText, CultureInfo.InvariantCulture, out var consentMs) || consentMs <= 0)
+            return null;
+        try
+        {
+            var fault = FaultMessages.Read(FaultState.Parser.ParseFrom(ByteString.FromBase64(encoded)));
+            return new RevisionRefusal(fault, rollout, consentMs);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    private void Add(string hash, RevisionRefusal? refusal)
+    {
+        _files.Remove(hash);
+        _files.Add(hash, refusal);
+        if (_files.Count > FilesMax) _files.RemoveAt(0);
+    }
+}
