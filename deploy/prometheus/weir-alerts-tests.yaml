@@ -269,6 +269,19 @@ tests:
               runbook: docs/runbook.md#weirhostmissing
   - interval: 1m
     input_series:
+      - series: 'weir_fleet_stranded_hosts{instance="logs-1", job="weir"}'
+        values: '0x5 1x20'
+    alert_rule_test:
+      - {eval_time: 14m, alertname: WeirHostMissing}
+      - eval_time: 20m
+        alertname: WeirHostMissing
+        exp_alerts:
+          - exp_labels: {job: 'weir', severity: 'critical'}
+            exp_annotations:
+              summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
+              runbook: docs/runbook.md#weirhostmissing
+  - interval: 1m
+    input_series:
       - series: 'weir_fleet_members{instance="logs-1", job="weir"}'
         values: '2x10 1x15'
       - series: 'weir_fleet_members{instance="logs-2", job="weir"}'

@@ -118,10 +118,23 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
     public async ValueTask DisposeAsync()
     {
         var ledger = await _ledger.ReadFinalAsync();
-        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(_delivery.BytesLeft, ledger);
+        if (_delivery is not null) await _link.ConfirmGoodbyeAsync(CreateGoodbye(_delivery, ledger));
         await _loops.DisposeAsync();
         _side.Dispose();
     }
+
+    /// <param name="delivery">It has stopped, so its last commit is done.</param>
+    private static Goodbye CreateGoodbye(NodeDelivery delivery, ByteString ledger) => new()
+    {
+        BacklogBytes = delivery.BytesLeft,
+        Ledger = ledger,
+        Remainder = new HostRemainder
+        {
+            DeadLetters = delivery.SpoolUsage.DeadLetters,
+            HeldLines = delivery.Positions.ListComponents().SelectMany(delivery.Positions.List)
+                .Sum(position => position.Held?.Count ?? 0),
+        },
+    };
 
     private async Task EnrolAsync(CancellationToken cancel)
     {

@@ -132,7 +132,7 @@ groups:
           runbook: docs/runbook.md#weirhostcutoff
 
       - alert: WeirHostMissing
-        expr: max by (job) (weir_fleet_inventory_hosts{status=~"missing|rejected"}) > 0 or max by (job) (weir_fleet_stranded_bytes) > 0
+        expr: max by (job) (weir_fleet_inventory_hosts{status=~"missing|rejected"}) > 0 or max by (job) (weir_fleet_stranded_bytes) > 0 or max by (job) (weir_fleet_stranded_hosts) > 0
         for: 10m
         labels: {severity: critical}
         annotations:

@@ -30,7 +30,8 @@ internal static class ClusterDecisionCommands
                     table.Add(
                         host.Name, host.Id, state, $"{host.Since:u}", host.Status ?? "-",
                         host.LastSeen is { } seen ? $"{seen:u}" : "-",
-                        host.BacklogBytes > 0 ? Readable.Bytes(host.BacklogBytes) : "-");
+                        host.BacklogBytes > 0 ? Readable.Bytes(host.BacklogBytes)
+                            : host.HasUndeliveredData ? "other data" : "-");
                 }
 
                 table.Print(client.Screen);

@@ -35,11 +35,14 @@ internal static class WriterGauges
         var stranded = metrics.Gauge(
             "weir_fleet_stranded_bytes", "Compressed backlog of stopped and missing hosts, at their last report.")
             .With();
+        var strandedHosts = metrics.Gauge(
+            "weir_fleet_stranded_hosts", "Stopped and missing hosts that left undelivered data behind.").With();
         metrics.OnCollect(() =>
         {
             var current = inventory.Current.ToList();
             foreach (var status in Counted)
                 hosts.With(HostInventory.GetName(status)).Set(current.Count(host => host.Status == status));
+            strandedHosts.Set(current.Count(host => host.IsProblem && host.HasUndeliveredData));
             stranded.Set(current.Where(host => host.IsProblem || host.Status == HostStatus.Rejected)
                 .Sum(host => (double)host.BacklogBytes));
         });

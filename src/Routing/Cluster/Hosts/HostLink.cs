@@ -105,15 +105,14 @@ internal sealed class HostLink(
 
     /// <summary>Repeats the goodbye after the host's last push, and waits until the writer has read it. Best effort.
     /// </summary>
-    /// <param name="backlogBytes">What stays in the spool.</param>
-    /// <param name="ledger">The final ledger totals, encoded.</param>
-    public async Task ConfirmGoodbyeAsync(long backlogBytes, ByteString ledger)
+    /// <param name="goodbye">With the backlog and all else that stays on the host.</param>
+    public async Task ConfirmGoodbyeAsync(Goodbye goodbye)
     {
         var version = _ended.Version;
         lock (_gate)
         {
             if (_goodbye is null || _outbox is null) return;
-            var last = new NodeMessage(_goodbye) { Goodbye = new() { BacklogBytes = backlogBytes, Ledger = ledger } };
+            var last = new NodeMessage(_goodbye) { Goodbye = goodbye };
             if (!_outbox.TryPost(new LinkMessage { Envelope = new Envelope { Message = last.ToByteString() } })) return;
         }
 

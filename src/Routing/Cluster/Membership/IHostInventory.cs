@@ -9,8 +9,13 @@ namespace Weir.Routing.Cluster.Membership;
 internal sealed record InventoryHost(
     string Id, string Name, HostStatus Status, DateTimeOffset? LastSeen, long BacklogBytes)
 {
-    /// <summary>Lines may be lost: it is missing, or it stopped with a backlog.</summary>
-    public bool IsProblem => Status == HostStatus.Missing || (Status == HostStatus.Stopped && BacklogBytes > 0);
+    /// <summary>Lines may be lost: it is missing, or it stopped with undelivered data.</summary>
+    public bool IsProblem => Status == HostStatus.Missing || (Status == HostStatus.Stopped && HasUndeliveredData);
+
+    public bool HasUndeliveredData => BacklogBytes > 0 || Remainder is not null;
+
+    /// <summary>Null unless it has departed, and left more than its backlog.</summary>
+    public HostRemainder? Remainder { get; init; }
 
     /// <summary>It is a writer that crashed.</summary>
     public bool IsWriter { get; init; }
@@ -22,7 +27,7 @@ internal sealed record DepartedLedger(InventoryHost Host, LedgerSummary Summary)
 /// <summary>The durable list of hosts, which outlasts what <see cref="Members"/> has in memory.</summary>
 internal interface IHostInventory
 {
-    /// <summary>The hosts that are missing or stopped with a backlog, and the writers that are missing.</summary>
+    /// <summary>The hosts that are missing or stopped with undelivered data, and the missing writers.</summary>
     IReadOnlyList<InventoryHost> FindProblems();
 
     /// <summary>Those, and the hosts that are rejected or have yet to reconnect since this writer started.</summary>

@@ -5,12 +5,15 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Hosts of the inventory that are missing, or that stopped with a backlog.</summary>
+/// <summary>Hosts of the inventory that are missing, or that stopped with undelivered data.</summary>
 internal sealed class HostProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.AbsentHosts.Select(host => Problem.Create(
         (host.Status == HostStatus.Stopped ? FleetFaults.HostStopped : FleetFaults.HostMissing).Create()
-            .WithPositive("backlog", host.BacklogBytes).With("id", host.Id),
+            .WithPositive("backlog", host.BacklogBytes).With("id", host.Id)
+            .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
+            .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
+            .WithPositive("lag", host.Remainder?.LagSeconds ?? 0),
         facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node", $"nodes/{host.Id}",
         host.LastSeen));
 
@@ -18,7 +21,8 @@ internal sealed class HostProblems : IProblemKind
     {
         var stopped = facts.AbsentHosts.Count(host => host.Status == HostStatus.Stopped);
         var missing = $"{Amount.Of(found.Count - stopped, "node")} went silent";
+        var left = facts.AbsentHosts.Any(host => host.Remainder is not null) ? "undelivered data" : "a backlog";
         return stopped == 0 ? missing
-            : $"{Amount.Of(stopped, "host")} stopped with a backlog{(stopped < found.Count ? $", and {missing}" : "")}";
+            : $"{Amount.Of(stopped, "host")} stopped with {left}{(stopped < found.Count ? $", and {missing}" : "")}";
     }
 }

@@ -116,7 +116,7 @@ internal sealed class HostInventory : IHostInventory
             : HasHeardAll ? HostStatus.Missing : HostStatus.Unknown;
         if (IsRetiring(record, status)) status = HostStatus.Retired;
         else if (status != HostStatus.Retired && Rejected.Contains(record.Id)) status = HostStatus.Rejected;
-        return new(record.Id, record.Name, status, seen, record.BacklogBytes);
+        return new(record.Id, record.Name, status, seen, record.BacklogBytes) { Remainder = record.Remainder };
     }
 
     /// <summary>Records an enrolment. A host that joins again keeps its status.</summary>
@@ -151,6 +151,7 @@ internal sealed class HostInventory : IHostInventory
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
                 BacklogBytes = Math.Max(last?.BacklogBytes ?? (member.IsLive ? 0 : SumBacklog(member)), 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
+                Remainder = member.IsLive ? null : HostRemainders.Find(member.State, last),
             };
             if (IsRetiring(record, status)) record.Status = HostStatus.Retired;
             if (IsNews(record, before, isLastWord: last is not null)) Decide(record, decision);
@@ -193,7 +194,7 @@ internal sealed class HostInventory : IHostInventory
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
         if (isLastWord)
             return (record.Status, record.BacklogBytes, record.Ledger)
-                != (before.Status, before.BacklogBytes, before.Ledger);
+                != (before.Status, before.BacklogBytes, before.Ledger) || !Equals(record.Remainder, before.Remainder);
         return record.Status != before.Status
             && (record.Status == HostStatus.Alive || before.Status is HostStatus.Alive or HostStatus.Unknown
                 || (record.Status, before.Status) == (HostStatus.Stopped, HostStatus.Missing));
@@ -207,7 +208,8 @@ internal sealed class HostInventory : IHostInventory
 
     /// <summary>Only a host that is not expected back, and that left no data behind, retires by itself.</summary>
     private bool IsRetiring(HostRecord record, HostStatus status) =>
-        status is HostStatus.Stopped or HostStatus.Missing && record.BacklogBytes == 0 && record.Lifetime switch
+        status is HostStatus.Stopped or HostStatus.Missing && record is { BacklogBytes: 0, Remainder: null }
+        && record.Lifetime switch
         {
             HostLifetime.Ephemeral => true,
             HostLifetime.Unspecified => _time.GetUtcNow().ToUnixTimeMilliseconds() - record.LastSeenMs

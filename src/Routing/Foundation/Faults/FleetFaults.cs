@@ -3,11 +3,14 @@ namespace Weir.Routing.Foundation.Faults;
 /// <summary>Faults that writers detect in a fleet.</summary>
 internal static class FleetFaults
 {
+    private const string Remainder = "[[, leaving {dead_letters:dead letter}]][[, leaving {held_lines:held line}]]"
+        + "[[, while its reading was {lag:time} behind]]";
+
     public static readonly FaultKind HostMissing = new("fleet.host_missing", FaultLevel.Error)
     {
         Meaning = "An enrolled host stopped reporting without a normal stop.",
         Cause = "nothing is heard from the node: it crashed, or its host or network is down[[; its last reported "
-            + "backlog was {backlog:bytes}]]",
+            + "backlog was {backlog:bytes}]]" + Remainder,
         Remedy = "start Weir on the host, which then sends its backlog; if the host is gone for good, `weir cluster "
             + "forget {id}` acknowledges the loss",
         Runbook = "WeirHostMissing",
@@ -15,10 +18,12 @@ internal static class FleetFaults
 
     public static readonly FaultKind HostStopped = new("fleet.host_stopped", FaultLevel.Error)
     {
-        Meaning = "A host was stopped before it had delivered its backlog.",
-        Cause = "the host stopped with {backlog:bytes} of undelivered data in its spool",
-        Remedy = "start Weir on the host, which then sends its backlog; if the host is gone for good, `weir cluster "
-            + "forget {id}` acknowledges the loss",
+        Meaning = "A host was stopped with a backlog, dead letters, acknowledged lines that a stage held, or a source "
+            + "that was lagging.",
+        Cause = "the host stopped[[ with {backlog:bytes} of undelivered data in its spool]]" + Remainder,
+        Remedy = "start Weir on the host, which then sends its backlog[[{dead_letters:if}, and resend or discard what "
+            + "`weir deadletters` lists]]; if the host is gone for good, `weir cluster forget {id}` acknowledges the "
+            + "loss",
         Runbook = "WeirHostMissing",
     };
 

@@ -4,6 +4,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Support;
 
@@ -103,6 +104,56 @@ public sealed class HostInventoryTests
         writer.HearGoodbye(left);
 
         Assert.Equal((left, left > 0), (writer.Host.BacklogBytes, writer.Problems.Count > 0));
+    }
+
+    [Theory]
+    [InlineData("dead_letters", HostLifetime.Permanent)]
+    [InlineData("dead_letters", HostLifetime.Ephemeral)]
+    [InlineData("held_lines", HostLifetime.Ephemeral)]
+    [InlineData("lag", HostLifetime.Ephemeral)]
+    internal void What_a_stopped_host_leaves_is_a_problem_until_it_returns(string fact, HostLifetime lifetime)
+    {
+        var writer = StartWithHost(lifetime);
+        writer.Hear(fault: fact == "lag" ? ComponentFaults.Lagging.Create().With("lag", 70) : null);
+
+        writer.HearGoodbye(0, new HostRemainder
+        {
+            DeadLetters = fact == "dead_letters" ? 70 : 0, HeldLines = fact == "held_lines" ? 70 : 0,
+        });
+        var restarted = new Writer(_time, writer);
+
+        var problem = Assert.Single(restarted.Problems);
+        Assert.Equal(("fleet.host_stopped", "70"), (problem.Code, problem.Fault![fact]));
+        restarted.Hear();
+        Assert.Empty(restarted.Problems);
+        writer.Inventory.Forget("h");
+        Assert.Empty(writer.Problems);
+    }
+
+    [Theory]
+    [InlineData("stops", null)]
+    [InlineData("stops with release 0.4.0", "fleet.host_stopped")]
+    [InlineData("crashes", "fleet.host_missing")]
+    public void Reported_dead_letters_count_unless_the_goodbye_has_a_later_number(string end, string? code)
+    {
+        var writer = StartWithHost(HostLifetime.Ephemeral);
+        writer.Hear(deadLetters: 3);
+
+        if (end == "crashes") writer.Lose();
+        else writer.HearGoodbye(0, end == "stops" ? new HostRemainder() : null);
+
+        Assert.Equal(code, writer.Problems.SingleOrDefault()?.Code);
+    }
+
+    [Fact]
+    public void A_busy_host_that_was_not_lagging_stops_without_a_problem()
+    {
+        var writer = StartWithHost(HostLifetime.Ephemeral);
+        writer.Hear(backlog: 9, readLagMs: 20_000);
+
+        writer.HearGoodbye(0, new HostRemainder());
+
+        Assert.Equal(HostStatus.Retired, writer.Host.Status);
     }
 
     [Fact]
@@ -290,19 +341,23 @@ public sealed class HostInventoryTests
                 AbsentHosts = Inventory.FindProblems(),
             }).Problems.Where(problem => problem.Subject == "node").ToList();
 
-        public void Hear(long backlog = 0, string role = NodeSelf.Agent) => _members.Take(new NodeMessage
+        public void Hear(
+            long backlog = 0, string role = NodeSelf.Agent, long deadLetters = 0, long readLagMs = 0,
+            Fault? fault = null)
         {
-            From = "h", StartedAtMs = HostStartedAt,
-            State = new NodeState
+            var state = new NodeState
             {
-                Name = "web-1", Roles = { role }, Ledger = Ledger,
+                Name = "web-1", Roles = { role }, Ledger = Ledger, ReadLagMs = readLagMs,
                 Lanes = { new Protocol.Cluster.LaneState { State = "retrying", BacklogBytes = backlog } },
-            },
-        }, 100);
+                Spool = new SpoolState { IsHealthy = true, DeadLetters = deadLetters },
+            };
+            if (fault is not null) state.Faults.Add(FaultMessages.Write(fault, "loki.source.file.app"));
+            _members.Take(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, State = state }, 100);
+        }
 
-        public void HearGoodbye(long backlog)
+        public void HearGoodbye(long backlog, HostRemainder? remainder = null)
         {
-            foreach (var goodbye in (Goodbye[])[new(), new() { BacklogBytes = backlog }])
+            foreach (var goodbye in (Goodbye[])[new(), new() { BacklogBytes = backlog, Remainder = remainder }])
                 _members.Leave(new NodeMessage { From = "h", StartedAtMs = HostStartedAt, Goodbye = goodbye });
         }
 

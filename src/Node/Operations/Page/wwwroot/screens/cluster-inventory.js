@@ -7,7 +7,7 @@ import { Pager } from './cluster-pager.js';
 
 /**
  * @typedef {{ id: string, name: string, status: string, is_revoked: boolean, last_seen: string | null,
- *   backlog_bytes: number }} Host
+ *   backlog_bytes: number, has_undelivered_data?: boolean }} Host
  */
 
 const pageSize = 25;
@@ -16,11 +16,12 @@ const pageSize = 25;
  * @param {Host} host
  * @returns {[string, string]} the mood and the text
  */
-function stateOf({ status, is_revoked: isRevoked, backlog_bytes: backlog }) {
+function stateOf({ status, is_revoked: isRevoked, backlog_bytes: backlog, has_undelivered_data: hasData }) {
   if (status === 'alive') return ['well', 'Alive'];
   if (status === 'missing') return ['wrong', 'Missing'];
   if (status === 'rejected') return ['wrong', 'Rejected'];
-  if (status === 'stopped') return backlog > 0 ? ['wrong', 'Stopped with a backlog'] : ['paused', 'Stopped'];
+  if (status === 'stopped' && backlog > 0) return ['wrong', 'Stopped with a backlog'];
+  if (status === 'stopped') return hasData ? ['wrong', 'Stopped with undelivered data'] : ['paused', 'Stopped'];
   if (status === 'retired') return ['plain', isRevoked ? 'Retired (revoked)' : 'Retired'];
   return ['plain', 'Unknown'];
 }
