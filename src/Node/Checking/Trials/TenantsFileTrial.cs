@@ -42,8 +42,10 @@ internal static class TenantsFileTrial
     private static IEnumerable<(string Message, string Hint)> Describe(TenantsFile file, string path) =>
         file.Problem.Length > 0
             ? [(file.Problem, "fix the file: after a start, its tenants wait until it is valid")]
-            : file.Held.Select(held =>
-                ($"{path}: {held.Value}", $"the data of tenant \"{held.Key}\" stays in the spool until this is fixed"));
+            : file.Mistakes.Held.Select(held =>
+                ($"{path}: {held.Value}", $"the data of tenant \"{held.Key}\" stays in the spool until this is fixed"))
+            .Concat(file.Mistakes.Suspect.Select(sent => ($"{path}: {sent.Value}",
+                $"the data of tenant \"{sent.Key}\" is sent; without credentials of its own, it uses the endpoint's")));
 
     private static IEnumerable<string> GetPaths(object? options) => options switch
     {

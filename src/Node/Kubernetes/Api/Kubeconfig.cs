@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Pipeline.Components;
 
@@ -10,8 +11,13 @@ namespace Weir.Node.Kubernetes.Api;
 internal sealed class Kubeconfig
 {
     private readonly string _path;
+    private readonly string _text;
 
-    private Kubeconfig(string path) => _path = path;
+    private Kubeconfig(string path, string text)
+    {
+        _path = path;
+        _text = text;
+    }
 
     /// <param name="http">What the configuration says besides: proxy and redirects.</param>
     /// <exception cref="ComponentException">It cannot be used; the message holds none of its secrets.</exception>
@@ -19,9 +25,10 @@ internal sealed class Kubeconfig
     {
         try
         {
-            var root = RecordReader.ParseYaml(File.ReadAllText(path), out var problem);
+            var text = File.ReadAllText(path);
+            var root = RecordReader.ParseYaml(text, out var problem);
             if (root is null) throw new ComponentException($"{path}: {problem}");
-            return new Kubeconfig(path).ServerOf(root, http);
+            return new Kubeconfig(path, text).ServerOf(root, http);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -104,5 +111,5 @@ internal sealed class Kubeconfig
 
     private static string Text(Value map, string name) => Field(map, name) is StringValue text ? text.Text : "";
 
-    private ComponentException Fault(string problem) => new($"{_path}: {problem}");
+    private ComponentException Fault(string problem) => new($"{_path}: {YamlCharacters.Explain(_text, problem)}");
 }

@@ -5,6 +5,7 @@ namespace Weir.Routing.Configuration.Diagnostics;
 public sealed class DiagnosticBag
 {
     private readonly List<Diagnostic> _items = [];
+    private readonly List<int> _suspects = []; // indexes of items
 
     /// <summary>In the order of their discovery.</summary>
     public IReadOnlyList<Diagnostic> Items => _items;
@@ -33,7 +34,20 @@ public sealed class DiagnosticBag
     public void Add(Diagnostic diagnostic)
     {
         _items.Add(diagnostic);
-        if (diagnostic.Severity == DiagnosticSeverity.Error) ErrorCount++;
+        if (diagnostic.Severity != DiagnosticSeverity.Error) return;
+        ErrorCount++;
+        if (diagnostic.Code != Diagnostic.Invalid) return;
+        foreach (var index in _suspects) _items[index] = _items[index] with { Severity = DiagnosticSeverity.Error };
+        ErrorCount += _suspects.Count;
+        _suspects.Clear();
+    }
+
+    /// <summary>Adds a warning that may explain a later error. It then becomes an error too, so that it is shown
+    /// wherever that error is.</summary>
+    internal void Suspect(SourcePlace place, string message, string hint)
+    {
+        _suspects.Add(_items.Count);
+        Warning(place, message, hint);
     }
 
     /// <summary>By file (in order of appearance), line and column.</summary>

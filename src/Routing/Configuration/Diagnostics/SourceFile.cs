@@ -9,10 +9,11 @@ public sealed class SourceFile
     /// it.</summary>
     public const int LengthMax = 16 * 1024 * 1024;
 
+    internal const string NoUtf8 = "has bytes that are not UTF-8";
+    internal const string SaveAsUtf8 = "save the file as UTF-8; `iconv -f latin1 -t utf-8` converts from Latin-1";
+
     private const char ByteOrderMark = '\uFEFF';
     private const char Replacement = '\uFFFD';
-    private const string NoUtf8 = "has bytes that are not UTF-8";
-    private const string SaveAsUtf8 = "save the file as UTF-8; `iconv -f latin1 -t utf-8` converts from Latin-1";
 
     private readonly int[] _lineStarts;
 

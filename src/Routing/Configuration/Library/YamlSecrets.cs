@@ -1,3 +1,4 @@
+using Weir.Routing.Configuration.Diagnostics;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -19,6 +20,12 @@ internal enum YamlGap : byte
 
     /// <summary>Unquoted text that begins with <c>*</c>, and names no anchor.</summary>
     Alias,
+
+    /// <summary>Text with bytes that were not UTF-8.</summary>
+    Garbled,
+
+    /// <summary>Unquoted text with an invisible character.</summary>
+    Invisible,
 }
 
 /// <summary>Finds credentials that valid YAML silently leaves out. No message quotes a value.</summary>
@@ -49,6 +56,14 @@ internal static class YamlSecrets
         return isPlain && scalar.Value is "~" or "null" or "Null" or "NULL" ? YamlGap.Empty : YamlGap.None;
     }
 
+    /// <summary>Also finds damaged text, for a reader that has no diagnostics of its own for it.</summary>
+    public static YamlGap FindStrictGap(Scalar scalar) => FindGap(scalar) switch
+    {
+        YamlGap.None when scalar.Value.Contains('\uFFFD', StringComparison.Ordinal) => YamlGap.Garbled,
+        YamlGap.None when YamlCharacters.HasStray(scalar) => YamlGap.Invisible,
+        var gap => gap,
+    };
+
     /// <param name="parent">The key of the map that has <paramref name="key"/>.</param>
     /// <param name="isSet">Whether another key of the same map has a value.</param>
     /// <returns>Null if the value is as its author meant it.</returns>
@@ -65,6 +80,8 @@ internal static class YamlSecrets
             YamlGap.Tag => ($"{name} begins with !, which YAML reads as a tag", Quote),
             YamlGap.Anchor => ($"{name} begins with &, which YAML reads as an anchor", Quote),
             YamlGap.Alias => ($"{name} begins with *, which YAML reads as an alias", Quote),
+            YamlGap.Garbled => ($"{name} {SourceFile.NoUtf8}", SourceFile.SaveAsUtf8),
+            YamlGap.Invisible => ($"{name} has an invisible character", $"remove it, or {Quote}"),
             _ when parent == "headers" || (choices is not null && !choices.Any(isSet)) =>
                 ($"{name} is empty", "set it, in single quotes if it begins with #, or remove the key"),
             _ => null,

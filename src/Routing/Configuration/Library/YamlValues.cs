@@ -39,14 +39,14 @@ internal static class YamlValues
         catch (InvalidOperationException)
         {
             // The scanner's own way to refuse some texts.
-            throw new FunctionException(0, "the text is not valid YAML");
+            throw new FunctionException(0, YamlCharacters.Explain(text, "the text is not valid YAML"));
         }
         catch (YamlException wrong)
         {
             // Behind the end there is no line and column to go to, and the scanner counts them differently.
-            throw new FunctionException(0, wrong.Start.Index >= text.TrimEnd().Length
+            throw new FunctionException(0, YamlCharacters.Explain(text, wrong.Start.Index >= text.TrimEnd().Length
                 ? "the text is not valid YAML: unexpected end of input"
-                : $"the text is not valid YAML (line {wrong.Start.Line}, column {wrong.Start.Column})");
+                : $"the text is not valid YAML (line {wrong.Start.Line}, column {wrong.Start.Column})"));
         }
     }
 
@@ -87,7 +87,7 @@ internal static class YamlValues
         private Value ReadScalar(Scalar scalar)
         {
             _anchors.AddText(scalar.Value);
-            return AddGap(OfScalar(scalar), YamlSecrets.FindGap(scalar), scalar);
+            return AddGap(OfScalar(scalar), gaps is null ? YamlGap.None : YamlSecrets.FindStrictGap(scalar), scalar);
         }
 
         private Value AddGap(Value value, YamlGap gap, ParsingEvent node)

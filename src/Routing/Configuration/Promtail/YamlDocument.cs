@@ -67,6 +67,9 @@ internal sealed class YamlDocument
             return null;
         }
         text.ReportDamage(diagnostics);
+        var stray = YamlCharacters.Find(text.Text);
+        if (stray is { BreaksSyntax: false })
+            diagnostics.Suspect(text.PlaceOf(stray.Offset, stray.Offset + 1), stray.Message, stray.Hint);
         var document = new YamlDocument(text, diagnostics);
         try
         {
@@ -74,7 +77,7 @@ internal sealed class YamlDocument
         }
         catch (YamlException wrong)
         {
-            document.Report(wrong);
+            document.Report(wrong, stray);
             return null;
         }
         catch (LimitException limit)
@@ -195,30 +198,17 @@ internal sealed class YamlDocument
             throw new LimitException(place, $"the file has more than {NodesMax} values after expanding aliases");
     }
 
-    private void Report(YamlException wrong)
+    private void Report(YamlException wrong, StrayCharacter? stray)
     {
-        var place = _text.PlaceOf((int)wrong.Start.Index, (int)wrong.End.Index);
-        if (TabBehind(place) is { } tab)
+        const string Invalid = "the file is not valid YAML: ";
+        if (stray is { BreaksSyntax: true })
         {
-            _diagnostics.Error(tab, "the file is not valid YAML: a tab is used for indentation", "indent with spaces");
+            _diagnostics.Error(_text.PlaceOf(stray.Offset, stray.Offset + 1), Invalid + stray.Message, stray.Hint);
             return;
         }
-        _diagnostics.Error(place, "the file is not valid YAML: " + wrong.Message.TrimEnd('.'),
+        _diagnostics.Error(_text.PlaceOf((int)wrong.Start.Index, (int)wrong.End.Index),
+            Invalid + wrong.Message.TrimEnd('.'),
             "quote strings that contain any of : # { } [ ] & * % @ `, or begin with one of them");
-    }
-
-    // The reader complains about a line whose successor begins with a tab.
-    private static SourcePlace? TabBehind(SourcePlace place)
-    {
-        var source = place.Source;
-        var last = Math.Min(place.Line + 1, source.LineOf(source.Text.Length));
-        for (var line = place.Line; line <= last; line++)
-        {
-            var text = source.LineText(line);
-            var tab = text[..(text.Length - text.TrimStart().Length)].IndexOf('\t');
-            if (tab >= 0) return new SourcePlace(source, source.LineStart(line) + tab, 1);
-        }
-        return null;
     }
 
     private SourcePlace PlaceOf(ParsingEvent node)

@@ -206,6 +206,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
                 .Create().With("error", file.Problem);
         }
 
+        if (IsClusterWriter || !IsInCluster) yield return Tenants.Note;
         yield return FindDeliveryFault();
         if (Delivery.HasTooManyTenants(Id)) yield return TooManyTenants;
         foreach (var label in Delivery.Cardinality.Where(IsExploding))

@@ -28,7 +28,7 @@ internal sealed class EndpointTenants(
         var held = new Dictionary<string, string>();
         foreach (var tenant in file?.Tenants ?? [])
         {
-            if (!file!.Held.TryGetValue(tenant.Id, out var mistake)) Add(tenant, Options.File);
+            if (!file!.Mistakes.Held.TryGetValue(tenant.Id, out var mistake)) Add(tenant, Options.File);
             else if (!_known.ContainsKey(tenant.Id)) held[tenant.Id] = $"{Options.File}: {mistake}";
         }
 

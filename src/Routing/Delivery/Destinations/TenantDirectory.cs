@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Actors;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Destinations;
@@ -23,6 +24,9 @@ internal sealed class TenantDirectory(
 
     /// <summary>The first file whose current contents are not in force; null if there is none.</summary>
     public TenantsFile? BrokenFile => _files.Values.FirstOrDefault(file => file.Problem.Length > 0);
+
+    /// <summary>The first suspect value in the files; null if there is none.</summary>
+    public Fault? Note => _files.Values.Select(file => file.Note).FirstOrDefault(note => note is not null);
 
     /// <summary>Loads the tenants of new settings, and publishes both.</summary>
     public async ValueTask ApplyAsync(

@@ -1,11 +1,23 @@
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Gaps = System.Collections.Generic.Dictionary<
     Weir.Routing.Configuration.Values.Value, (Weir.Routing.Configuration.Library.YamlGap Gap, long Line)>;
 
 namespace Weir.Routing.Delivery.Destinations;
+
+/// <summary>The tenants whose values are not as their author may have meant them: by id, the line and the fix.
+/// </summary>
+internal sealed class TenantMistakes
+{
+    /// <summary>The file shows a value that Weir cannot send, so their data is held.</summary>
+    public Dictionary<string, string> Held { get; } = [];
+
+    /// <summary>A value is empty or has an invisible character. That may be intended, so their data is sent.</summary>
+    public Dictionary<string, string> Suspect { get; } = [];
+}
 
 /// <summary>A <c>tenants_file</c>. The last valid contents stay in force while the file is broken, empty or
 /// missing.</summary>
@@ -22,9 +34,14 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
     /// <summary>Null until the file has been valid once.</summary>
     public IReadOnlyList<TenantOptions>? Tenants { get; private set; }
 
-    /// <summary>Those of <see cref="Tenants"/> whose credentials cannot be used, by id, each with the line and the fix.
-    /// Their data is held.</summary>
-    public IReadOnlyDictionary<string, string> Held { get; private set; } = new Dictionary<string, string>();
+    /// <summary>Those of <see cref="Tenants"/>.</summary>
+    public TenantMistakes Mistakes { get; private set; } = new();
+
+    /// <summary>The first suspect value, with the number of the others; null if there is none.</summary>
+    public Fault? Note => Mistakes.Suspect.FirstOrDefault() is ({ } tenant, var mistake)
+        ? DestinationFaults.TenantSuspect.Create(tenant).With("error", $"{path}: {mistake}")
+            with { More = Mistakes.Suspect.Count - 1 }
+        : null;
 
     /// <summary>Why the current contents are not in force; "" if they are.</summary>
     public string Problem { get; private set; } = "";
@@ -42,29 +59,36 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
 
         _read = read;
         if (read.Text is null) Problem = read.Problem;
-        else if (Parse(read.Text, out var held, out var problem) is { } tenants)
-            (Tenants, Held, Problem) = (tenants, held, "");
-        else Problem = $"{path}: {problem}";
+        else if (Parse(read.Text, out var mistakes, out var problem) is { } tenants)
+            (Tenants, Mistakes, Problem) = (tenants, mistakes, "");
+        else Problem = $"{path}: {YamlCharacters.Explain(read.Text, problem)}";
         return true;
     }
 
-    /// <param name="held">See <see cref="Held"/>. These tenants have only their id in the result.</param>
+    /// <param name="mistakes">Held tenants have only their id in the result.</param>
     /// <param name="problem">The first mistake and its place. It quotes no secret.</param>
     /// <returns>Null if there is a mistake.</returns>
-    public static IReadOnlyList<TenantOptions>? Parse(
-        string text, out Dictionary<string, string> held, out string problem)
+    public static IReadOnlyList<TenantOptions>? Parse(string text, out TenantMistakes mistakes, out string problem)
     {
-        held = [];
+        mistakes = new TenantMistakes();
         if (ParseItems(text, out var gaps, out problem) is not { } items) return null;
         var tenants = new List<TenantOptions>(items.Count);
         foreach (var item in items)
         {
-            var mistake = gaps.Count > 0 ? FindMistake(item, "", gaps) : null;
-            var usable = mistake is null
-                ? item : new ObjectValue(((ObjectValue)item).Fields.Where(field => field.Key == "id"));
-            var tenant = RecordReader.ReadSecret<TenantOptions>(usable, $"tenants[{tenants.Count}]", out problem);
+            var place = $"tenants[{tenants.Count}]";
+            var (gap, mistake) = FindMistakes(item, "", gaps).OrderBy(one => IsSendable(one.Gap)).FirstOrDefault();
+            var tenant = mistake is null || IsSendable(gap)
+                ? RecordReader.ReadSecret<TenantOptions>(item, place, out problem) : null;
+            var findings = tenant is null ? mistakes.Held : mistakes.Suspect;
+            // A tenant that is invalid without its empty value must not stop the others.
+            if (tenant is null && mistake is not null)
+            {
+                var onlyId = new ObjectValue(((ObjectValue)item).Fields.Where(field => field.Key == "id"));
+                tenant = RecordReader.ReadSecret<TenantOptions>(onlyId, place, out problem);
+            }
+
             if (tenant is null) return null;
-            if (mistake is not null) held[tenant.Id] = mistake;
+            if (mistake is not null) findings[tenant.Id] = mistake;
             tenants.Add(tenant);
         }
 
@@ -73,22 +97,22 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
         return null;
     }
 
-    private static string? FindMistake(Value value, string parent, Gaps gaps)
+    private static bool IsSendable(YamlGap gap) => gap is YamlGap.Empty or YamlGap.Invisible;
+
+    private static IEnumerable<(YamlGap Gap, string? Text)> FindMistakes(Value value, string parent, Gaps gaps)
     {
-        if (value is not ObjectValue map) return null;
+        if (gaps.Count == 0 || value is not ObjectValue map) yield break;
         foreach (var (key, field) in map.Fields)
         {
             if (!gaps.TryGetValue(field, out var found))
             {
-                if (FindMistake(field, key, gaps) is { } below) return below;
+                foreach (var below in FindMistakes(field, key, gaps)) yield return below;
             }
             else if (YamlSecrets.FindMistake(parent, key, found.Gap, IsSet) is var (message, hint))
             {
-                return $"line {found.Line}: {message}; {hint}";
+                yield return (found.Gap, $"line {found.Line}: {message}; {hint}");
             }
         }
-
-        return null;
 
         bool IsSet(string key) => map.TryGet(key, out var other) && !gaps.ContainsKey(other);
     }

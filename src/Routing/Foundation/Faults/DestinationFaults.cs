@@ -48,6 +48,14 @@ internal static class DestinationFaults
         Remedy = "fix the file: its last valid version is used",
     };
 
+    public static readonly FaultKind TenantSuspect = new("destination.tenant_value_suspect", FaultLevel.Note)
+    {
+        Meaning = "A tenant in `tenants_file` has an empty credential or header, or a value with an invisible "
+            + "character. Its data is sent, and stays in the spool if the endpoint rejects the credentials.",
+        Cause = "the tenant \"{subject}\" is sent as it is written in tenants_file {error}",
+        Remedy = "if the value is intended, put it in quotes; write an empty one as \"\"",
+    };
+
     public static readonly FaultKind TooManyTenants = new("destination.too_many_tenants", FaultLevel.Warning)
     {
         Meaning = "The data has more active tenants than `max_tenants` allows.",

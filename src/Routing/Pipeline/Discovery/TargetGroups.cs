@@ -43,11 +43,13 @@ public static class TargetGroups
             var document = isYaml
                 ? YamlValues.Parse(text, asText: true) : EncodingFunctions.ParseJson(text, 0, asText: true);
             (targets, problem, warning) = (Read(document, extra), "", FindUnknownKey(document));
+            if (isYaml) warning = YamlCharacters.Explain(text, warning);
             return true;
         }
         catch (FunctionException wrong)
         {
             (targets, problem, warning) = ([], wrong.Message, "");
+            if (isYaml) problem = YamlCharacters.Explain(text, problem);
             return false;
         }
     }

@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using Weir.Node.Discovery;
+using Weir.Routing.Configuration.Library;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Metrics.Exporters.Blackbox;
@@ -31,8 +33,12 @@ internal sealed class BlackboxComponent(
     /// <inheritdoc/>
     protected override async ValueTask ApplyAsync(BlackboxOptions options, CancellationToken cancel)
     {
-        var modules = ProbeModule.ReadAll(await TextOf(options, cancel), out var problem);
-        if (problem.Length > 0) throw new ComponentException($"{options.ConfigurationFile}: {problem}");
+        var text = await TextOf(options, cancel);
+        var modules = ProbeModule.ReadAll(text, out var problem);
+        if (problem.Length > 0)
+            throw new ComponentException($"{options.ConfigurationFile}: {YamlCharacters.Explain(text, problem)}");
+        if (YamlCharacters.Describe(text) is { } damage)
+            Log.Write(LogSeverity.Warn, Id, damage, new LogField("file", options.ConfigurationFile));
         var targets = options.AllTargets().ToList();
         if (targets.Find(target => target.Name.Length == 0 || target.Address.Length == 0) is { } half)
             throw new ComponentException($"a target has no {(half.Name.Length == 0 ? "name" : "address")}");

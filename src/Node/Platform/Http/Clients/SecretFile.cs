@@ -1,3 +1,4 @@
+using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 
 namespace Weir.Node.Platform.Http.Clients;
@@ -8,13 +9,16 @@ public sealed class CredentialException(string message) : HttpRequestException(m
 /// <summary>A secret from the configuration, or from a file that is read anew each time, since it may rotate.</summary>
 internal sealed class SecretFile(string argument, Secret? inline, string path)
 {
-    /// <exception cref="CredentialException">The file cannot be read.</exception>
+    /// <exception cref="CredentialException">The file cannot be read, or is not text.</exception>
     public async ValueTask<string> ReadAsync(CancellationToken cancel)
     {
         if (path.Length == 0) return inline?.Reveal() ?? "";
         try
         {
-            return (await File.ReadAllTextAsync(path, cancel)).Trim();
+            var secret = (await File.ReadAllTextAsync(path, cancel)).Trim();
+            return secret.Contains('\uFFFD', StringComparison.Ordinal)
+                ? throw new CredentialException($"{argument}: {path} {SourceFile.NoUtf8}; {SourceFile.SaveAsUtf8}")
+                : secret;
         }
         catch (IOException fault)
         {
