@@ -53,8 +53,9 @@ public sealed class RemoteWriteCloudTests : IAsyncLifetime
     [InlineData("sigv4 { profile = `other` }", "other", "2", "", "us-east-1")]
     [InlineData("sigv4 {\naccess_key = `own`\nsecret_key = `3`\n}", "own", "3", "", "us-east-1")]
     [InlineData("sigv4 { role_arn = `arn:r` }", "role", "6", "s", "us-east-1")]
+    [InlineData("sigv4 { service_name = `monitoring` }", "usual", "1", "", "us-east-1", "monitoring")]
     public async Task Pushes_are_signed_with_the_keys_and_for_the_region(
-        string block, string id, string key, string token, string region)
+        string block, string id, string key, string token, string region, string service = "aps")
     {
         var time = new ManualTime();
         using var credentials = new AwsCredentials(ClientOf(block).SigV4!, Variable, time);
@@ -64,8 +65,31 @@ public sealed class RemoteWriteCloudTests : IAsyncLifetime
         await credentials.AddToAsync(push, default);
 
         var keys = new AwsKeys(id, new(key), new(token));
-        AwsSignature.Sign(expected, AwsSignature.HashOf([]), keys, region, "aps", time.GetUtcNow());
+        AwsSignature.Sign(expected, AwsSignature.HashOf([]), keys, region, service, time.GetUtcNow());
         Assert.Equal(expected.Headers.ToString(), push.Headers.ToString());
+    }
+
+    [Fact]
+    public async Task A_role_is_assumed_with_its_external_id()
+    {
+        var options = ClientOf("sigv4 {\nrole_arn = `arn:r`\nexternal_id = `shop`\n}").SigV4!;
+        using var finder = new AwsKeyFinder(options, Variable, new ManualTime());
+
+        await finder.FindAsync(default);
+
+        Assert.EndsWith("&ExternalId=shop", Encoding.UTF8.GetString(Assert.Single(_cloud.Seen).Body));
+    }
+
+    [Theory]
+    [InlineData("sigv4 { }", "us-east-1", "sts")]
+    [InlineData("sigv4 { use_fips_sts_endpoint = true }", "us-east-1", "sts-fips")]
+    [InlineData("sigv4 { use_fips_sts_endpoint = true }", "us-gov-west-1", "sts")]
+    public void Roles_are_assumed_at_the_chosen_endpoint(string block, string region, string host)
+    {
+        using var finder = new AwsKeyFinder(
+            ClientOf(block).SigV4!, name => name == "AWS_REGION" ? region : null, new ManualTime());
+
+        Assert.Equal($"https://{host}.{region}.amazonaws.com/", finder.StsAddress);
     }
 
     [Theory]

@@ -146,6 +146,38 @@ public sealed class ConnectorArgumentTests
     }
 
     [Fact]
+    public void The_service_graph_has_exponential_histograms_on_request()
+    {
+        var metrics = Load<ServiceGraphOptions>("exponential_histogram_max_size = 4").Create();
+        metrics.Add(Request(OtlpSignal.Traces, Spans, Shop), Second);
+
+        var latencies = Collect(metrics, 10 * Second).FindAll(metric => metric.Sum is null);
+
+        Assert.Equal(2, latencies.Count);
+        Assert.All(latencies, metric => Assert.Equal(2, metric.ExponentialHistogram.DataPoints.Count));
+    }
+
+    [Theory]
+    [InlineData("dimension { name = 'a'; glob = 'b*' }", "not supported")]
+    [InlineData("glob = 'b*'", "unrecognized")]
+    [Trait("Kind", "Wording")]
+    public void An_argument_that_only_Alloy_has_is_not_called_a_typo(string arguments, string expected) =>
+        Assert.Contains(expected,
+            Assert.Throws<InvalidDataException>(() => Load<SpanMetricsOptions>($"{arguments}; {Explicit}")).Message);
+
+    [Fact]
+    public async Task By_default_a_host_is_named_by_its_id()
+    {
+        var options = Load<HostInfoOptions>("metrics_flush_interval = '7s'");
+
+        await ReportAsync(
+            host => new HostInfoComponent(host), options with { Output = To(_receiver) },
+            resource: "@k8s.node.name=n,@host.id=i");
+
+        Assert.Equal("grafana.host.id=i", Describe(_receiver.Metrics.Single().Gauge.DataPoints.Single().Attributes));
+    }
+
+    [Fact]
     public async Task Span_metrics_are_reported_after_their_interval()
     {
         var options = Load<SpanMetricsOptions>($"metrics_flush_interval = '7s'; {Explicit}");
@@ -214,7 +246,8 @@ public sealed class ConnectorArgumentTests
         return found;
     }
 
-    private async Task ReportAsync<T>(Func<IComponentHost, T> make, object options, TimeSpan? interval = null)
+    private async Task ReportAsync<T>(
+        Func<IComponentHost, T> make, object options, TimeSpan? interval = null, string resource = Shop)
         where T : IComponent, ITelemetryReceiver
     {
         var time = new ManualTime();
@@ -223,7 +256,7 @@ public sealed class ConnectorArgumentTests
         using var stop = new CancellationTokenSource();
         var running = connector.RunAsync(stop.Token);
         using var inlet = connector.Open();
-        await inlet.SendAsync(Batch(OtlpSignal.Traces, Spans, Shop), default);
+        await inlet.SendAsync(Batch(OtlpSignal.Traces, Spans, resource), default);
 
         var due = await time.ArmedAsync().WaitAsync(Signals.Patience);
         Assert.Equal(interval ?? TimeSpan.FromSeconds(7), due);

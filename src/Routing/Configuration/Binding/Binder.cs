@@ -104,6 +104,9 @@ public sealed class Binder
         if (schema.Blocks.ContainsKey(attribute.Name) || schema.Members.ContainsKey(attribute.Name))
             _diagnostics.Error(attribute.NamePlace, $"\"{attribute.Name}\" is a block, not an attribute",
                 $"write it without \"=\": {attribute.Name} {{ … }}");
+        else if (AlloyNames.UnsupportedArguments.Contains($"{name} {attribute.Name}"))
+            _diagnostics.Error(attribute.NamePlace,
+                $"attribute \"{attribute.Name}\" in {name} is known, but not supported by Weir yet");
         else
             _diagnostics.Error(attribute.NamePlace, $"unrecognized attribute \"{attribute.Name}\" in {name}",
                 Suggestion.DidYouMean(attribute.Name, schema.Arguments.Keys.Concat(schema.Blocks.Keys)));

@@ -5,6 +5,15 @@ namespace Weir.Routing.Configuration.Diagnostics;
 /// </summary>
 internal static class AlloyNames
 {
+    /// <summary>Arguments that Weir lacks in blocks that it has, each after the name of its block.</summary>
+    public static readonly IReadOnlySet<string> UnsupportedArguments = new HashSet<string>(StringComparer.Ordinal)
+    {
+        "otelcol.auth.oauth2 grant_type", "otelcol.auth.oauth2 client_certificate_key",
+        "otelcol.auth.oauth2 client_certificate_key_file", "otelcol.auth.oauth2 client_certificate_key_id",
+        "otelcol.auth.oauth2 signature_algorithm", "otelcol.auth.oauth2 iss", "otelcol.auth.oauth2 audience",
+        "otelcol.auth.oauth2 claims", "tls include_insecure_cipher_suites", "dimension glob", "calls_dimension glob",
+    };
+
     /// <summary>Blocks that configure the node or make modules.</summary>
     public static readonly IReadOnlySet<string> ConfigurationBlocks = new HashSet<string>(StringComparer.Ordinal)
     {

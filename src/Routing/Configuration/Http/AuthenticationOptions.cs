@@ -95,6 +95,9 @@ public sealed record OAuth2Options : IValidated
     /// <summary>Longest wait for a token; zero for the usual time.</summary>
     public TimeSpan Timeout { get; init; }
 
+    /// <summary>How long before its expiry a token is renewed; zero for the usual time.</summary>
+    internal TimeSpan ExpiryBuffer { get; init; }
+
     /// <summary>Parameters of the token request whose names may come several times.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> RepeatedParameters { get; init; } = [];
 

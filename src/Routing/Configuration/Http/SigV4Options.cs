@@ -27,9 +27,23 @@ public sealed record SigV4Options : IValidated
     [Argument("role_arn")]
     public string RoleArn { get; init; } = "";
 
+    /// <summary>The external ID that the trust policy of <c>role_arn</c> requires.</summary>
+    [Argument("external_id")]
+    public string ExternalId { get; init; } = "";
+
+    /// <summary>Whether roles are assumed at the region's FIPS endpoint of AWS STS.</summary>
+    [Argument("use_fips_sts_endpoint")]
+    public bool UsesFipsEndpoint { get; init; }
+
+    /// <summary>The AWS service that requests are signed for. Empty means <c>aps</c>, Amazon Managed Service for
+    /// Prometheus.</summary>
+    [Argument("service_name")]
+    public string ServiceName { get; init; } = "";
+
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        if (ExternalId.Length > 0 && RoleArn.Length == 0) problems.Add("external_id", "it requires role_arn");
         if (AccessKey.Length == 0 != SecretKey.IsEmpty)
         {
             problems.Add(AccessKey.Length == 0 ? "secret_key" : "access_key",

@@ -43,6 +43,12 @@ internal sealed partial class JobConverter(Section job, string name, Surrounding
         AddOtherSources();
         AddContainerSources();
         job.Finish();
+        if (!_hasSource && JobSources.FindEmptyList(job) is { } empty)
+        {
+            Diagnostics.Warning(empty.Key.Place, $"scrape config \"{name}\" reads nothing: {empty.Key.Text} is empty",
+                "add an item, or remove the scrape config");
+            return;
+        }
         if (!_hasSource)
             Diagnostics.Error(job.Place, $"scrape config \"{name}\" reads nothing",
                 "add static_configs, docker_sd_configs, journal, syslog or another source", Section.LeftOut);

@@ -12,6 +12,11 @@ internal static class JobSources
         ["gelf"], ["cloudflare"], ["docker_sd_configs"], ["heroku_drain"],
     ];
 
+    /// <returns>A list of discoveries that is given and empty, which Promtail accepts; null if there is none.</returns>
+    public static YamlEntry? FindEmptyList(Section job) => job.Map.Entries.FirstOrDefault(entry =>
+        entry.Value is YamlList { Items.Count: 0 }
+        && (Kinds[0].Contains(entry.Key.Text) || entry.Key.Text == "docker_sd_configs"));
+
     /// <returns>The job without what Promtail does not read, which is reported.</returns>
     public static Section WithoutUnread(Section job)
     {

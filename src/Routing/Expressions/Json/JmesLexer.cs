@@ -6,7 +6,7 @@ namespace Weir.Routing.Expressions.Json;
 internal enum JmesTokenKind : byte
 {
     End, Identifier, Quoted, Literal, Number, Dot, Star, Current, Reference, Not, And, Or, Pipe, Comparison,
-    Comma, Colon,
+    Comma, Colon, Sum, Product,
     OpenBracket, CloseBracket, OpenFilter, Flatten, OpenParenthesis, CloseParenthesis, OpenBrace, CloseBrace,
 }
 
@@ -29,6 +29,8 @@ internal sealed class JmesLexer(string text)
         (".", JmesTokenKind.Dot), ("*", JmesTokenKind.Star), ("@", JmesTokenKind.Current),
         (",", JmesTokenKind.Comma), (":", JmesTokenKind.Colon), ("(", JmesTokenKind.OpenParenthesis),
         (")", JmesTokenKind.CloseParenthesis), ("{", JmesTokenKind.OpenBrace), ("}", JmesTokenKind.CloseBrace),
+        ("+", JmesTokenKind.Sum), ("-", JmesTokenKind.Sum), ("//", JmesTokenKind.Product),
+        ("/", JmesTokenKind.Product), ("%", JmesTokenKind.Product),
     ];
 
     private int _at;
@@ -58,7 +60,8 @@ internal sealed class JmesLexer(string text)
             return new JmesToken(JmesTokenKind.Identifier, text[start.._at], default, start);
         }
 
-        if (char.IsAsciiDigit(first) || first == '-') return Number(start);
+        var digit = first == '-' && start + 1 < text.Length ? text[start + 1] : first;
+        if (char.IsAsciiDigit(digit)) return Number(start);
         switch (first)
         {
             case '"':

@@ -144,6 +144,28 @@ internal abstract record JmesNode
         }
     }
 
+    /// <summary>Gives null unless both sides are numbers and the result is finite.</summary>
+    public sealed record Arithmetic(JmesNode Left, string Operator, JmesNode Right) : JmesNode
+    {
+        public override JmesValue Evaluate(JmesValue input, JmesBudget budget)
+        {
+            budget.Spend(1);
+            var left = Left.Evaluate(input, budget);
+            var right = Right.Evaluate(input, budget);
+            if (left.Kind != JmesKind.Number || right.Kind != JmesKind.Number) return JmesValue.Null;
+            var result = Operator switch
+            {
+                "+" => left.Number + right.Number,
+                "-" => left.Number - right.Number,
+                "*" => left.Number * right.Number,
+                "/" => left.Number / right.Number,
+                "%" => left.Number % right.Number,
+                _ => Math.Floor(left.Number / right.Number),
+            };
+            return double.IsFinite(result) ? JmesValue.Of(result) : JmesValue.Null;
+        }
+    }
+
     public sealed record Comparison(JmesNode Left, string Operator, JmesNode Right) : JmesNode
     {
         public override JmesValue Evaluate(JmesValue input, JmesBudget budget)

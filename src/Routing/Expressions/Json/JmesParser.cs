@@ -2,7 +2,8 @@ using System.Globalization;
 
 namespace Weir.Routing.Expressions.Json;
 
-/// <summary>Reads a JMESPath expression by binding powers, as the standard's reference parser does.</summary>
+/// <summary>Reads a JMESPath expression by binding powers, as the standard's reference parser does. As in Alloy, it
+/// also has the arithmetic of JMESPath Community.</summary>
 internal sealed class JmesParser
 {
     /// <summary>Expressions within each other.</summary>
@@ -42,6 +43,8 @@ internal sealed class JmesParser
         JmesTokenKind.Or => 2,
         JmesTokenKind.And => 3,
         JmesTokenKind.Comparison => 5,
+        JmesTokenKind.Sum => 6,
+        JmesTokenKind.Product => 7,
         JmesTokenKind.Flatten => 9,
         JmesTokenKind.Star => StarPower,
         JmesTokenKind.OpenFilter => 21,
@@ -95,6 +98,8 @@ internal sealed class JmesParser
             case JmesTokenKind.Star: return Project(new JmesNode.Current(), null, StarPower, ofValues: true);
             case JmesTokenKind.OpenFilter: return Filter(new JmesNode.Current());
             case JmesTokenKind.OpenBrace: return ObjectOf();
+            case JmesTokenKind.Sum:
+                return new JmesNode.Arithmetic(new JmesNode.Literal(JmesValue.Of(0d)), token.Text, Expression(6));
             case JmesTokenKind.Flatten:
                 return Project(new JmesNode.Flatten(new JmesNode.Current()), null, 9, ofValues: false);
             case JmesTokenKind.OpenBracket:
@@ -123,6 +128,8 @@ internal sealed class JmesParser
             case JmesTokenKind.Or: return new JmesNode.Either(left, Expression(2), IsOr: true);
             case JmesTokenKind.And: return new JmesNode.Either(left, Expression(3), IsOr: false);
             case JmesTokenKind.Comparison: return new JmesNode.Comparison(left, token.Text, Expression(5));
+            case JmesTokenKind.Sum or JmesTokenKind.Product or JmesTokenKind.Star:
+                return new JmesNode.Arithmetic(left, token.Text, Expression(PowerOf(token.Kind)));
             case JmesTokenKind.OpenParenthesis: return Call(left, token);
             case JmesTokenKind.OpenFilter: return Filter(left);
             case JmesTokenKind.Flatten: return Project(new JmesNode.Flatten(left), null, 9, ofValues: false);

@@ -17,7 +17,7 @@ public sealed record HostInfoOptions
 {
     /// <summary>Resource attributes that identify a host. The first one present is used.</summary>
     [Argument("host_identifiers")]
-    public IReadOnlyList<string> Identifiers { get; init; } = ["k8s.node.name", "host.id"];
+    public IReadOnlyList<string> Identifiers { get; init; } = ["host.id"];
 
     /// <summary>Time between two reports.</summary>
     [Argument("metrics_flush_interval")]

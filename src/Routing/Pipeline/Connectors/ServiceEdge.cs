@@ -49,12 +49,12 @@ internal sealed class ServiceEdge
 
 /// <summary>All requests with the same attributes.</summary>
 /// <param name="start">When the first one came, nanoseconds since the Unix epoch.</param>
-internal sealed class EdgeSeries(byte[] attributes, double[] bounds, long start)
+internal sealed class EdgeSeries(byte[] attributes, PointValue clientLatency, PointValue serverLatency, long start)
 {
     private readonly SpanSeries _requests = new(attributes, new CountValue(), start);
     private readonly SpanSeries _failures = new(attributes, new CountValue(), start);
-    private readonly SpanSeries _client = new(attributes, new HistogramValue(bounds), start);
-    private readonly SpanSeries _server = new(attributes, new HistogramValue(bounds), start);
+    private readonly SpanSeries _client = new(attributes, clientLatency, start);
+    private readonly SpanSeries _server = new(attributes, serverLatency, start);
     private bool _hasFailures;
 
     public long LastSeen => _requests.LastSeen;

@@ -32,7 +32,9 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     private readonly Stack<ServiceEdge> _unused = new();
     private readonly Dictionary<UInt128, EdgeSeries> _series = [];
     private readonly PointAttributes _attributes = new();
-    private readonly Output _output = new();
+    private readonly Output _output =
+        new(options.ExponentialSizeMax > 0 ? PointKind.ExponentialHistogram : PointKind.Histogram);
+
     private SpanSeries? _unpaired;
     private SpanSeries? _dropped;
 
@@ -169,11 +171,15 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
                 return;
             }
 
-            _series.Add(key, series = new EdgeSeries(_attributes.Written.ToArray(), _bounds, edge.Start));
+            series = new EdgeSeries(_attributes.Written.ToArray(), CreateLatency(), CreateLatency(), edge.Start);
+            _series.Add(key, series);
         }
 
         series.Add(edge, now);
     }
+
+    private PointValue CreateLatency() => options.ExponentialSizeMax > 0
+        ? new ExponentialValue(options.ExponentialSizeMax) : new HistogramValue(_bounds);
 
     private void Remove(ServiceEdge edge)
     {
@@ -214,15 +220,20 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     /// <summary>The metrics on their way into requests.</summary>
     private sealed class Output
     {
-        public Output() => All = new(Prefix.TrimEnd('_'), Requests, Failures, Server, Client, Unpaired, Dropped);
+        public Output(PointKind latency)
+        {
+            Server = new($"{Prefix}request_server", "s", latency, isDelta: false);
+            Client = new($"{Prefix}request_client", "s", latency, isDelta: false);
+            All = new(Prefix.TrimEnd('_'), Requests, Failures, Server, Client, Unpaired, Dropped);
+        }
 
         public MetricPoints Requests { get; } = new($"{Prefix}request_total", "", PointKind.Sum, isDelta: false);
 
         public MetricPoints Failures { get; } = new($"{Prefix}request_failed_total", "", PointKind.Sum, isDelta: false);
 
-        public MetricPoints Server { get; } = new($"{Prefix}request_server", "s", PointKind.Histogram, isDelta: false);
+        public MetricPoints Server { get; }
 
-        public MetricPoints Client { get; } = new($"{Prefix}request_client", "s", PointKind.Histogram, isDelta: false);
+        public MetricPoints Client { get; }
 
         public MetricPoints Unpaired { get; } = new($"{Prefix}unpaired_spans_total", "", PointKind.Sum, isDelta: false);
 

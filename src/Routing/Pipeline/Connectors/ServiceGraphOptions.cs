@@ -11,6 +11,12 @@ public sealed record ServiceGraphOptions : ITraceMetricsOptions<ServiceGraphOpti
     [Argument("latency_histogram_buckets")]
     public IReadOnlyList<TimeSpan> Buckets { get; init; } = ExplicitBucketsOptions.Defaults;
 
+    /// <summary>Above 0, the latency histograms are exponential with at most this many buckets, and
+    /// <c>latency_histogram_buckets</c> is ignored.</summary>
+    [Argument("exponential_histogram_max_size")]
+    [Range(Min = "0")]
+    public int ExponentialSizeMax { get; init; }
+
     /// <summary>Attributes of resources or spans by which requests are counted, as <c>client_…</c> and
     /// <c>server_…</c>.</summary>
     [Argument("dimensions")]

@@ -44,10 +44,7 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
         if (Kind is not ("" or "city" or "asn" or "country"))
             problems.Add("db_type", "must be \"city\", \"asn\" or \"country\"");
         foreach (var (name, expression) in CustomLookups)
-        {
-            if (!JmesPath.TryCompile(expression.Length == 0 ? name : expression, out _, out var error))
-                problems.Add("custom_lookups", error);
-        }
+            JsonOptions.CheckExpression("custom_lookups", expression.Length == 0 ? name : expression, problems);
     }
 
     public Stage Compile(StageCompiler compiler)

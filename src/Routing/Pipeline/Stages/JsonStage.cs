@@ -35,10 +35,16 @@ public sealed record JsonOptions : IStageOptions, IValidated
         StagePatterns.CheckSource(Source, problems);
         StagePatterns.Check("regex", Regex, problems);
         foreach (var (name, expression) in Expressions)
-        {
-            var text = string.IsNullOrEmpty(expression) ? name : expression;
-            if (!JmesPath.TryCompile(text, out _, out var error)) problems.Add("expressions", error);
-        }
+            CheckExpression("expressions", string.IsNullOrEmpty(expression) ? name : expression, problems);
+    }
+
+    internal static void CheckExpression(string argument, string expression, OptionProblems problems)
+    {
+        var hint = expression.Length <= JmesParser.LengthMax && UnquotedKeys.Quote(expression) is { } quoted
+            ? $"to extract the key, quote it: `{quoted}`" : null;
+        if (!JmesPath.TryCompile(expression, out _, out var error)) problems.Add(argument, error, hint);
+        else if (hint is not null)
+            problems.Warn(argument, $"JMESPath reads \"{expression}\" as arithmetic, not as a key", hint);
     }
 
     public Stage Compile(StageCompiler compiler)

@@ -279,6 +279,11 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     [Wait]
     public TimeSpan Timeout { get; init; }
 
+    /// <summary>How long before its expiry a token is renewed; 0 means 10 s.</summary>
+    [Argument("expiry_buffer")]
+    [Range(Min = "0s")]
+    public TimeSpan ExpiryBuffer { get; init; }
+
     [Block("tls")]
     public ClientTlsOptions? Tls { get; init; }
 
@@ -303,6 +308,7 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
         RepeatedParameters =
             [.. EndpointParameters.SelectMany(pair => pair.Value, (pair, one) => KeyValuePair.Create(pair.Key, one))],
         Timeout = Timeout,
+        ExpiryBuffer = ExpiryBuffer,
         Tls = Tls?.ToOptions(),
     };
 }

@@ -40,6 +40,21 @@ public sealed class LossTests
     }
 
     [Theory]
+    [InlineData("static_configs")]
+    [InlineData("file_sd_configs")]
+    [InlineData("docker_sd_configs")]
+    public void A_job_with_an_empty_list_of_targets_loads_with_a_warning(string field)
+    {
+        var (result, found) = Converting.File(
+            $"{Client}scrape_configs:\n- {{job_name: j, {field}: [], pipeline_stages: [{{cri: {{}}}}]}}\n"
+            + "- {job_name: k, journal: {}}");
+
+        Assert.False(found.HasErrors);
+        Assert.Contains(field, Assert.Single(found.Items).Message, StringComparison.Ordinal);
+        Assert.Contains("loki.source.journal", result!.AlloyText, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("consul_sd_configs: [{server: c, basic_auth: {username_file: /u, password: hunter2}}]",
         "consul_sd_configs.basic_auth.username_file has no equivalent")]
     [InlineData("consul_sd_configs: [{server: c, token_file: hunter2}]",

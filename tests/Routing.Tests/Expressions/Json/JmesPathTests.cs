@@ -105,6 +105,13 @@ public sealed class JmesPathTests
     [InlineData("to_string(l)", "[1,2,3,4]")]
     [InlineData("type(o)", "object")]
     [InlineData("type(n)", "null")]
+    // The arithmetic of JMESPath Community.
+    [InlineData("l[3]-o.j", "2")]
+    [InlineData("l[0] + l[1] * l[2] - -l[3]", "11")]
+    [InlineData("[l[2] / o.j, l[2] // o.j, l[2] % o.j]", "[1.5,1,1]")]
+    [InlineData("l[0] / `0`", null)]
+    [InlineData("x-y", null)]
+    [InlineData("x-y || t", "true")]
     public void Finds_what_the_standard_says(string expression, string? expected)
     {
         Assert.True(JmesPath.TryCompile(expression, out var path, out var error), error);

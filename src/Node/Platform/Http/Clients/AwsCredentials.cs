@@ -7,16 +7,18 @@ namespace Weir.Node.Platform.Http.Clients;
 internal sealed class AwsCredentials : Credentials
 {
     /// <summary>Amazon Managed Service for Prometheus.</summary>
-    private const string Service = "aps";
+    private const string DefaultService = "aps";
 
     private readonly AwsKeyFinder _finder;
     private readonly ExpiringValue<AwsKeys> _keys;
     private readonly TimeProvider _time;
+    private readonly string _service;
 
     /// <param name="environment">Values of variables; null where one is not set.</param>
     public AwsCredentials(SigV4Options options, Func<string, string?> environment, TimeProvider time)
     {
         _time = time;
+        _service = options.ServiceName.Length > 0 ? options.ServiceName : DefaultService;
         _finder = new AwsKeyFinder(options, environment, time);
         _keys = new ExpiringValue<AwsKeys>(_finder.FindAsync, time);
     }
@@ -24,7 +26,7 @@ internal sealed class AwsCredentials : Credentials
     public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         var keys = await _keys.GetAsync(cancel);
-        AwsSignature.Sign(request, HashOf(request.Content), keys, _finder.Region, Service, _time.GetUtcNow());
+        AwsSignature.Sign(request, HashOf(request.Content), keys, _finder.Region, _service, _time.GetUtcNow());
     }
 
     public override void Refused() => _keys.Forget();

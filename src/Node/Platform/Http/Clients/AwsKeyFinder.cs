@@ -33,6 +33,12 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         FirstOf(options.Region, Variable("AWS_REGION"), Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region
             ? region : throw new CredentialException("sigv4: no region is configured: set region, or AWS_REGION");
 
+    /// <summary>Where roles are assumed. In GovCloud, the regular endpoint is the FIPS one.</summary>
+    /// <exception cref="CredentialException">There is no region.</exception>
+    public string StsAddress => FirstOf(Variable("AWS_ENDPOINT_URL_STS"),
+        options.UsesFipsEndpoint && !Region.StartsWith("us-gov-", StringComparison.Ordinal)
+            ? $"https://sts-fips.{Region}.amazonaws.com/" : $"https://sts.{Region}.amazonaws.com/");
+
     /// <exception cref="CredentialException">There are none, or a role is refused.</exception>
     public async Task<Expiring<AwsKeys>> FindAsync(CancellationToken cancel)
     {
@@ -40,8 +46,8 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         {
             var found = Configured() ?? FromEnvironment() ?? await FromPodAsync(cancel)
                 ?? await FromProfileAsync(cancel) ?? await FromContainerAsync(cancel) ?? await FromMachineAsync(cancel);
-            return options.RoleArn.Length == 0 ? found
-                : await AssumeAsync("AssumeRole", options.RoleArn, found.Value, cancel);
+            return options.RoleArn.Length == 0 ? found : await AssumeAsync(
+                "AssumeRole", options.RoleArn, found.Value, cancel, ("ExternalId", options.ExternalId));
         }
         catch (Exception fault) when (fault is JsonException or XmlException or KeyNotFoundException
             or InvalidOperationException or FormatException)
@@ -144,10 +150,10 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         {
             ["Action"] = action, ["Version"] = "2011-06-15", ["RoleArn"] = role, ["RoleSessionName"] = SessionName,
         };
-        foreach (var (name, value) in more) form[name] = value;
-        var address = FirstOf(Variable("AWS_ENDPOINT_URL_STS"), $"https://sts.{Region}.amazonaws.com/");
+        foreach (var (name, value) in more)
+            if (value.Length > 0) form[name] = value;
         using var content = new FormUrlEncodedContent(form);
-        using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
+        using var request = new HttpRequestMessage(HttpMethod.Post, StsAddress) { Content = content };
         var hash = AwsSignature.HashOf(await content.ReadAsByteArrayAsync(cancel));
         if (keys is not null) AwsSignature.Sign(request, hash, keys, Region, "sts", time.GetUtcNow());
         using var answer = await _http.SendAsync(request, cancel);

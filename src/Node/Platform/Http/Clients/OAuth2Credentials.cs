@@ -21,6 +21,7 @@ internal sealed class OAuth2Credentials : TokenCredentials
     {
         _options = options;
         _time = time;
+        if (options.ExpiryBuffer > TimeSpan.Zero) Margin = options.ExpiryBuffer;
         _id = new SecretFile("client_id_file", new(options.ClientId), options.ClientIdFile);
         _secret = new SecretFile("client_secret_file", options.ClientSecret, options.ClientSecretFile);
     }

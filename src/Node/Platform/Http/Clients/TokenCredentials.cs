@@ -26,6 +26,9 @@ internal abstract class TokenCredentials : Credentials
 
     protected HttpClient Http { get; }
 
+    /// <summary>How long before its expiry a token is renewed.</summary>
+    protected TimeSpan Margin { get; init; } = ExpiryMargin;
+
     public override async ValueTask AddToAsync(HttpRequestMessage request, CancellationToken cancel) =>
         request.Headers.Authorization = await _header.GetAsync(cancel);
 
@@ -54,7 +57,7 @@ internal abstract class TokenCredentials : Credentials
             ?? throw new CredentialException($"{_name}: the token server sent no JSON object with an access_token");
     }
 
-    private static Expiring<AuthenticationHeaderValue>? Parse(byte[] body)
+    private Expiring<AuthenticationHeaderValue>? Parse(byte[] body)
     {
         try
         {
@@ -66,7 +69,7 @@ internal abstract class TokenCredentials : Credentials
                 || token.AsSpan().ContainsAny('\r', '\n', '\0')) return null; // no header can carry it
             // Without a lifetime a token is kept until the server refuses it, as Go's client does.
             var seconds = fields.TryGetProperty("expires_in", out var lifetime) ? SecondsOf(lifetime) : 0;
-            var lasts = seconds > 0 ? TimeSpan.FromSeconds(seconds) - ExpiryMargin : TimeSpan.MaxValue;
+            var lasts = seconds > 0 ? TimeSpan.FromSeconds(seconds) - Margin : TimeSpan.MaxValue;
             return new(new AuthenticationHeaderValue("Bearer", token), lasts);
         }
         catch (JsonException)
