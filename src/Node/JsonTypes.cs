@@ -61,6 +61,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ActorStatus))]
 [JsonSerializable(typeof(AlertsAnswer))]
 [JsonSerializable(typeof(List<ReceiverTest>))]
+[JsonSerializable(typeof(RulesAnswer))]
 [JsonSerializable(typeof(AuditAnswer))]
 [JsonSerializable(typeof(CardinalityAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]

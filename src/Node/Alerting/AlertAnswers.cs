@@ -11,6 +11,9 @@ internal sealed record AlertsAnswer(
 {
     /// <summary>The caller may not silence alerts or send tests.</summary>
     public bool IsReadOnly { get; init; }
+
+    /// <summary>The names of the rules whose alerts match no receiver. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<string>? UnroutedRules { get; init; }
 }
 
 /// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c> or <c>resolved</c>.</param>

@@ -15,7 +15,8 @@ internal sealed class AlertingFeature(Func<AlertService?> getService) : Feature
     public override ComponentMakers CreateMakers(ComponentContext node) =>
         new() { [AlertingOptions.BlockName] = host => new AlertingSetting(host, getService()) };
 
-    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new AlertRoutes(getService)];
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
+        [new AlertRoutes(getService), new RuleRoutes(getService)];
 
     /// <summary>The block is part of the graph, so that a URL can come from another component.</summary>
     private sealed class AlertingSetting(IComponentHost host, AlertService? service) : Component<AlertingOptions>(host)

@@ -1,9 +1,11 @@
 using System.CommandLine;
-using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Notifying;
 using Weir.Node.Alerting.Rules;
 using Weir.Node.Operations.Requests;
 using Weir.Node.Platform.Logging;
+using Weir.Node.Store;
 using Weir.Node.Terminal;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Alerting;
@@ -11,7 +13,7 @@ namespace Weir.Node.Alerting;
 /// <summary><c>weir alerts</c> and its subcommands.</summary>
 internal static class AlertsCommand
 {
-    private const int NodesShownMax = 20;
+    private const int NamesShownMax = 20;
     private const string SetupHint = $"Set {AlertSettings.UrlVariable}, or add an alerting block with a receiver.";
 
     public static Command Create()
@@ -27,26 +29,21 @@ internal static class AlertsCommand
             else Print(answer, client.Screen);
             return ExitCodes.Done;
         });
+        command.Add(RulesCommand.Create(options));
+        command.Add(TryCommand.Create(options));
         command.Add(SetAction(new("test", "Send a test message to each receiver."), TestAsync));
 
         var matchers = new Argument<string[]>("labels")
         {
-            Description = "Labels that an alert must have, such as node=web-3.", Arity = ArgumentArity.OneOrMore,
+            Description = "The name of an alert, or labels that it must have, such as node=web-3.",
+            Arity = ArgumentArity.OneOrMore,
         };
         var duration = new Option<string>("--for") { Description = "How long.", DefaultValueFactory = _ => "2h" };
         var comment = new Option<string?>("--comment") { Description = "The reason, for other operators." };
-        var silence = new Command("silence", "Mute the alerts that have these labels.") { matchers, duration, comment };
-        command.Add(SetAction(silence, async (parsed, client, cancel) =>
-        {
-            var query = string.Concat(parsed.GetValue(matchers)!.Select(matcher => $"match={Escape(matcher)}&"))
-                + $"for={Escape(parsed.GetValue(duration))}&comment={Escape(parsed.GetValue(comment))}";
-            var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}", null, cancel);
-            client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
-            var active = (await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel)).Alerts;
-            if (!active.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
-                client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
-            return ExitCodes.Done;
-        }));
+        command.Add(SetAction(
+            new("silence", "Mute the alerts that have this name or these labels.") { matchers, duration, comment },
+            (parsed, client, cancel) => SilenceAsync(client, parsed.GetValue(matchers)!,
+                $"for={Escape(parsed.GetValue(duration))}&comment={Escape(parsed.GetValue(comment))}", cancel)));
 
         var id = new Argument<string>("id") { Description = "The id of the silence, from `weir alerts`." };
         command.Add(SetAction(new("unsilence", "End a silence.") { id }, async (parsed, client, cancel) =>
@@ -64,6 +61,41 @@ internal static class AlertsCommand
                 options.AskAsync(parsed, (client, token) => ask(parsed, client, token), cancel));
             return target;
         }
+    }
+
+    /// <summary>Leaves out the name, and the tenant of lines that have none.</summary>
+    public static string FormatLabels(IEnumerable<KeyValuePair<string, string>> labels) =>
+        Format(labels.Where(label => label is not (("alertname", _) or ("tenant", StoreRoutes.DefaultTenant))));
+
+    /// <param name="options">The rest of the query.</param>
+    private static async Task<int> SilenceAsync(
+        AdminClient client, string[] arguments, string options, CancellationToken cancel)
+    {
+        var answer = await client.GetAsync<AlertsAnswer>(AlertRoutes.Path, cancel);
+        // A mistyped name, or that of a node, would silence nothing.
+        foreach (var name in arguments.Where(argument => !argument.Contains('=')))
+        {
+            var known = answer.Alerts.Select(alert => alert.Name).Concat(FaultCatalogue.All.Select(kind => kind.Code))
+                .ToList();
+            if (!known.Contains(name))
+            {
+                var rules = await client.GetAsync<RulesAnswer>(RuleRoutes.Path, cancel);
+                known.AddRange(rules.Rules.Select(rule => rule.Name));
+            }
+
+            if (known.Contains(name)) continue;
+            client.Errors.WriteLine(Readable.Line($"weir: no rule or problem is named {name}: "
+                + (Suggestion.DidYouMean(name, known) ?? $"for a label, write it as in node={name}")));
+            return ExitCodes.Failed;
+        }
+
+        var matchers = arguments.Select(argument => argument.Contains('=') ? argument : $"alertname={argument}");
+        var query = string.Concat(matchers.Select(matcher => $"match={Escape(matcher)}&"));
+        var made = await client.PostAsync<SilenceView>($"{AlertRoutes.Path}/silence?{query}{options}", null, cancel);
+        client.Screen.WriteLine($"Silenced until {made.EndsAt:u}. To end it: weir alerts unsilence {made.Id}");
+        if (!answer.Alerts.Any(it => made.Matchers.All(one => it.Labels.GetValueOrDefault(one.Key, "") == one.Value)))
+            client.Errors.WriteLine("weir: the silence matches no current alert; `weir alerts` lists them");
+        return ExitCodes.Done;
     }
 
     private static async Task<int> TestAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
@@ -99,19 +131,28 @@ internal static class AlertsCommand
         {
             alerts.Add(
                 new Cell(alert.State, alert.State == "firing" ? Tone.Bad : Tone.Plain), alert.Name, $"{alert.Since:u}",
-                Format(alert.Labels.Where(label => label.Key != AlertTracker.NameLabel)),
-                alert.Annotations.GetValueOrDefault("summary", ""));
+                FormatLabels(alert.Labels), ChatText.Summarize(alert.Annotations));
         }
 
         if (answer.Alerts.Count > 0) alerts.Print(screen);
         else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
         foreach (var one in answer.Silences)
-            screen.WriteLine($"Silence {one.Id}: {Format(one.Matchers)} until {one.EndsAt:u} {one.Comment}".TrimEnd());
+            screen.WriteLine($"Silence {one.Id}: {FormatMatchers(one)} until {one.EndsAt:u} {one.Comment}".Trim());
+        if (answer.UnroutedRules is { Count: > 0 } unrouted)
+        {
+            var rules = string.Join(", ", unrouted.Take(NamesShownMax)) + (unrouted.Count > NamesShownMax ? ", …" : "");
+            var warning = $"No receiver matches alerts of {rules}, so nobody is notified. See `weir alerts rules`.";
+            screen.WriteLine(Readable.Line(warning), Tone.Warning);
+        }
+
         if (answer.MissingNodes.Count == 0) return;
-        var names = answer.MissingNodes.Take(NodesShownMax).Select(node => $"{node.Name} ({node.Reason})");
+        var names = answer.MissingNodes.Take(NamesShownMax).Select(node => $"{node.Name} ({node.Reason})");
         screen.WriteLine($"Counts are missing from {Amount.Of(answer.MissingNodes.Count, "node")}: "
-            + $"{string.Join(", ", names)}. Their alerts do not resolve, and absence rules wait.", Tone.Warning);
+            + $"{string.Join(", ", names)}. Alerts that rest on them do not resolve.", Tone.Warning);
     }
+
+    private static string FormatMatchers(SilenceView silence) => Format(silence.Matchers.Where(matcher =>
+        silence.Matchers.Count == 1 || matcher is not ("tenant", StoreRoutes.DefaultTenant)));
 
     private static string Escape(string? text) => Uri.EscapeDataString(text ?? "");
 

@@ -34,6 +34,8 @@ internal static class CommandGuide
             "weir status",
             "weir status --check error",
             "weir alerts",
+            "weir alerts rules",
+            "weir alerts try rules.yaml --since 7d",
             "weir alerts test",
             "weir alerts silence node=web-3 --for 2h",
             "weir alerts unsilence 5c1f0e9a",

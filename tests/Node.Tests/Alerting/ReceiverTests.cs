@@ -99,6 +99,20 @@ public sealed class ReceiverTests
         Assert.Equal("firing", await WriteAsync(CreateReceiver("webhook", body: "{{ .Status }}"), part));
     }
 
+    [Fact]
+    [Trait("Kind", "Wording")]
+    public async Task The_alert_of_a_removed_rule_does_not_read_as_a_recovery()
+    {
+        var message = CreateMessage(isResolved: true);
+        message.Alerts[0].IsRemoved = true;
+        message.Alerts[0].Annotations["summary"] = "down";
+
+        var text = await WriteAsync(CreateReceiver("slack"), message);
+
+        Assert.Contains("[REMOVED] A", text);
+        Assert.DoesNotMatch("(?i)resolved", text);
+    }
+
     private static async Task<string> WriteAsync(AlertReceiver receiver, Notification message)
     {
         using var content = ReceiverRequests.Create(receiver, message).Content;

@@ -107,6 +107,19 @@ public sealed class RuleCheckTests : AlertTrial
     }
 
     [Fact]
+    public void The_rules_of_one_tenant_do_not_displace_those_of_another()
+    {
+        var rules = Enumerable.Range(0, AlertLimits.RulesMax).Select(i => $"{{alert: A{i}, expr: vector(1)}}");
+        WriteRules("rules/a/many.yaml", $"groups: [{{rules: [{string.Join(", ", rules)}]}}]");
+        WriteRules("rules/b/one.yaml", Plain);
+
+        var settings = Load(new() { TenantRules = $"{Folder}/rules", Receivers = [CreateReceiver()] });
+
+        Assert.Equal("b", Assert.Single(settings.Rules[^1].Expression.Scope.Tenants));
+        Assert.Equal($"A{AlertLimits.RulesMax - 1}", Assert.Single(settings.Faults).Subject);
+    }
+
+    [Fact]
     public void A_folder_gives_its_YAML_files_once_and_without_hidden_copies()
     {
         string[] names = ["a.yaml", "team/b.yml", "..data/a.yaml", ".a.yaml", "README.md"];

@@ -65,6 +65,12 @@ internal sealed class Evaluator
         faults.AddRange(snapshot.Nodes.Values.Where(node => node.Status == CountStatus.Outdated)
             .Select(node => AlertFaults.OlderNode.Create(node.Name)));
         faults.AddRange(Schedule.Review(round.Settings, round.Now));
+        if (round.Settings.Receivers.Count > 0)
+        {
+            faults.AddRange(round.Settings.FindUnrouted(snapshot.Active.Values)
+                .Select(NotificationFaults.Unrouted.Create).Except(round.Settings.Faults));
+        }
+
         return new RoundOutput(faults, _nodes.TakeOrders());
     }
 

@@ -48,7 +48,8 @@ internal static class ProblemAlerts
     {
         alert.Labels["severity"] = problem.Level == ProblemLevel.Error ? "critical" : "warning";
         (alert.Labels["node"], alert.Labels["subject"]) = (node, FaultText.Cut(problem.Subject, Fault.FactLengthMax));
-        alert.Annotations["summary"] = FaultText.Cut(problem.Cause, AlertLimits.TextLengthMax);
+        var summary = problem.Impact.Length > 0 ? $"{problem.Impact} Cause: {problem.Cause}" : problem.Cause;
+        alert.Annotations["summary"] = FaultText.Cut(summary, AlertLimits.TextLengthMax);
         var remedy = RemedyCommands.Complete(problem with { Node = node, MoreNodes = 0 }, self: "").Remedy;
         alert.Annotations["remedy"] = FaultText.Cut(remedy, AlertLimits.TextLengthMax);
     }

@@ -16,8 +16,11 @@ internal static class ChatText
         ["summary", "description", "message", AlertRule.ConditionAnnotation];
 
     /// <summary>Contains nothing from a log line.</summary>
-    public static string CreateTitle(Notification message) =>
-        $"[{(message.IsFiring ? "FIRING" : "RESOLVED")}] {Flatten(FaultText.Cut(message.Name, 150))}";
+    public static string CreateTitle(Notification message)
+    {
+        var state = message.IsFiring ? "FIRING" : message.Alerts.All(alert => alert.IsRemoved) ? "REMOVED" : "RESOLVED";
+        return $"[{state}] {Flatten(FaultText.Cut(message.Name, 150))}";
+    }
 
     /// <summary>One line with the name and the first alert's summary.</summary>
     public static string CreateSummary(Notification message)
@@ -59,15 +62,17 @@ internal static class ChatText
     /// <param name="shown">The annotations of earlier alerts, which are not repeated.</param>
     private static IEnumerable<string> Describe(AlertRecord alert, HashSet<string> shown)
     {
+        if (alert.IsRemoved) yield return "The rule was removed, so this alert is no longer checked.";
+        var isResolved = alert.ResolvedAt > 0 && !alert.IsRemoved;
         if (alert.Annotations.TryGetValue("summary", out var summary))
-            yield return alert.ResolvedAt > 0 ? $"Resolved: {summary}" : summary;
+            yield return isResolved ? $"Resolved: {summary}" : summary;
         var labels = alert.Labels.Where(label => label.Key is not ("alertname" or "tenant"))
             .Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal).ToList();
         if (labels.Count > 0) yield return $"Labels: {string.Join(", ", labels)}";
         if (alert.Node.Length > 0) yield return $"Last seen on: {alert.Node}";
         yield return $"Since: {Notification.FormatTime(alert.ActiveAt)}"
             + (alert.Filter.Length > 0 ? $", value {GoNumber.Shortest(Math.Round(alert.Value, 4))}" : "")
-            + (alert.ResolvedAt > 0
+            + (isResolved
                 ? $", resolved after {Amount.Time(TimeSpan.FromMilliseconds(alert.ResolvedAt - alert.ActiveAt))}" : "");
         foreach (var (name, text) in alert.Annotations)
         {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Alerting.Rules;
 
@@ -22,6 +23,11 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
     public Dictionary<string, AlertTemplate> Labels { get; init; } = [];
 
     public Dictionary<string, AlertTemplate> Annotations { get; init; } = [];
+
+    /// <summary>When it fires, for people.</summary>
+    public string Condition => Expression.Short is not { } form ? Expression.Text.Trim()
+        : $"{Amount.Of(form.Count, "line")} in {Amount.Time(form.Window)}"
+            + $"{(form.By.Count > 0 ? $" by {string.Join(", ", form.By)}" : "")}: {form.Filter}";
 
     /// <summary>Changes with any part of the rule. Writers of different releases compare it.</summary>
     public string Digest => Hash([

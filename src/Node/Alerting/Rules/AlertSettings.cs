@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Protocol.Cluster;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Delivery.Counting;
@@ -17,6 +18,7 @@ internal sealed class AlertSettings
     public static readonly AlertSettings None = new(null, _ => null, null);
 
     private readonly Dictionary<string, RuleFile> _files = [];
+    private readonly HashSet<string> _ids = [];
     private readonly RuleScope _scope;
 
     /// <param name="previous">Supplies the rules of the files that are unchanged.</param>
@@ -32,6 +34,8 @@ internal sealed class AlertSettings
         foreach (var rule in Options.Rules) AddShortRule(rule);
         foreach (var (path, tenant) in RuleFileFinder.Find(Options, Faults))
             AddFile(path, tenant, previous?._files.GetValueOrDefault(path));
+        ApplyLimits();
+        Rules.ForEach(Check);
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         Digest = AlertRule.Hash([
@@ -78,6 +82,12 @@ internal sealed class AlertSettings
         _files.TryGetValue(rule.File, out var file) && file.Places.TryGetValue(rule.Expression, out var place)
             ? place : null;
 
+    /// <summary>Labels from lines and templates are known only when an alert exists.</summary>
+    /// <returns>The names of the log alerts that fire and that no receiver accepts.</returns>
+    public IEnumerable<string> FindUnrouted(IEnumerable<AlertRecord> alerts) => alerts
+        .Where(alert => alert.FiredAt > 0 && alert.Tenant.Length > 0 && !Receivers.Exists(one => one.Accepts(alert)))
+        .Select(alert => alert.Name).Distinct();
+
     private void AddReceiver(AlertReceiverOptions options)
     {
         if (Receivers.Exists(receiver => receiver.Name == options.Name))
@@ -90,7 +100,7 @@ internal sealed class AlertSettings
         try
         {
             var summary = """{{ printf "%.0f" $value }} matching line{{ if ne $value 1.0 }}s{{ end }} in """;
-            var form = new ShortForm(rule.Filter, rule.Count, rule.Window, []);
+            var form = new ShortForm(rule.Filter, rule.Count, rule.Window, rule.By);
             AddRule(new(rule.Name, new RuleExpression(form, _scope.Override(rule.Tenants, rule.Destination)))
             {
                 Labels = rule.Labels.ToDictionary(label => label.Key, one => AlertTemplate.CreateLiteral(one.Value)),
@@ -144,19 +154,40 @@ internal sealed class AlertSettings
     /// <param name="tenant">Part of the id, because the folders of several tenants can have the same rule.</param>
     private void AddRule(AlertRule rule, string tenant = "")
     {
-        var length = Counters.Values.Concat(rule.Expression.Counters).Sum(counter => counter.Spec.Text.Length);
-        if (Rules.Count >= AlertLimits.RulesMax || length > AlertLimits.CounterTextMax)
-        {
-            Reject(rule.Name, $"the limit is {AlertLimits.RulesMax} rules of {AlertLimits.CounterTextMax} characters");
-            return;
-        }
-
         var id = AlertRule.Hash([rule.Name, .. rule.Labels.Select(label => $"{label.Key}={label.Value.Text}")]);
         if (tenant.Length > 0) id = AlertRule.Hash(id, tenant);
-        while (Rules.Exists(other => other.Id == id)) id = AlertRule.Hash(id);
+        while (!_ids.Add(id)) id = AlertRule.Hash(id);
         Rules.Add(rule with { Id = id });
-        foreach (var counter in rule.Expression.Counters) Counters.TryAdd(counter.Id, counter);
+    }
 
+    /// <summary>The tenants take turns, so that the rules of one cannot displace those of another.</summary>
+    private void ApplyLimits()
+    {
+        var inTurn = Rules.GroupBy(rule => string.Join('\n', rule.Expression.Scope.Tenants))
+            .SelectMany(tenant => tenant.Index()).OrderBy(one => one.Index).Select(one => one.Item).ToList();
+        var (kept, length) = (new HashSet<string>(), 0);
+        foreach (var rule in inTurn)
+        {
+            var added = rule.Expression.Counters.Where(counter => !Counters.ContainsKey(counter.Id)).ToList();
+            var addedLength = added.Sum(counter => counter.Spec.Text.Length);
+            if (kept.Count >= AlertLimits.RulesMax || length + addedLength > AlertLimits.CounterTextMax)
+            {
+                Reject(
+                    rule.Name, $"the limit is {AlertLimits.RulesMax} rules of {AlertLimits.CounterTextMax} characters");
+                continue;
+            }
+
+            kept.Add(rule.Id);
+            length += addedLength;
+            foreach (var counter in added) Counters[counter.Id] = counter;
+        }
+
+        Rules.RemoveAll(rule => !kept.Contains(rule.Id));
+    }
+
+    /// <summary>Reports why a valid rule would tell nobody.</summary>
+    private void Check(AlertRule rule)
+    {
         var doubts = RuleLevels.Check(rule).ToList();
         if (Receivers.Count > 0 && !Receivers.Exists(receiver => receiver.MayAccept(rule)))
             doubts.Add(NotificationFaults.Unrouted.Create(rule.Name));

@@ -91,6 +91,11 @@ public sealed record AlertRuleOptions : IValidated
     [Argument("window"), Range(Min = "1s", Max = "744h")]
     public TimeSpan Window { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>Stream labels or structured metadata, such as <c>service</c>. Each combination of their values is
+    /// counted separately, and is an alert of its own.</summary>
+    [Argument("by")]
+    public IReadOnlyList<string> By { get; init; } = [];
+
     /// <summary>Labels of the alert, such as <c>severity</c>.</summary>
     [Argument("labels")]
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
@@ -108,6 +113,8 @@ public sealed record AlertRuleOptions : IValidated
         if (Name.Length == 0) problems.Add("name", "must not be empty");
         foreach (var name in Labels.Keys.Where(name => !LabelText.IsName(name)))
             problems.Add("labels", $"\"{name}\" is not a valid label name", "use letters, digits and underscores");
+        foreach (var name in By.Where(name => !LabelText.IsName(name)))
+            problems.Add("by", $"\"{name}\" is not a valid label name", "use letters, digits and underscores");
     }
 }
 

@@ -1,4 +1,3 @@
-using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Alerting.Rules;
@@ -13,8 +12,7 @@ internal static class RuleLabels
         if (name == "alertname") return rule.Name;
         if (name is "overflow" or "exported_tenant") return null;
         if (rule.Labels.TryGetValue(name, out var template)) return template.IsLiteral ? template.Text : null;
-        if (rule.Expression.Counters is [{ IsByArrival: true, Spec.By: var by }])
-            return by.Contains(name) || (name == "service" && by.Contains(ServiceName.Name)) ? null : "";
+        if (rule.Expression.Short is { } form) return form.By.Contains(name) ? null : "";
 
         // Lines can have any label, but a rule that expects a severity from them names it.
         var text = rule.Expression.Text;

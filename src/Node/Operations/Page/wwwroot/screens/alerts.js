@@ -1,4 +1,4 @@
-// Firing and pending alerts, silences, and the alerts that have resolved.
+// Firing and pending alerts, silences, rules, and the alerts that have resolved.
 import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { ago, duration, many, moment } from '../format.js';
@@ -9,17 +9,31 @@ import { html, useState } from '../preact.js';
  * @typedef {{ id: string, name: string, state: string, labels: Record<string, string>,
  *   annotations: Record<string, string>, example: string, search: string, since: string, resolved_at: string }} Alert
  * @typedef {{ id: string, matchers: Record<string, string>, ends_at: string, author: string, comment: string }} Silence
+ * @typedef {{ tenant: string, value: number | null, series: number }} RuleValue
+ * @typedef {{ id: string, name: string, state: string, condition: string, for_seconds: number, tenants: string[],
+ *   values: RuleValue[], receivers: string[], is_kept: boolean }} Rule
  */
 
 const path = '/api/v1/alerts';
 const rowsMax = 100;
-const nodesMax = 20;
+const namesMax = 20;
+const valuesMax = 5;
+
+/** The tenant of lines that have none. */
+const noTenant = 'fake';
 
 /** @type {Record<string, [string, string]>} the text and mood of each state */
 const states = {
   firing: ['Firing', 'wrong'], pending: ['Pending', 'late'], silenced: ['Silenced', 'paused'],
-  resolved: ['Resolved', 'well'],
+  resolved: ['Resolved', 'well'], inactive: ['Inactive', 'well'],
 };
+
+/** @param {{ state: string }} row */
+const showState = ({ state }) => html`<${State} mood=${states[state][1]}>${states[state][0]}<//>`;
+
+/** @type {(labels: Record<string, string>, hidden?: string) => Record<string, string>} */
+const withoutNoTenant = (labels, hidden) => Object.fromEntries(Object.entries(labels)
+  .filter(([name, value]) => name !== hidden && !(name === 'tenant' && value === noTenant)));
 
 /** @param {Alert} alert */
 const showDetails = alert => html`
@@ -35,9 +49,8 @@ const AlertTable = ({ label, alerts, columns }) => html`
   <${Table} label=${label} rows=${alerts.slice(0, rowsMax)} keyOf=${(/** @type {Alert} */ alert) => alert.id}
     below=${showDetails} columns=${[
     ['Alert', alert => (alert.search ? html`<a href=${alert.search}>${alert.name}</a>` : html`<b>${alert.name}</b>`)],
-    ['State', ({ state }) => html`<${State} mood=${states[state][1]}>${states[state][0]}<//>`],
-    ['Labels', ({ labels }) => html`
-      <${Labels} labels=${Object.fromEntries(Object.entries(labels).filter(([name]) => name !== 'alertname'))} />`],
+    ['State', showState],
+    ['Labels', ({ labels }) => html`<${Labels} labels=${withoutNoTenant(labels, 'alertname')} />`],
     ['Since', alert => html`<span title=${moment(alert.since)}>${ago(alert.since)}</span>`],
     ...columns,
   ]} />
@@ -47,18 +60,61 @@ const AlertTable = ({ label, alerts, columns }) => html`
 const Silences = ({ silences, columns }) => html`
   <section><h2>Silences</h2>
     <${Table} label="Silences" rows=${silences} keyOf=${(/** @type {Silence} */ one) => one.id} columns=${[
-      ['Labels', one => html`<${Labels} labels=${one.matchers} />`],
+      ['Labels', ({ matchers }) => html`
+        <${Labels} labels=${Object.keys(matchers).length > 1 ? withoutNoTenant(matchers) : matchers} />`],
       ['Until', one => moment(one.ends_at)],
       ['Author', one => one.author || '–'],
       ['Comment', one => one.comment || '–', 'wide'],
       ...columns,
     ]} /></section>`;
 
+/** @param {RuleValue} one */
+const showValue = ({ tenant, value, series }) =>
+  `${tenant === noTenant ? '' : `${tenant}: `}${Number(value?.toFixed(4))}${series > 1 ? ` (${series} series)` : ''}`;
+
+/** @param {Rule} rule */
+function showValues(rule) {
+  const values = rule.values.filter(one => typeof one.value === 'number');
+  if (values.length === 0) return 'No data';
+  return values.slice(0, valuesMax).map(showValue).join(', ') + (values.length > valuesMax ? ', …' : '');
+}
+
+/** @param {Rule} rule */
+const showCondition = rule => html`
+  <p class="why"><code>${showControls(rule.condition.replace(/\s+/g, ' '))}</code>
+    ${rule.for_seconds > 0 && ` for ${duration(rule.for_seconds)}`}
+    ${rule.is_kept && ' (its last valid form)'}</p>`;
+
+/** @param {{ search: string }} props */
+function Rules({ search }) {
+  const { data, failure } = useAnswer(`${path}/rules`, 10);
+  /** @type {Rule[]} */
+  const rules = (data?.rules ?? []).filter((/** @type {Rule} */ rule) =>
+    rule.name.toLowerCase().includes(search.toLowerCase()));
+  return html`
+    <section><h2>Rules</h2>
+      <${Failure} failure=${failure} />
+      ${data?.problems.map((/** @type {string} */ text) => html`<p key=${text} class="why">${showControls(text)}</p>`)}
+      ${rules.length > 0 && html`
+        <${Table} label="Rules" rows=${rules} keyOf=${(/** @type {Rule} */ rule) => rule.id} below=${showCondition}
+          columns=${[
+          ['Rule', rule => html`<b>${rule.name}</b>`],
+          ['State', showState],
+          ['Value', showValues],
+          ['Tenants', rule => rule.tenants.join(', ') || 'All'],
+          ['Receivers', rule => rule.receivers.join(', ') || html`<${State} mood="late">No receiver<//>`],
+        ]} />`}</section>`;
+}
+
+/** @param {{ rules?: string[] }} props */
+const Unrouted = ({ rules }) => rules && rules.length > 0 && html`
+  <p class="why">${`No receiver matches alerts of ${rules.slice(0, namesMax).join(', ')}, so nobody is notified.`}</p>`;
+
 /** @param {{ nodes: { name: string, reason: string }[] }} props */
 const MissingNodes = ({ nodes }) => nodes.length > 0 && html`
   <p class="why">${`Counts are missing from ${many(nodes.length, 'node')}: `}
-    ${nodes.slice(0, nodesMax).map(node => `${node.name} (${node.reason})`).join(', ')}.
-    Their alerts do not resolve, and absence rules wait.</p>`;
+    ${nodes.slice(0, namesMax).map(node => `${node.name} (${node.reason})`).join(', ')}.
+    Alerts that rest on them do not resolve.</p>`;
 
 async function sendTest() {
   /** @type {{ error: string }[]} */
@@ -95,6 +151,7 @@ export function Alerts() {
     ${title}
     <${Failure} failure=${failure} />
     <${MissingNodes} nodes=${data.missing_nodes} />
+    <${Unrouted} rules=${data.unrouted_rules} />
     <div class="tools"><${Search} value=${search} set=${setSearch} label="Name or label" />
       ${!data.is_read_only && html`
         <select aria-label="Length of a silence" value=${length} onChange=${event => setLength(event.target.value)}>
@@ -106,6 +163,7 @@ export function Alerts() {
         [['for', length], ...Object.entries(alert.labels).map(label => ['match', label.join('=')])])} />`}
     ${data.silences.length > 0 && html`<${Silences} silences=${data.silences}
       columns=${actionColumn('End silence', 'unsilence', one => [['id', one.id]])} />`}
+    ${data.rules > 0 && html`<${Rules} search=${search} />`}
     ${history.length > 0 && html`<section><h2>History</h2>
       <${AlertTable} label="History" alerts=${history} columns=${[['Duration', showDuration]]} /></section>`}`;
 }

@@ -10,7 +10,8 @@ function ruleOf({ filter, contains, tenant }) {
   const words = filter.replace(/[\w.]+[=<>]+/g, ' ').match(/\b[A-Za-z]{2,20}\b/g) ?? ['matching', 'lines'];
   const values = {
     name: words.slice(0, 4).map(word => word[0].toUpperCase() + word.slice(1)).join(''),
-    filter: contains ? toContains(filter) : filter, count: 1, window: '5m', ...tenant && { tenants: [tenant] },
+    filter: contains ? toContains(filter) : filter, count: 1, window: '5m', by: ['service'],
+    ...tenant && { tenants: [tenant] },
   };
   const rows = Object.entries(values).map(([name, value]) =>
     `    ${name.padEnd(tenant ? 7 : 6)} = ${JSON.stringify(value)}\n`);
@@ -27,8 +28,8 @@ export function AlertRule({ wanted }) {
       <h2 id="alert-rule">Alert on this search</h2>
       <pre class="block">${rule}</pre>
       <div class="why">Add the rule to this node's configuration, or in a fleet to that of every writer, and reload.
-        ${' '}It counts new lines on all nodes. To be notified, add a <code>receiver</code> block or set
-        ${' '}<code>WEIR_NOTIFY_URL</code>.</div>
+        ${' '}It counts new lines on all nodes, for each service. To be notified, add a <code>receiver</code> block
+        ${' '}or set <code>WEIR_NOTIFY_URL</code>.</div>
       <div class="actions">
         <button type="button" onClick=${() => copyText(rule)}>Copy the rule</button>
         <button type="button" onClick=${() => dialog.current.close()}>Done</button>

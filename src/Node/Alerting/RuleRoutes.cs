@@ -1,0 +1,55 @@
+using Weir.Node.Alerting.Evaluation;
+using Weir.Node.Alerting.Rules;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Alerting;
+
+/// <param name="Problems">Rules that are skipped, or that probably do not work as intended.</param>
+internal sealed record RulesAnswer(IReadOnlyList<RuleView> Rules, IReadOnlyList<string> Problems);
+
+/// <param name="State"><c>firing</c>, <c>pending</c> or <c>inactive</c>.</param>
+/// <param name="Condition">The expression, or the short form in words.</param>
+/// <param name="File">"" for the short form.</param>
+/// <param name="Tenants">Empty for each tenant.</param>
+/// <param name="Receivers">Those that can match its alerts.</param>
+/// <param name="IsKept">Its file is invalid or missing, and its last valid form runs.</param>
+internal sealed record RuleView(
+    string Id, string Name, string State, string Condition, double ForSeconds, string File,
+    IReadOnlyList<string> Tenants, IReadOnlyList<RuleValue> Values, IReadOnlyList<string> Receivers, bool IsKept);
+
+/// <summary><c>/api/v1/alerts/rules</c>.</summary>
+internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
+{
+    public const string Path = AlertRoutes.Path + "/rules";
+
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, context => getService() switch
+    {
+        null => AdminServer.TextAsync(context, StatusCodes.Status409Conflict, "this node runs without alerts"),
+        { Context.IsHost: true } => AdminServer.TextAsync(context, StatusCodes.Status409Conflict, AlertRoutes.HostHint),
+        var service => AdminServer.JsonAsync(context, List(service)),
+    });
+
+    private static RulesAnswer List(AlertService service)
+    {
+        var settings = service.Settings;
+        var alerts = service.State.List().Active.ToLookup(alert => alert.Rule);
+        var rules = service.ListRules().Select(status => Describe(status, alerts[status.Rule.Id], settings));
+        var problems = settings.Faults.Where(fault =>
+            fault.Kind == AlertFaults.RuleInvalid || fault.Kind == NotificationFaults.UnknownLevel);
+        return new RulesAnswer(
+            [.. rules.OrderBy(rule => rule.Name, StringComparer.Ordinal)], [.. problems.Select(fault => fault.Cause)]);
+    }
+
+    private static RuleView Describe(RuleStatus status, IEnumerable<AlertRecord> alerts, AlertSettings settings)
+    {
+        var rule = status.Rule;
+        var state = alerts.Any(alert => alert.FiredAt > 0) ? "firing" : alerts.Any() ? "pending" : "inactive";
+        return new RuleView(
+            rule.Id, rule.Name, state, rule.Condition, rule.For.TotalSeconds, rule.File, rule.Expression.Scope.Tenants,
+            [.. status.Values.Select(one => double.IsFinite(one.Value ?? 0) ? one : one with { Value = null })],
+            [.. settings.Receivers.Where(receiver => receiver.MayAccept(rule)).Select(receiver => receiver.Name)],
+            status.IsKept);
+    }
+}
