@@ -37,6 +37,9 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
     /// <summary>Series whose labels break a limit.</summary>
     public Func<string, bool> IsInvalid { get; init; } = _ => false;
 
+    /// <summary>Series whose ingester fails now. The others are stored, and Mimir reports a rejection first.</summary>
+    public Func<string, bool> IsFailing { get; set; } = _ => false;
+
     public int SeriesMax { get; init; } = int.MaxValue;
 
     /// <summary>Stands before it, and may answer without it.</summary>
@@ -148,14 +151,17 @@ public sealed class SampleEndpoint(Func<int> next) : IPushClient
             Pushes.Add(samples.Count);
             var status = next();
             if (status is not (0 or 204)) return new(PushOutcome.Answered, status, TimeSpan.Zero, "scripted");
-            var refusal = Store(samples);
+            var reachable = samples.Where(sample => !IsFailing(sample.Series)).ToList();
+            var refusal = Store(reachable);
+            if (reachable.Count < samples.Count && !(IsMimir && refusal is not null))
+                return new(PushOutcome.Answered, 500, TimeSpan.Zero, "write failed");
             return status == 0 ? new(PushOutcome.Unknown, 0, TimeSpan.Zero, "the connection broke")
                 : new(PushOutcome.Answered, refusal is null ? 204 : 400, TimeSpan.Zero, refusal ?? "");
         }
     }
 
     /// <returns>The first refusal.</returns>
-    private string? Store(IReadOnlyList<(string Series, long Timestamp, double Value)> samples)
+    private string? Store(List<(string Series, long Timestamp, double Value)> samples)
     {
         // Both compare with what was committed before the request.
         var known = _last.Keys.ToHashSet();

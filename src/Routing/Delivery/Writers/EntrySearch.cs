@@ -73,6 +73,12 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
     protected virtual ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel) =>
         PushAsync(part, isInDoubt: false, Patience.Endless, cancel);
 
+    /// <summary>Sends the newest entry of each stream to hear the answer.</summary>
+    protected virtual ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel) =>
+        ProbeAsync(SelectNewest(streams), cancel);
+
+    protected static int[] SelectNewest(int[][] streams) => [.. streams.Select(stream => stream[^1]).Order()];
+
     /// <summary>Finds the streams that the endpoint takes, and refuses the others. It sends only the newest entry of
     /// each again: Loki and Prometheus accept that one twice and store it once.</summary>
     /// <param name="refuse">Called for streams that the endpoint does not take.</param>
@@ -82,7 +88,7 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
     {
         if (part.Length == 0) return;
         var streams = entries.ByStream(part);
-        var answer = await ProbeAsync([.. streams.Select(stream => stream[^1]).Order()], cancel);
+        var answer = await ProbeNewestAsync(streams, cancel);
         if (answer.Verdict == Verdict.Accepted) return;
         var (named, others) = SeparateNamed(part, answer);
         if (streams.Length == 1 || others.Length == 0) refuse(part, answer);
@@ -121,6 +127,7 @@ internal class EntrySearch(PushEntries entries, PushSender sender, RefusalMemory
         entries.Separate(part, entry => memory.WasRefused(entry.Stream)) is ([_, ..] known, [_, ..] others)
             ? [others, known] : null;
 
-    private ValueTask<Settlement> PushAsync(int[] part, bool isInDoubt, Patience patience, CancellationToken cancel) =>
+    protected ValueTask<Settlement> PushAsync(
+        int[] part, bool isInDoubt, Patience patience, CancellationToken cancel) =>
         sender.SettleAsync(entries.Slice(part) with { IsInDoubt = isInDoubt }, patience, cancel);
 }

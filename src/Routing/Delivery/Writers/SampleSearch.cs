@@ -5,12 +5,21 @@ namespace Weir.Routing.Delivery.Writers;
 /// <summary>The search after a refusal of a remote-write endpoint, which cannot be asked what it has.</summary>
 /// <remarks>An endpoint takes the samples of a series in order, and only the newest one twice. So the oldest sample is
 /// safe to send and tells whether there are newer ones. The newest is safe only when the older ones have had their
-/// chance: after it they are out of order.</remarks>
+/// chance: after it they are out of order. A failure can concern some series only, and a rejection of others hides it.
+/// So after a failure, each series with several samples is checked in a request of its own.</remarks>
 /// <param name="isRetaken">An earlier writer may have sent these samples, and later ones too.</param>
 internal sealed class SampleSearch(PushEntries entries, PushSender sender, RefusalMemory memory, bool isRetaken)
     : EntrySearch(entries, sender, memory)
 {
+    /// <summary>Series of a push that are checked one by one. The samples of further ones are unconfirmed.</summary>
+    private const int CheckedSeriesMax = 10_000;
+
+    /// <summary>Ends after the wait that follows the first failure.</summary>
+    private static readonly Patience Once = Patience.Endless with { AgesAt = DateTimeOffset.MinValue };
+
+    private readonly HashSet<int> _checked = []; // samples that had a request with only their series
     private readonly HashSet<string> _repeated = new(StringComparer.Ordinal); // series that still need a proof
+    private int _checkedSeries;
     private int? _overdraftMax; // of the resend budget; null while the search is not charged to it
 
     public override async ValueTask RunAsync(Settlement settled, CancellationToken cancel)
@@ -47,8 +56,24 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
 
     protected override ValueTask<Settlement> ProbeAsync(int[] part, CancellationToken cancel)
     {
-        if (_overdraftMax is not null && part.Length > 1) Memory.Resends.Spend(part.Length);
+        Charge(part);
         return base.ProbeAsync(part, cancel);
+    }
+
+    /// <remarks>If this request fails, the push may have failed too, behind its rejection. A retry could then store a
+    /// newest sample ahead of the older ones.</remarks>
+    protected override async ValueTask<Settlement> ProbeNewestAsync(int[][] streams, CancellationToken cancel)
+    {
+        var part = Join(streams);
+        if (ListUnchecked(part).Length == 0) return await base.ProbeNewestAsync(streams, cancel);
+        var newest = SelectNewest(streams);
+        Charge(newest);
+        var answer = await PushAsync(newest, isInDoubt: false, Once, cancel);
+        if (!answer.HasAged) return answer;
+        if (answer.Verdict == Verdict.Failed) await ResendEachAsync(part, answer, cancel);
+        var open = Entries.ByStream(Entries.NotRefused(part));
+        return open.Length > 0 ? await base.ProbeNewestAsync(open, cancel)
+            : answer with { Decision = new Decision(Verdict.Accepted) };
     }
 
     protected override (int[] Named, int[] Others) SeparateNamed(int[] part, in Settlement answer)
@@ -77,12 +102,17 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
             return;
         }
 
-        if (settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled))
+        var mayBeRepeated = settled.IsInDoubt && SampleRefusal.IsOutOfOrder(settled);
+        if (mayBeRepeated && Entries.ByStream(part).Length > 1 && Older(part).Length > 0)
+        {
+            if (await TryCheckEachAsync(part, settled, cancel)) return;
+        }
+        else if (mayBeRepeated)
         {
             var (isRepeated, open) = await CheckRepeatedAsync(part, settled, cancel);
             if (isRepeated)
             {
-                await NoteRepeatedAsync(part, cancel);
+                NoteRepeated(part);
                 return;
             }
 
@@ -104,6 +134,11 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
         }
     }
 
+    private void Charge(int[] probe)
+    {
+        if (_overdraftMax is not null && probe.Length > 1) Memory.Resends.Spend(probe.Length);
+    }
+
     /// <summary>Remembers the series whose newest sample is refused, and forgets the others.</summary>
     private void NoteOutcomes(int[] part)
     {
@@ -119,15 +154,58 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
         Entries.Separate(Entries.NotRefused(Entries.All), one => _repeated.Contains(one.Stream)).Matching,
         isInDoubt: true, cancel);
 
-    /// <summary>Whether samples are out of order because an earlier attempt has stored them. That attempt was stored
-    /// whole or not at all, so a few series stand for all.</summary>
+    /// <summary>The series with several samples that have not had a request of their own.</summary>
+    private int[][] ListUnchecked(int[] part) =>
+        Array.FindAll(Entries.ByStream(part), series => series.Length > 1 && !_checked.Contains(series[0]));
+
+    /// <returns>False if too many were checked: the series is then unconfirmed.</returns>
+    private bool TryBeginCheck(int[] series, in Settlement settled)
+    {
+        _checked.UnionWith(series);
+        if (++_checkedSeries <= CheckedSeriesMax) return true;
+        Entries.Refuse(series, settled.AsUnconfirmed());
+        return false;
+    }
+
+    /// <summary>At an endpoint that keeps valid samples, lets the samples of each series have their chance.</summary>
+    private async ValueTask ResendEachAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        foreach (var series in ListUnchecked(part))
+        {
+            if (!TryBeginCheck(series, settled)) continue;
+            var answer = await PushAsync(series, isInDoubt: false, Patience.Endless, cancel);
+            if (answer.Verdict is not (Verdict.Accepted or Verdict.Tainted))
+                Entries.Refuse(series, answer.AsUnconfirmed());
+        }
+    }
+
+    /// <summary>At an endpoint that rolls back, finds the series that an earlier attempt has stored, and sends the
+    /// others.</summary>
+    /// <returns>False, with nothing sent, if all were checked before.</returns>
+    private async ValueTask<bool> TryCheckEachAsync(int[] part, Settlement settled, CancellationToken cancel)
+    {
+        var followed = ListUnchecked(part);
+        if (followed.Length == 0) return false;
+        var missing = new List<int[]>();
+        foreach (var series in followed)
+        {
+            if (!TryBeginCheck(series, settled)) continue;
+            var (isRepeated, open) = await CheckRepeatedAsync(series, settled, cancel);
+            if (isRepeated) NoteRepeated(series);
+            else missing.Add(open);
+        }
+
+        await SendAsync([Join(missing), [.. part.Except(Join(followed))]], isInDoubt: true, cancel);
+        return true;
+    }
+
+    /// <summary>Whether samples are out of order because an earlier attempt has stored them.</summary>
+    /// <param name="part">One series, or series with one sample each, which the final proof sends whole.</param>
     /// <returns>Also the samples that are not settled yet.</returns>
     private async ValueTask<(bool IsRepeated, int[] Open)> CheckRepeatedAsync(
         int[] part, Settlement settled, CancellationToken cancel)
     {
-        var all = Entries.ByStream(part);
-        var followed = Array.FindAll(all, series => series.Length > 1);
-        foreach (var series in Spread(followed.Length > 0 ? followed : all))
+        foreach (var series in Spread(Entries.ByStream(part)))
         {
             foreach (var at in new[] { 0, Math.Max(series.Length - 2, 0) }.Distinct())
             {
@@ -142,14 +220,10 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
         return (true, part);
     }
 
-    /// <summary>Series with several samples do not stand for those with one: a search may have been ended between them.
-    /// </summary>
-    private async ValueTask NoteRepeatedAsync(int[] part, CancellationToken cancel)
+    private void NoteRepeated(int[] part)
     {
-        var followed = Older(part).Select(place => Entries[place].Stream).ToHashSet(StringComparer.Ordinal);
-        var (repeated, single) = Entries.Separate(part, one => followed.Count == 0 || followed.Contains(one.Stream));
-        _repeated.UnionWith(repeated.Select(place => Entries[place].Stream));
-        await SendAsync([single], isInDoubt: true, cancel);
+        _repeated.UnionWith(part.Select(place => Entries[place].Stream));
+        _checked.UnionWith(part);
     }
 
     /// <summary>Settles a part of which the endpoint says that it has kept all valid samples.</summary>
@@ -177,6 +251,8 @@ internal sealed class SampleSearch(PushEntries entries, PushSender sender, Refus
             await RefuseTooOldAsync(part, settled.IsInDoubt, areSeriesValid: false, cancel);
             NoteOutcomes(part);
         }
+
+        if (settled.IsInDoubt) await ResendEachAsync(Entries.NotRefused(others), settled, cancel);
 
         var open = Entries.NotRefused(others);
         if (!mayResend) Entries.Refuse(open, AsUnproven(settled, settled.IsInDoubt));

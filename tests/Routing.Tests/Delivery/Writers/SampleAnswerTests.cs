@@ -79,6 +79,59 @@ public sealed class SampleAnswerTests
         AssertFates(endpoint, 300, "");
     }
 
+    public static TheoryData<bool, string, int> PartialFailures()
+    {
+        var cases = new TheoryData<bool, string, int>();
+        foreach (var series in "m0 m1 m3 m8".Split(' '))
+        {
+            for (var requests = 1; requests <= 16; requests *= 2)
+            {
+                cases.Add(false, series, requests);
+                cases.Add(true, series, requests);
+            }
+        }
+
+        return cases;
+    }
+
+    [Theory]
+    [MemberData(nameof(PartialFailures))]
+    public void A_series_that_failed_beside_stored_ones_is_delivered_whenever_it_recovers(
+        bool isMimir, string failing, int requests)
+    {
+        var endpoint = new SampleEndpoint { IsMimir = isMimir };
+        endpoint.IsFailing = series => Is(series, failing) && endpoint.Pushes.Count <= requests;
+
+        Deliver(endpoint, Scrapes(9, 1000, 2000, 3000), Scrapes(9, 4000));
+
+        AssertFates(endpoint, 36, "");
+    }
+
+    [Fact]
+    public void A_failure_behind_the_rejection_of_another_series_loses_no_sample()
+    {
+        var endpoint = new SampleEndpoint { IsMimir = true, IsInvalid = series => Is(series, "m0") };
+        endpoint.IsFailing = series => Is(series, "m3") && endpoint.Pushes.Count <= 10;
+
+        Deliver(endpoint, Scrapes(9, 1000, 2000, 3000));
+
+        AssertFates(endpoint, 24, "ingester_error 3");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_failure_of_a_push_with_one_sample_per_series_costs_one_retry(bool isMimir)
+    {
+        var endpoint = new SampleEndpoint { IsMimir = isMimir };
+        endpoint.IsFailing = series => Is(series, "m3") && endpoint.Pushes.Count == 1;
+
+        Deliver(endpoint, Scrapes(100, 1000));
+
+        AssertFates(endpoint, 100, "");
+        Assert.Equal([100, 100], endpoint.Pushes);
+    }
+
     [Fact]
     public void What_Mimir_may_have_kept_or_not_is_unconfirmed()
     {
