@@ -23,7 +23,7 @@ internal sealed class StreamTable
     public const int Others = 0;
 
     /// <summary>Transactions after which their counts are added up.</summary>
-    private const int ChangesMax = 256;
+    public const int ChangesMax = 256;
 
     private const int Unknown = -1;
 
@@ -159,15 +159,16 @@ internal sealed class StreamTable
     /// that have been silent for longest.</summary>
     private void Prune(long hour)
     {
+        _database.Execute($"DELETE FROM stream_hours WHERE hour <= {hour - LedgerTable.HoursMax}");
         var rows = _database.Number("SELECT count(*) FROM stream_hours");
-        var until = rows > RowsMax
-            ? _database.Number($"SELECT hour FROM stream_hours ORDER BY hour LIMIT 1 OFFSET {rows - RowsMax}")
-            : hour - LedgerTable.HoursMax;
-        _database.Execute(
-            $"""
-            DELETE FROM stream_hours WHERE hour <= {until};
-            DELETE FROM streams WHERE id NOT IN (SELECT stream FROM stream_hours)
-            """);
+        if (rows > RowsMax)
+        {
+            var until =
+                _database.Number($"SELECT hour FROM stream_hours ORDER BY hour LIMIT 1 OFFSET {rows - RowsMax}");
+            MoveToOthers($"hour <= {until} AND (stream > 0 OR hour > {hour})", hour);
+        }
+
+        _database.Execute("DELETE FROM streams WHERE id NOT IN (SELECT stream FROM stream_hours)");
         _streams.Clear();
         _rows = _database.Number("SELECT count(*) FROM streams");
         if (_rows < StreamsMax) return;
@@ -175,11 +176,21 @@ internal sealed class StreamTable
             $"""
             DELETE FROM streams WHERE id IN (
                 SELECT stream FROM stream_hours WHERE stream > 0
-                GROUP BY stream ORDER BY max(hour) LIMIT {StreamsMax / 10});
-            DELETE FROM stream_hours WHERE stream > 0 AND stream NOT IN (SELECT id FROM streams)
+                GROUP BY stream ORDER BY max(hour) LIMIT {StreamsMax / 10})
             """);
+        MoveToOthers("stream > 0 AND stream NOT IN (SELECT id FROM streams)", hour);
         _rows = Unknown;
     }
+
+    /// <summary>Keeps only the number of these entries, so that an audit reports them as not compared.</summary>
+    /// <param name="hour">Later hours count as this one, which bounds the rows that remain.</param>
+    private void MoveToOthers(string condition, long hour) => _database.Execute(
+        $"""
+        INSERT INTO stream_hours
+            SELECT min(hour, {hour}), {Others}, sum(max(entries, 0)), 0 FROM stream_hours WHERE {condition} GROUP BY 1
+            ON CONFLICT DO UPDATE SET entries = entries + excluded.entries;
+        DELETE FROM stream_hours WHERE {condition}
+        """);
 }
 
 /// <param name="Stream">Its id.</param>

@@ -7,8 +7,9 @@ namespace Weir.Node.Tests.Spool;
 /// <summary>The counts that an audit asks the spool for.</summary>
 public sealed class StreamTableTests : IAsyncDisposable
 {
-    private const int Hour = 480_000;
     private const int New = 100;
+
+    private static readonly int Hour = (int)(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() / 3600);
 
     private readonly SpoolRig _rig = new();
     private readonly LabelSets _labels = new();
@@ -30,6 +31,19 @@ public sealed class StreamTableTests : IAsyncDisposable
         Assert.Equal(2 * New, counts.Others);
         var known = Assert.Single(counts.Streams, stream => stream.Hours[0].Entries > 1);
         Assert.Equal(($$"""{n="{{StreamTable.StreamsMax - 1}}"}""", 3), (known.Labels, known.Hours[0].Entries));
+    }
+
+    [Fact]
+    public async Task Streams_that_make_room_for_new_ones_stay_in_the_sum()
+    {
+        _rig.Open();
+        await SendAsync(0, StreamTable.StreamsMax);
+
+        for (var i = 0; i < StreamTable.ChangesMax; i++) await SendAsync(StreamTable.StreamsMax + i, 1);
+
+        var counts = await _rig.Spool.CountStreamsAsync(Hour, default);
+        Assert.InRange(counts.Streams.Count, 1, StreamTable.StreamsMax - New);
+        Assert.Equal(StreamTable.StreamsMax + StreamTable.ChangesMax, counts.Streams.Count + counts.Others);
     }
 
     private async Task SendAsync(int first, int count)
