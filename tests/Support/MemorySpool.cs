@@ -29,6 +29,9 @@ public sealed class MemorySpool : ISpool
     /// <summary>Called at the start of each read: may throw.</summary>
     public Action Reading { get; set; } = () => { };
 
+    /// <summary>Called before the backlogs are listed; it may throw.</summary>
+    public Action Listing { get; set; } = () => { };
+
     public int Commits { get; private set; }
 
     /// <summary>What the disk is said to have lost.</summary>
@@ -117,6 +120,7 @@ public sealed class MemorySpool : ISpool
 
     public ValueTask<IReadOnlyList<LaneBacklog>> ListBacklogsAsync(CancellationToken cancel)
     {
+        Listing();
         lock (_gate)
         {
             var owed = from one in _fragments.Values

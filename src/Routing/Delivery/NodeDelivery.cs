@@ -134,7 +134,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _committing = Supervisor.CreateChild("committer", "committer")
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
         _watching = Task.WhenAll(
-            WatchOrphansAsync(_stop.Token),
+            Supervisor.CreateChild("orphans", "loop").RunAsync(WatchOrphansAsync, RestartPolicy.Forever, _stop.Token),
             Supervisor.CreateChild("limiter", "loop")
                 .RunAsync(_backlogs.EnforceLimitsAsync, RestartPolicy.Forever, _stop.Token));
     }

@@ -42,6 +42,7 @@ internal sealed class BacklogController(
             IsBehind = true;
             lanes.SuspendStarts();
             await change();
+            if (lanes.Stale.NeedsReload) await ReloadAllAsync(cancel);
             for (var round = 0; round < RoundsMax && await PlanAsync(cancel) is [_, ..] actions; round++)
                 await ExecuteAsync(actions, cancel);
             IsBehind = false;
@@ -164,6 +165,15 @@ internal sealed class BacklogController(
             if (hasDropped) continue;
             await gate.Changed.WaitAsync(gate.IsNearLimit ? ReviewEvery : Timeout.InfiniteTimeSpan, time, cancel);
         }
+    }
+
+    private async ValueTask ReloadAllAsync(CancellationToken cancel)
+    {
+        await lanes.Stale.ReadAsync([], cancel); // the other lanes keep running while the disk still fails
+        await lanes.StopAsync(_ => true);
+        await committer.RunBetweenCommitsAsync(
+            () => lanes.LoadAsync(lanes.ListAll(), CancellationToken.None), cancel, afterAcknowledgements: true);
+        lanes.Stale.Clear();
     }
 
     private ValueTask StoreAsync(List<Fragment> fragments, CancellationToken cancel) =>

@@ -45,6 +45,8 @@ internal sealed class LaneSet(
 
     public bool IsInFleet => fleet is not null;
 
+    public StaleLanes Stale { get; } = new(spool);
+
     /// <summary>Sets the settings for new runners and fragments. Existing runners are not affected.</summary>
     public void Configure(string destination, DestinationSettings settings)
     {
@@ -170,11 +172,10 @@ internal sealed class LaneSet(
     /// <param name="reset">Lanes without a runner whose fragments were moved. They are rebuilt from the spool.</param>
     public async ValueTask LoadAsync(IReadOnlyCollection<LaneKey> reset, CancellationToken cancel)
     {
-        lock (_gate)
-            foreach (var key in reset) _lanes.GetValueOrDefault(key)?.Clear();
-        var backlogs = await spool.ListBacklogsAsync(cancel);
+        var backlogs = await Stale.ReadAsync(reset, cancel);
         lock (_gate)
         {
+            foreach (var key in reset) _lanes.GetValueOrDefault(key)?.Clear();
             foreach (var backlog in backlogs)
             {
                 var lane = _lanes.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane);
@@ -238,6 +239,7 @@ internal sealed class LaneSet(
             foreach (var lane in _lanes.Values)
             {
                 if (lane.IsEmpty || _running.ContainsKey(lane.Key) || !which(lane.Key)) continue;
+                if (Stale.Contains(lane.Key)) continue; // it may not be an orphan
                 Start(lane, discarding[lane] = new LaneDiscarder(lane, context));
             }
         }
@@ -334,7 +336,7 @@ internal sealed class LaneSet(
     private LaneSnapshot Capture(Lane lane, EndpointRoute route) =>
         new(GetStatus(lane), route, lane.CanDrop, IsRunning: FindRunner(lane.Key) is { MayBePaused: false });
 
-    private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status
+    private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status ?? Stale.Describe(lane)
         ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan
             : lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }));
 
@@ -348,7 +350,7 @@ internal sealed class LaneSet(
 
     private void EnsureRunner(Lane lane)
     {
-        if (_areStartsSuspended || _running.ContainsKey(lane.Key)
+        if (_areStartsSuspended || _running.ContainsKey(lane.Key) || Stale.Contains(lane.Key)
             || !_destinations.TryGetValue(lane.Key.Destination, out var destination)
             || CreateRunner(lane, destination.Settings) is not { } runner) return;
         Start(lane, runner);

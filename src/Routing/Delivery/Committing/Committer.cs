@@ -95,7 +95,7 @@ internal sealed class Committer : ISourcePositions
     }
 
     /// <summary>Runs something that changes the spool, between two commits.</summary>
-    /// <exception cref="IOException">What the step has thrown.</exception>
+    /// <exception cref="IOException">The step has failed, also by another exception.</exception>
     /// <param name="afterAcknowledgements">The spool has all earlier acknowledgements when the step runs.</param>
     public async ValueTask RunBetweenCommitsAsync(
         Func<ValueTask> run, CancellationToken cancel, bool afterAcknowledgements = false)

@@ -53,6 +53,9 @@ internal sealed class CommitterEvents(NodeEvents node)
         }
     }
 
+    public void CommitterFaulted(Exception fault) =>
+        SetSpoolTrouble(SpoolFaults.CommitterCrashed.Create().With("exception", fault.GetType().Name));
+
     public void CommitsAgain()
     {
         SetSpoolTrouble(null);

@@ -59,10 +59,12 @@ internal sealed class CommitterLoop(
     private readonly PendingAcknowledgements _acknowledged = new();
     private readonly List<SourceKey> _forgotten = [];
     private readonly List<TaskCompletionSource> _flushes = [];
+    private readonly Queue<Committer.Step> _steps = new();
     private long? _waitingSince;
     private long? _groupedAt; // when fragments or positions were last looked through for a commit
     private int _failures;
     private SpoolLimit? _full;
+    private bool _isStopping;
 
     /// <summary>Called for each fragment before it is stored; it may give it other endpoints.</summary>
     public Action<Fragment>? Storing { get; init; }
@@ -77,12 +79,31 @@ internal sealed class CommitterLoop(
     public async Task RunAsync(CancellationToken cancel)
     {
         events.Ledger.RequestCommit = inbox.Work.Set;
+        try
+        {
+            await CommitUntilStoppedAsync(cancel);
+        }
+        catch (Exception fault) when (!cancel.IsCancellationRequested)
+        {
+            _events.CommitterFaulted(fault);
+            inbox.Work.Set(); // the next run continues with what this one has taken
+            if (++_failures < StopAttemptsMax || !_isStopping) throw;
+            CompleteFlushes(stopping: true);
+        }
+
+        foreach (var pending in _round.Concat(_waiting)) pending.Abandon(); // the spool did not store it
+        _round.Clear();
+        _waiting.Clear();
+    }
+
+    private async Task CommitUntilStoppedAsync(CancellationToken cancel)
+    {
         for (var stopping = false; !stopping;)
         {
             if (_full is not null) await inbox.Work.WaitAsync(FullRetryInterval, time, cancel);
             else if (_failures == 0 && _waiting.Count == 0 && _flushes.Count == 0) await inbox.Work.WaitAsync(cancel);
             await WaitForGroupAsync(cancel);
-            stopping = Collect();
+            stopping = _isStopping = Collect();
             await RunStepsAsync(cancel);
             await ChooseAsync(stopping, cancel);
             if (_round.Count + _waiting.Count + _ready.Count + _notes.Count > 0) _groupedAt = time.GetTimestamp();
@@ -95,10 +116,6 @@ internal sealed class CommitterLoop(
             CompleteFlushes(stopping);
             Turned?.Invoke();
         }
-
-        foreach (var pending in _round.Concat(_waiting)) pending.Abandon(); // the spool did not store it
-        _round.Clear();
-        _waiting.Clear();
     }
 
     /// <summary>Waits until a commit is due. Meanwhile it commits acknowledgements.</summary>
@@ -143,7 +160,8 @@ internal sealed class CommitterLoop(
 
     private async ValueTask RunStepsAsync(CancellationToken cancel)
     {
-        foreach (var step in inbox.TakeSteps(_acknowledged))
+        foreach (var step in inbox.TakeSteps(_acknowledged)) _steps.Enqueue(step);
+        while (_steps.TryDequeue(out var step))
         {
             try
             {
@@ -155,6 +173,12 @@ internal sealed class CommitterLoop(
             catch (IOException failure)
             {
                 step.Done.TrySetException(failure);
+            }
+            catch (Exception fault)
+            {
+                // Its caller recovers as from a disk failure, and the supervisor counts the fault.
+                step.Done.TrySetException(new IOException($"{fault.GetType().Name}: {fault.Message}", fault));
+                throw;
             }
         }
     }

@@ -1,0 +1,57 @@
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Routing.Delivery.Backlogs;
+
+/// <summary>Remembers that the spool has changed and its backlogs could not be read afterwards. Thread-safe.</summary>
+/// <remarks>Lanes that took part in a move get no runner meanwhile: they would send newer fragments before the moved
+/// ones.</remarks>
+internal sealed class StaleLanes(ISpool spool)
+{
+    private readonly Lock _gate = new();
+    private readonly HashSet<LaneKey> _moved = [];
+    private Fault? _fault;
+
+    /// <summary>Any lane may lack fragments that the spool has.</summary>
+    public bool NeedsReload => Volatile.Read(ref _fault) is not null;
+
+    /// <param name="moved">They become stale if the read fails.</param>
+    public async ValueTask<IReadOnlyList<LaneBacklog>> ReadAsync(
+        IReadOnlyCollection<LaneKey> moved, CancellationToken cancel)
+    {
+        try
+        {
+            return await spool.ListBacklogsAsync(cancel);
+        }
+        catch (Exception failure)
+        {
+            lock (_gate)
+            {
+                _moved.UnionWith(moved);
+                _fault = SpoolFaults.Unreadable.Create().With("error", failure.Message);
+            }
+
+            throw;
+        }
+    }
+
+    public bool Contains(LaneKey lane)
+    {
+        lock (_gate) return _moved.Contains(lane);
+    }
+
+    /// <returns>Null unless the lane is stale.</returns>
+    public LaneStatus? Describe(Lane lane) => Contains(lane.Key)
+        ? lane.StatusAsOrphan.With(Volatile.Read(ref _fault)) with { State = LaneState.Retrying } : null;
+
+    /// <summary>All lanes have been rebuilt from the spool.</summary>
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            _moved.Clear();
+            _fault = null;
+        }
+    }
+}
