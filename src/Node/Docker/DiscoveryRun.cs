@@ -56,20 +56,10 @@ internal sealed class DiscoveryRun
     /// <summary>Nobody named this engine, and it has never answered.</summary>
     public bool IsOptional { get; set; }
 
-    public async Task RunAsync(CancellationToken cancel)
+    public Task RunAsync(CancellationToken cancel)
     {
         var feed = EngineEventFeed.CreateForChanges(_engine, _changes.Writer, EventsReport, _host.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var events = feed.RunAsync(both.Token);
-        try
-        {
-            await ListAsync(both.Token);
-        }
-        finally
-        {
-            await both.CancelAsync();
-            await events.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        return Supervision.RunAllAsync([feed.RunAsync, ListAsync], cancel);
     }
 
     private async Task ListAsync(CancellationToken cancel)

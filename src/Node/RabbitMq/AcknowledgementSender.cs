@@ -29,8 +29,11 @@ internal sealed class AcknowledgementSender
 
     /// <summary>Any thread.</summary>
     /// <returns>False when it was acknowledged before.</returns>
+    /// <exception cref="Exception">Sending has ended with a fault. It is the caller's to restart the session.
+    /// </exception>
     public bool TryAdd(ulong tag)
     {
+        if (_sending.IsFaulted) _sending.GetAwaiter().GetResult();
         lock (_gate)
         {
             if (!_inHand.Remove(tag)) return false;

@@ -42,8 +42,9 @@ internal sealed class GivenUpMessages(
             {
                 // The type names the queue of one that was put at the end of this queue again.
                 var origin = message.Type.Length > 0 ? message.Type : message.Origin;
-                returns[origin] = ReturnAsync(
-                    returns.GetValueOrDefault(origin, Task.CompletedTask), reader, message, origin, ending.Token);
+                var before = returns.GetValueOrDefault(origin, Task.CompletedTask);
+                if (before.IsFaulted) await before;
+                returns[origin] = ReturnAsync(before, reader, message, origin, ending.Token);
             }
         }
         finally

@@ -28,6 +28,16 @@ public sealed class AcknowledgementSenderTests
     }
 
     [Fact]
+    public async Task An_unexpected_fault_of_the_sender_reaches_the_next_caller()
+    {
+        var sender = new AcknowledgementSender((_, _) => throw new FormatException());
+        sender.AddAlone(1);
+        await Assert.ThrowsAsync<FormatException>(() => sender.StopAsync().AsTask());
+
+        Assert.Throws<FormatException>(() => sender.TryAdd(2));
+    }
+
+    [Fact]
     public async Task A_message_is_acknowledged_once_however_often_it_is_said()
     {
         var broker = new Deliveries();

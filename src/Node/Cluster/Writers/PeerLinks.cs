@@ -29,19 +29,27 @@ internal sealed class PeerLinks(
     public async Task RunAsync(CancellationToken cancel)
     {
         var running = new Dictionary<string, Task>(StringComparer.Ordinal);
+        using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
         {
             while (true)
             {
+                foreach (var failed in running.Values.Where(link => link.IsFaulted)) await failed;
                 string[] ids;
                 lock (_addresses) ids = [.. _addresses.Keys];
                 foreach (var id in ids.Where(id => running.GetValueOrDefault(id)?.IsCompleted ?? true))
-                    running[id] = KeepAsync(id, cancel);
+                {
+                    running[id] = KeepAsync(id, all.Token);
+                    _ = running[id].ContinueWith(
+                        _ => _met.Set(), all.Token, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                }
+
                 await _met.WaitAsync(cancel);
             }
         }
         finally
         {
+            await all.CancelAsync();
             await Task.WhenAll(running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -1,5 +1,6 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Attributes;
@@ -51,8 +52,8 @@ internal sealed class MetadataWatch
     public IReadOnlyList<Fault> Faults =>
         _others.Select(IObjectWatch (other) => other.Watch).Prepend(_pods).ListFaults();
 
-    public Task RunAsync(CancellationToken cancel) => Task.WhenAll(
-        _others.Select(other => other.Watch.RunAsync(cancel)).Append(_pods.RunAsync(cancel)));
+    public Task RunAsync(CancellationToken cancel) => Supervision.RunAllAsync(
+        [.. _others.Select(Func<CancellationToken, Task> (other) => other.Watch.RunAsync), _pods.RunAsync], cancel);
 
     /// <summary>What is known now. Objects that have not changed are taken over.</summary>
     /// <param name="before">Of this watch.</param>

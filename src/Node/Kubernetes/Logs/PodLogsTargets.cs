@@ -1,6 +1,7 @@
 using Weir.Node.Kubernetes.Api;
 using Weir.Node.Kubernetes.Targets;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
@@ -21,7 +22,7 @@ internal sealed class PodLogsTargets(KubernetesApi api, PodLogsOptions options, 
 
     /// <summary>Keeps the objects current until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) =>
-        Task.WhenAll(_wanted.RunAsync(cancel), _namespaces.RunAsync(cancel), _pods.RunAsync(cancel));
+        Supervision.RunAllAsync([_wanted.RunAsync, _namespaces.RunAsync, _pods.RunAsync], cancel);
 
     /// <param name="unusable">Objects that select nothing, and why.</param>
     public IReadOnlyDictionary<string, PodTarget> Find(LabelSets sets, out IReadOnlyList<string> unusable)

@@ -1,4 +1,5 @@
 using Weir.Node.Kubernetes.Api;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Kubernetes.Targets;
@@ -66,7 +67,8 @@ internal sealed class ClusterObjects
     public IReadOnlyList<Fault> Faults => _watches.ListFaults();
 
     /// <summary>Keeps all of them current until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancel) => Task.WhenAll(_watches.Select(watch => watch.RunAsync(cancel)));
+    public Task RunAsync(CancellationToken cancel) =>
+        Supervision.RunAllAsync(_watches.Select(Func<CancellationToken, Task> (watch) => watch.RunAsync), cancel);
 
     /// <summary>Nothing, where the role does not need them.</summary>
     private WatchedObjects<T> Watch<T>(KubernetesRole role, string group, string resource, bool isNamespaced = true)

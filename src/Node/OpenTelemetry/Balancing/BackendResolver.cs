@@ -110,7 +110,7 @@ internal sealed class BackendResolver(
         var watch = new ObjectWatch<EndpointSlice>(
             api, $"apis/discovery.k8s.io/v1/namespaces/{Uri.EscapeDataString(space)}/endpointslices",
             $"&labelSelector={Uri.EscapeDataString($"{ServiceLabel}={name}")}", changed.Set, time);
-        return Together.RunAsync(watch.RunAsync, TellAsync, cancel);
+        return Supervision.RunAllAsync([watch.RunAsync, TellAsync], cancel);
 
         async Task TellAsync(CancellationToken either)
         {

@@ -4,6 +4,7 @@ using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -41,7 +42,7 @@ internal sealed class LoadBalancer : Component<LoadBalancingOptions>, ITelemetry
     public IInlet<TelemetryBatch> Open() => _signals.Open();
 
     public override Task RunAsync(CancellationToken cancel) =>
-        Together.RunAsync(_signals.RunAsync, either => _arguments.RunAsync(FollowAsync, either), cancel);
+        Supervision.RunAllAsync([_signals.RunAsync, either => _arguments.RunAsync(FollowAsync, either)], cancel);
 
     public override async ValueTask DisposeAsync()
     {

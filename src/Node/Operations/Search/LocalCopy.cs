@@ -8,6 +8,7 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 
@@ -39,6 +40,8 @@ internal sealed class LocalCopy : IAsyncDisposable
     private readonly NodeEvents _events;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
+    private readonly Supervisor _supervisor;
+    private readonly CancellationTokenSource _stop = new(); // ends restarts, not a run
     private readonly Task _copying;
     private NodeDelivery? _delivery;
     private Func<Uri>? _address;
@@ -50,7 +53,8 @@ internal sealed class LocalCopy : IAsyncDisposable
         (_store, _settings, _events, _time) = (store, settings, events, time);
         _waiting.Writer.TryWrite(null);
         _timer = time.CreateTimer(_ => _waiting.Writer.TryWrite(null), null, ExpireEvery, ExpireEvery);
-        _copying = Task.Run(CopyAsync);
+        _supervisor = new Supervisor("local copy", "loop", events, time);
+        _copying = Task.Run(() => _supervisor.RunAsync(_ => CopyAsync(), RestartPolicy.Forever, _stop.Token));
     }
 
     /// <param name="address">Where the node listens: what it pushes to itself is in the store anyway.</param>
@@ -58,6 +62,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     {
         (_delivery, _address) = (delivery, address);
         delivery.Stored = Take;
+        delivery.Supervisor.Adopt(_supervisor);
     }
 
     /// <summary>Stores what waits. Call it after the delivery has ended.</summary>
@@ -65,7 +70,9 @@ internal sealed class LocalCopy : IAsyncDisposable
     {
         await _timer.DisposeAsync();
         _waiting.Writer.TryComplete();
-        await _copying;
+        await _stop.CancelAsync();
+        await _copying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
     }
 
     /// <summary>Runs on the committer's loop, so it only copies the bytes.</summary>
@@ -98,10 +105,19 @@ internal sealed class LocalCopy : IAsyncDisposable
             {
                 LeaveOut("store_failed", piece, failure.Message);
             }
-
-            if (piece?.Body.Array is not { } rented) continue;
-            Interlocked.Add(ref _waitingBytes, -rented.Length);
-            ArrayPool<byte>.Shared.Return(rented);
+            catch (Exception)
+            {
+                CountLeftOut("store_failed", piece?.Facts.Entries ?? 0);
+                throw;
+            }
+            finally
+            {
+                if (piece?.Body.Array is { } rented)
+                {
+                    Interlocked.Add(ref _waitingBytes, -rented.Length);
+                    ArrayPool<byte>.Shared.Return(rented);
+                }
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -40,8 +41,8 @@ internal sealed class SignalDestinations : IAsyncDisposable
         foreach (var destination in _destinations) destination.Reloaded();
     }
 
-    public Task RunAsync(CancellationToken cancel) =>
-        Task.WhenAll(_destinations.Select(destination => destination.RunAsync(cancel)));
+    public Task RunAsync(CancellationToken cancel) => Supervision.RunAllAsync(
+        _destinations.Select(Func<CancellationToken, Task> (destination) => destination.RunAsync), cancel);
 
     public async ValueTask DisposeAsync()
     {

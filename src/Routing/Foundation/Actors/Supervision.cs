@@ -31,6 +31,28 @@ public static class Supervision
         }
     }
 
+    /// <summary>Runs loops that share a supervisor. When one faults, the others are cancelled, so that the supervisor
+    /// gets the fault. <see cref="Task.WhenAll(Task[])"/> alone would hide it while any of them runs.</summary>
+    internal static async Task RunAllAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken cancel)
+    {
+        using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        await Task.WhenAll(loops.Select(RunOneAsync));
+
+        async Task RunOneAsync(Func<CancellationToken, Task> loop)
+        {
+            var hasReturned = false;
+            try
+            {
+                await loop(all.Token);
+                hasReturned = true;
+            }
+            finally
+            {
+                if (!hasReturned) all.Cancel();
+            }
+        }
+    }
+
     /// <summary>Waits for the end of a cancelled task.</summary>
     public static async ValueTask EndedAsync(Task cancelled)
     {

@@ -91,6 +91,27 @@ public sealed class LocalCopyTests : SearchTrial
         Assert.Equal([(Sent, "a record")], lines.Lines.Select(line => (line.Timestamp, line.Text)));
     }
 
+    [Fact]
+    public async Task Copying_continues_after_an_unexpected_fault()
+    {
+        var store = OpenStore();
+        await using var rig = await ClusterRig.StartAsync();
+        var calls = 0;
+        var settings = new CopySettings(
+            Decades, () => Interlocked.Increment(ref calls) == 1 ? throw new FormatException() : long.MaxValue);
+        await using (Follow(rig, store, settings))
+        {
+            await ApplyAsync(rig, "loki.write.a", "loki:3100");
+            await SendAsync(rig, "loki.write.a", ["one"u8.ToArray()]);
+            await DeliveredAsync(1);
+            await SendAsync(rig, "loki.write.a", ["two"u8.ToArray()]);
+            await Signals.PollAsync("the second line's turn", () => Volatile.Read(ref calls) == 2);
+        }
+
+        Assert.Equal(1, Count(store));
+        Assert.Equal(1, rig.Metrics.Sum("weir_store_uncopied_lines_total"));
+    }
+
     private static LocalCopy Follow(ClusterRig rig, LogStore store, CopySettings settings)
     {
         var copy = new LocalCopy(store, settings, new NodeEvents(rig.Log, rig.Metrics), TimeProvider.System);
