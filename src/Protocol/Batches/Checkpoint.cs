@@ -184,6 +184,19 @@ public sealed class Checkpoint(SourcePosition position, long sequence, ICheckpoi
     public Checkpoint NextReleased() =>
         Next(--_keepers == 0 ? position : Position, Earlier is { IsHeldBack: true } ? Earlier.NextReleased() : null);
 
+    /// <summary>Makes this the checkpoint of the first part of its batch: it passes no line of the rest.</summary>
+    /// <returns>This checkpoint.</returns>
+    internal Checkpoint HoldBackRest(ReadOnlySpan<Entry> rest)
+    {
+        // Always before the end, because the context covers the whole batch.
+        var resume = Math.Max(0, ResumeBase + position.Offset - 1);
+        foreach (ref readonly var entry in rest) resume = Math.Min(resume, entry.Resume);
+        return HeldBackTo(resume);
+    }
+
+    /// <summary>Creates the checkpoint for the rest of its batch. Only the loop of the source calls it.</summary>
+    internal Checkpoint NextPart() => Next(position, Earlier is { IsHeldBack: true } ? Earlier.NextPart() : null);
+
     private Checkpoint Next(SourcePosition next, Checkpoint? earlier)
     {
         var checkpoint = ledger.Begin(next);

@@ -23,6 +23,9 @@ public struct Entry
     /// 0.</summary>
     public int MetadataStart;
     public int MetadataLength;
+
+    /// <summary>A container wrote it to its standard error, whatever its labels say.</summary>
+    internal bool IsStderr;
 }
 
 /// <summary>Log entries whose bytes lie in one rented array, the arena. Sources, stages and builders pass it
@@ -120,6 +123,7 @@ public sealed class LogBatch : IBatch<LogBatch>
         entry.LineLength = lineLength;
         entry.MetadataStart = 0;
         entry.MetadataLength = 0;
+        entry.IsStderr = false;
         return ref entry;
     }
 
@@ -163,6 +167,27 @@ public sealed class LogBatch : IBatch<LogBatch>
         copy.Losses = Losses;
         copy.Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival;
         return copy;
+    }
+
+    /// <summary>Moves the first entries to a new batch, which has no checkpoint.</summary>
+    internal LogBatch TakeFirst(int count)
+    {
+        var bytes = 1;
+        foreach (ref var entry in Entries[..count]) bytes += entry.LineLength + entry.MetadataLength;
+        var first = new LogBatch(bytes, count) { Losses = Losses, Arrival = Arrival };
+        foreach (ref var entry in Entries[..count])
+        {
+            var metadata = first.Append(Metadata(entry));
+            ref var copy = ref first.Add(entry.Timestamp, entry.Labels, Line(entry), entry.Resume);
+            copy.MetadataStart = metadata;
+            copy.MetadataLength = entry.MetadataLength;
+            copy.IsStderr = entry.IsStderr;
+        }
+
+        Entries[count..].CopyTo(_entries);
+        _count -= count;
+        _entries.AsSpan(_count, count).Clear();
+        return first;
     }
 
     public void Dispose()

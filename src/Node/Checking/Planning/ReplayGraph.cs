@@ -30,6 +30,8 @@ internal sealed class ReplayGraph : IAsyncDisposable
 {
     private const string Bridge = "otelcol.receiver.loki";
 
+    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly IReadOnlyList<ComponentState> _running;
     private readonly NodeEvents _events;
     private readonly TestClock _clock;
@@ -76,7 +78,7 @@ internal sealed class ReplayGraph : IAsyncDisposable
         foreach (var (index, line) in lines.Index().OrderBy(one => one.Item.Line.Arrival))
         {
             cancel.ThrowIfCancellationRequested();
-            _clock.Advance(line.Line.Arrival - elapsed);
+            await IdleAsync(line.Line.Arrival - elapsed, inlets, CountDrops, cancel);
             elapsed = line.Line.Arrival;
             foreach (var (source, labels) in findReaders(line))
             {
@@ -112,6 +114,24 @@ internal sealed class ReplayGraph : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _graph.DisposeAsync();
+
+    /// <summary>Lets time pass as idle sources do, so that held lines time out.</summary>
+    private async ValueTask IdleAsync(
+        TimeSpan left, Dictionary<(SampledInput, string), FanOut> inlets, Action<SampledInput> countDrops,
+        CancellationToken cancel)
+    {
+        for (; left > ReleaseInterval; left -= ReleaseInterval)
+        {
+            _clock.Advance(ReleaseInterval);
+            foreach (var ((input, _), inlet) in inlets.Where(one => one.Value.HoldsLines))
+            {
+                await inlet.ReleaseAsync(ending: false, cancel);
+                countDrops(input);
+            }
+        }
+
+        _clock.Advance(left);
+    }
 
     private static FanOut Open(ComponentState source)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -56,7 +57,7 @@ internal sealed class OwnLogSource
     public async Task RunAsync(CancellationToken cancel)
     {
         using var inlet = new FanOut(() => _receivers);
-        while (await _lines.Reader.WaitToReadAsync(cancel))
+        while (await WaitAsync(inlet, cancel))
         {
             var batch = new LogBatch(16 * 1024, 64) { Losses = _losses };
             while (batch.Count < LinesMax && _lines.Reader.TryRead(out var next))
@@ -67,6 +68,17 @@ internal sealed class OwnLogSource
 
             await StartSending(inlet, batch, cancel);
         }
+    }
+
+    /// <summary>Waits for a line. While stages hold lines, an empty batch each second lets them time out.</summary>
+    private async ValueTask<bool> WaitAsync(FanOut inlet, CancellationToken cancel)
+    {
+        if (!inlet.HoldsLines) return await _lines.Reader.WaitToReadAsync(cancel);
+        using var second = new CancellationTokenSource(TimeSpan.FromSeconds(1), _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, second.Token);
+        await Supervision.EndedAsync(_lines.Reader.WaitToReadAsync(either.Token).AsTask());
+        cancel.ThrowIfCancellationRequested();
+        return true;
     }
 
     private static ValueTask StartSending(FanOut inlet, LogBatch batch, CancellationToken cancel)

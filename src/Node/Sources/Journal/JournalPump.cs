@@ -45,8 +45,8 @@ internal sealed class JournalPump(
             if (atEnd()) continue;
             backlog.NoteContact();
             backlog.NoteWaiting();
-            await journal.WaitAsync(inlet.HoldsLines ? ReleaseInterval : LookInterval, cancel);
             if (inlet.HoldsLines) await inlet.ReleaseAsync(ending: false, cancel);
+            await journal.WaitAsync(inlet.HoldsLines ? ReleaseInterval : LookInterval, cancel);
             if (host.Time.GetElapsedTime(checkedAt) < LookInterval) continue;
             checkedAt = host.Time.GetTimestamp();
             check();

@@ -166,8 +166,9 @@ internal sealed class PartitionReader(
     /// <summary>Starts to release the held lines whose wait is over, or all.</summary>
     public void Release(bool ending)
     {
-        if (Sending.IsCompletedSuccessfully && _batch is null && _inlet.HoldsLines)
-            Sending = _inlet.ReleaseAsync(ending, _abandon.Token).AsTask();
+        if (!Sending.IsCompletedSuccessfully || _batch is not null || !_inlet.HoldsLines) return;
+        // A partition with unread messages is not silent: it waits for its turn.
+        if (ending || Unread.Amount == 0) Sending = _inlet.ReleaseAsync(ending, _abandon.Token).AsTask();
     }
 
     /// <summary>Lines that the pipeline has not accepted by then are left to the partition's next owner.</summary>

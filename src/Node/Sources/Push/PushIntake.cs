@@ -202,6 +202,12 @@ internal sealed class PushIntake(
     private async ValueTask ReleaseAsync(IPushTarget inlet, bool ending, CancellationToken cancel)
     {
         if (_held.IsInDoubt) await NoteAsync(cancel);
+        lock (_gate)
+        {
+            _held.IsBlocked = _unconfirmed.TryPeek(out var oldest)
+                && host.Time.GetElapsedTime(oldest.HandedOverAt) >= ReleaseInterval / 2;
+        }
+
         try
         {
             await _held.ReleaseAsync(ending, cancel);
@@ -281,24 +287,23 @@ internal sealed class PushIntake(
             if (_queued.First is not { } first) return null;
             _queued.RemoveFirst();
             first.Value.State = PushState.HandedOver;
+            first.Value.HandedOverAt = host.Time.GetTimestamp();
             return first.Value;
         }
     }
 
     private async ValueTask SendAsync(ReceivedPush push, IPushTarget inlet, CancellationToken cancel)
     {
-        var (owned, isSent, isStored) = (0, false, false);
+        var (isSent, isStored) = (false, false);
         _sending = push.Lines;
         try
         {
-            while (owned < push.Batches.Count)
+            while (push.HasRest)
             {
-                var batch = push.Batches[owned];
+                var batch = push.TakeBatch(inlet.GetLinesMax());
                 var count = batch.Count;
-                var checkpoint = batch.Checkpoint = await BeginAsync(
-                    owned == push.Batches.Count - 1 ? push : null, cancel);
+                var checkpoint = batch.Checkpoint = await BeginAsync(push.HasRest ? null : push, cancel);
                 checkpoint.IsAwaited = true;
-                owned++;
                 await inlet.SendAsync(batch, _sequence, cancel);
                 (_sent, _sending) = (_sent + count, _sending - count);
                 // Completion first: a builder marks a checkpoint as sent before it releases it.
@@ -322,7 +327,7 @@ internal sealed class PushIntake(
             if (!isSent)
             {
                 _held.AbandonStep();
-                lock (_gate) End(push, owned);
+                lock (_gate) End(push);
             }
         }
     }
@@ -376,10 +381,9 @@ internal sealed class PushIntake(
     }
 
     /// <summary>Under the gate.</summary>
-    /// <param name="owned">The first batch that was not handed over.</param>
-    private void End(ReceivedPush push, int owned = 0)
+    private void End(ReceivedPush push)
     {
-        for (; owned < push.Batches.Count; owned++) push.Batches[owned].Dispose();
+        push.DisposeRest();
         push.Share.Dispose();
         Finish(push, PushState.Lost);
     }

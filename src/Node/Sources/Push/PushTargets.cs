@@ -9,6 +9,9 @@ internal interface IPushTarget : IDisposable
     /// <summary>A stage holds lines back.</summary>
     bool HoldsLines { get; }
 
+    /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
+    int GetLinesMax() => int.MaxValue;
+
     /// <summary>Hands the batch over, whatever happens.</summary>
     /// <param name="sequence">Its number, which is its position.</param>
     ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel);
@@ -23,6 +26,8 @@ internal sealed class LinesTarget(Func<IReadOnlyList<ILogsReceiver>> forwardTo, 
     private readonly FanOut _inlet = new(forwardTo) { Source = source };
 
     public bool HoldsLines => _inlet.HoldsLines;
+
+    public int GetLinesMax() => _inlet.GetLinesMax();
 
     public ValueTask SendAsync(IBatch batch, long sequence, CancellationToken cancel)
     {

@@ -61,6 +61,8 @@ internal sealed class ReceivedPush(
     PushDigest digest, IReadOnlyList<IBatch> batches, PushShare share, int lines, int unwanted)
 {
     private readonly TaskCompletionSource<bool> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _taken;
+    private LogBatch? _rest; // of a batch that is taken in parts
 
     /// <summary>One that the spool has since before the node started.</summary>
     public static ReceivedPush Stored(PushDigest digest)
@@ -89,6 +91,12 @@ internal sealed class ReceivedPush(
     /// <summary>The position after its last batch.</summary>
     public long Sequence { get; set; }
 
+    /// <summary>When the pipeline got its first lines, as a time stamp of the clock.</summary>
+    public long HandedOverAt { get; set; }
+
+    /// <summary>Not all of it has been taken.</summary>
+    public bool HasRest => _rest is not null || _taken < batches.Count;
+
     /// <summary>When its sender was put off, as a time stamp of the clock.</summary>
     public long PutOffAt { get; set; }
 
@@ -96,4 +104,19 @@ internal sealed class ReceivedPush(
     public Task<bool> Outcome => _outcome.Task;
 
     public void Complete() => _outcome.TrySetResult(State == PushState.Durable);
+
+    /// <summary>Takes the next batch, or as many of its lines as may be sent now. The caller owns it.</summary>
+    public IBatch TakeBatch(int linesMax)
+    {
+        var batch = _rest ?? batches[_taken++];
+        _rest = null;
+        if (batch.Count <= linesMax) return batch;
+        _rest = batch is PackedLines packed ? packed.Unpack() : (LogBatch)batch;
+        return _rest.TakeFirst(linesMax);
+    }
+
+    public void DisposeRest()
+    {
+        while (HasRest) TakeBatch(int.MaxValue).Dispose();
+    }
 }

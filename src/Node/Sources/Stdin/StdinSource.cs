@@ -36,7 +36,9 @@ internal sealed class StdinSource(
         var input = await Utf8Input.OpenAsync(bytes, LineBytesMax, cancel).WaitAsync(cancel);
         for (var isOver = false; !isOver;)
         {
-            var read = await input.ReadAsync(_buffer.AsMemory(_used), cancel).AsTask().WaitAsync(cancel);
+            var reading = input.ReadAsync(_buffer.AsMemory(_used), cancel).AsTask();
+            await inlet.ReleaseUntilAsync(reading, Time, cancel);
+            var read = await reading.WaitAsync(cancel);
             _used += read;
             isOver = read == 0;
             var batch = TakeLines(isOver);

@@ -12,7 +12,7 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
     private IReadOnlyList<IReceiver<TBatch>> _receivers = [];
     private IInlet<TBatch>[] _inlets = [];
 
-    public bool HoldsLines
+    public virtual bool HoldsLines
     {
         get
         {
@@ -22,7 +22,9 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
         }
     }
 
-    public async ValueTask SendAsync(TBatch batch, CancellationToken cancel)
+    private protected IReadOnlyList<IReceiver<TBatch>> Receivers => receivers();
+
+    public virtual async ValueTask SendAsync(TBatch batch, CancellationToken cancel)
     {
         Sample(batch);
         if (receivers() is var current && !ReferenceEquals(current, _receivers))
@@ -112,8 +114,44 @@ public class FanOut<TBatch>(Func<IReadOnlyList<IReceiver<TBatch>>> receivers) : 
 /// <summary>An inlet to every receiver of log entries of a <c>forward_to</c>.</summary>
 public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOut<LogBatch>(receivers), ILogsInlet
 {
-    /// <summary>Set by a source, so that a plan can sample its lines. Null inside the pipeline.</summary>
+    private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
+
+    private volatile bool _hasRest; // of a batch that is sent in parts
+
+    public override bool HoldsLines => _hasRest || base.HoldsLines;
+
+    /// <summary>Set by a source, so that a plan can sample its lines and rate limits can pace them. Null inside the
+    /// pipeline.</summary>
     internal IComponentHost? Source { get; init; }
+
+    /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
+    internal int GetLinesMax() => GetLinesMax((IReadOnlyList<ILogsReceiver>)Receivers);
+
+    /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
+    internal static int GetLinesMax(IReadOnlyList<ILogsReceiver> receivers)
+    {
+        var linesMax = int.MaxValue;
+        for (var i = 0; i < receivers.Count; i++) linesMax = Math.Min(linesMax, receivers[i].GetLinesMax());
+        return linesMax;
+    }
+
+    public override ValueTask SendAsync(LogBatch batch, CancellationToken cancel)
+    {
+        // A source that stores held lines creates all of its checkpoints, so it splits its batches itself.
+        var isSplit = Source is not null && batch.Checkpoint?.HeldLines is null && batch.Count > GetLinesMax();
+        return isSplit ? SendPartsAsync(batch, cancel) : base.SendAsync(batch, cancel);
+    }
+
+    /// <summary>Releases overdue lines while the source waits for its input.</summary>
+    internal async ValueTask ReleaseUntilAsync(Task input, TimeProvider time, CancellationToken cancel)
+    {
+        while (HoldsLines && !input.IsCompleted)
+        {
+            await input.WaitAsync(ReleaseInterval, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancel.ThrowIfCancellationRequested();
+            if (!input.IsCompleted) await ReleaseAsync(ending: false, cancel);
+        }
+    }
 
     /// <summary>Gives up a batch that cannot be delivered: its content will be read again, so its checkpoint must never
     /// complete; or they are lost, and counted.</summary>
@@ -127,7 +165,35 @@ public sealed class FanOut(Func<IReadOnlyList<ILogsReceiver>> receivers) : FanOu
 
     private protected override void Sample(LogBatch batch)
     {
-        if (Source is { Events.Sampler: { IsSampling: true } sampler }) sampler.Offer(Source.Id, batch, HoldsLines);
+        if (Source is { Events.Sampler: { IsSampling: true } sampler })
+            sampler.Offer(Source.Id, batch, base.HoldsLines);
+    }
+
+    /// <summary>Each part has a checkpoint of its own, held back to the rest. So it is committed and delivered while
+    /// the rest waits, and a stop repeats none of its lines.</summary>
+    private async ValueTask SendPartsAsync(LogBatch rest, CancellationToken cancel)
+    {
+        _hasRest = true;
+        try
+        {
+            while (GetLinesMax() is var linesMax && rest.Count > linesMax)
+            {
+                var part = rest.TakeFirst(linesMax);
+                var checkpoint = part.Checkpoint = rest.Checkpoint?.HoldBackRest(rest.Entries);
+                rest.Checkpoint = null;
+                await base.SendAsync(part, cancel);
+                rest.Checkpoint = checkpoint?.NextPart();
+            }
+
+            _hasRest = false;
+        }
+        finally
+        {
+            if (_hasRest) Abandon(rest);
+            _hasRest = false;
+        }
+
+        await base.SendAsync(rest, cancel);
     }
 }
 

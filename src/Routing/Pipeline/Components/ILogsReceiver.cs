@@ -11,6 +11,10 @@ public interface ILogsReceiver : IReceiver<LogBatch>
     new ILogsInlet Open();
 
     IInlet<LogBatch> IReceiver<LogBatch>.Open() => Open();
+
+    /// <summary>The most lines that the next batch should have, so that rate limits that wait pass them evenly.
+    /// </summary>
+    internal int GetLinesMax() => int.MaxValue;
 }
 
 /// <summary>One source's way into the graph for its log entries.</summary>

@@ -26,6 +26,6 @@ public interface IInlet<in TBatch> : IDisposable
 
     /// <summary>Sends on held lines whose wait is over, or all of them when <paramref name="ending"/>.</summary>
     /// <remarks>A source calls it at least every second while <see cref="HoldsLines"/> and it has nothing to
-    /// read.</remarks>
+    /// read. These calls tell the stages that their streams are silent.</remarks>
     ValueTask ReleaseAsync(bool ending, CancellationToken cancel);
 }

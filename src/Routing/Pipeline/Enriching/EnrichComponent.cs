@@ -54,6 +54,8 @@ public sealed class EnrichComponent(IComponentHost host) : Component<EnrichOptio
     public ILogsInlet Open() => new EnrichInlet(
         () => Volatile.Read(ref _table), Labels, new FanOut(() => Volatile.Read(ref _receivers)));
 
+    int ILogsReceiver.GetLinesMax() => FanOut.GetLinesMax(Volatile.Read(ref _receivers));
+
     protected override ValueTask ApplyAsync(EnrichOptions options, CancellationToken cancel)
     {
         var table = new EnrichTable(options);

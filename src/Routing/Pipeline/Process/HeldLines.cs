@@ -44,6 +44,9 @@ internal sealed class HeldLines(
     /// <summary>A checkpoint was abandoned, so the source may have to resume from its durable position.</summary>
     public bool IsInDoubt => _isInDoubt;
 
+    /// <summary>Senders wait for Weir's response, so their silence must not end the wait of held lines.</summary>
+    public bool IsBlocked { get; set; }
+
     public bool IsOverLimit => _isChanged && _holders.Sum(one => one.Records.Sum(record => record.Length)) > BytesMax;
 
     void IHeldLines.NoteAbandoned() => _isInDoubt = true;

@@ -8,13 +8,15 @@ namespace Weir.Routing.Pipeline.Process;
 
 /// <summary>Component <c>loki.process</c>: runs its stages on the sender's loop.</summary>
 /// <remarks>
-/// A reload that changes a stage compiles a new pipeline, with new state; inlets notice at their next batch and first
-/// send on what the old one holds. A reload that changes only <c>forward_to</c> keeps pipeline and state.
+/// A reload that changes a stage compiles a new pipeline, with new state; inlets notice at their next call, and move
+/// held lines to it or release them. A reload that changes only <c>forward_to</c> keeps pipeline and state.
 /// </remarks>
 /// <param name="process">For the databases and templates of stages.</param>
 public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     : Component<ProcessOptions>(host), ILogsReceiver
 {
+    private readonly HoldingInlets _holding = new();
+    private volatile List<object> _downstream = [];
     private ProcessOptions? _options;
     private CompiledPipeline? _pipeline;
     private IReadOnlyList<ILogsReceiver> _receivers = [];
@@ -29,7 +31,11 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         () => Volatile.Read(ref _pipeline)!, new FanOut(() => Volatile.Read(ref _receivers)), Incoming, Time)
     {
         Host = Host,
+        Holding = _holding,
     };
+
+    int ILogsReceiver.GetLinesMax() =>
+        Math.Min(Volatile.Read(ref _pipeline)!.GetLinesMax(Time), FanOut.GetLinesMax(Volatile.Read(ref _receivers)));
 
     /// <summary>What an entry is after each stage. It goes nowhere, and nothing is counted.</summary>
     /// <param name="stages">Null: its own.</param>
@@ -46,10 +52,20 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
             stages ?? Volatile.Read(ref _options)!.Stages, entry, compiler, Time, UnixNanoseconds.Of(Time.GetUtcNow()));
     }
 
-    public override ValueTask DisposeAsync()
+    public override void Reloaded() => _downstream = ListDownstream(Volatile.Read(ref _receivers));
+
+    public override Task RunAsync(CancellationToken cancel)
     {
+        Reloaded();
+        return base.RunAsync(cancel);
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        var isRemoved = Host.ListConfigured()?.Any(one => ReferenceEquals(one.Component, this)) == false;
+        if (isRemoved) await _holding.CloseAsync(Time);
         _pipeline?.Dispose();
-        return base.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     protected override ValueTask ApplyAsync(ProcessOptions options, CancellationToken cancel)
@@ -58,7 +74,11 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         {
             var compiler = new StageCompiler(Id, Labels, Events, CreateRandom(), Time, process);
             var before = _pipeline;
-            Volatile.Write(ref _pipeline, CompiledPipeline.Compile(options.Stages, compiler));
+            var pipeline = CompiledPipeline.Compile(options.Stages, compiler);
+            var isKept = !_downstream.Except(ListDownstream(options.ForwardTo), ReferenceEqualityComparer.Instance)
+                .Any();
+            pipeline.DownstreamVersion = (before?.DownstreamVersion ?? 0) + (isKept ? 0 : 1);
+            Volatile.Write(ref _pipeline, pipeline);
             before?.Dispose();
         }
 
@@ -66,5 +86,24 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
         Volatile.Write(ref _receivers, options.ForwardTo);
         Host.Export(new ProcessExports { Receiver = this });
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>The arguments of the components that lines pass between these receivers and the destinations. The
+    /// graph keeps the object while they do not change.</summary>
+    private List<object> ListDownstream(IReadOnlyList<ILogsReceiver> receivers)
+    {
+        var graph = Host.ListConfigured() ?? [];
+        var found = new List<object>();
+        var pending = new Queue<ILogsReceiver>(receivers);
+        while (pending.TryDequeue(out var receiver))
+        {
+            var options = graph.FirstOrDefault(one => ReferenceEquals(one.Component, receiver))?.Options;
+            if (options is null || found.Exists(one => ReferenceEquals(one, options))) continue;
+            found.Add(options);
+            foreach (var slot in RecordSchema.Of(options.GetType()).Slots)
+                foreach (var next in slot.Get(options) as IEnumerable<ILogsReceiver> ?? []) pending.Enqueue(next);
+        }
+
+        return found;
     }
 }

@@ -10,7 +10,7 @@ namespace Weir.Routing.Pipeline.Process;
 /// receivers.</summary>
 /// <remarks>Held lines survive a restart in one of two ways. For a source that can read them again, its position stays
 /// before them. For any other, they are stored with its position (<see cref="HeldLines"/>).</remarks>
-/// <param name="pipeline">Read once a batch; a changed one replaces this source's instance.</param>
+/// <param name="pipeline">Read at each call; a changed one replaces this source's instance.</param>
 public sealed class ProcessInlet(
     Func<CompiledPipeline> pipeline, ILogsInlet next, LineSampler sampler, TimeProvider time) : ILogsInlet
 {
@@ -18,6 +18,7 @@ public sealed class ProcessInlet(
     private const int ReleasedBytesFirst = 1024;
     private const int ReleasedLinesFirst = 16;
 
+    private readonly SilenceClock _silence = new();
     private CompiledPipeline? _compiled;
     private PipelineInstance? _instance;
 
@@ -28,14 +29,15 @@ public sealed class ProcessInlet(
     private ILossCounter? _losses;
     private string _arrival = LedgerOutcome.Read;
 
-    // When the source first had nothing to read after its last batch.
-    private long? _idleSince;
+    private bool _isCounted; // by Holding
 
     // Null unless the source stores held lines.
     private (HeldLines Lines, HeldLines.Holder Holder, StoredStages Stages)? _stored;
 
     /// <summary>Of the component. Without it, held lines cannot be stored.</summary>
     internal IComponentHost? Host { get; init; }
+
+    internal HoldingInlets? Holding { get; init; }
 
     public bool HoldsLines => _instance is { HoldsLines: true } || next.HoldsLines;
 
@@ -46,10 +48,12 @@ public sealed class ProcessInlet(
         try
         {
             sampler.Offer(batch);
+            var elapsed = Elapsed();
+            _silence.NoteBatch(elapsed, batch.Count);
             var instance = await FollowAsync(batch.Checkpoint, cancel);
             if (_stored is null && batch.Checkpoint?.HeldLines is HeldLines lines) Attach(lines, instance);
-            (_idleSince, instance.IdleTime) = (null, TimeSpan.Zero);
-            var delay = instance.Run(batch, Now(), Elapsed(), ending: false);
+            var delay = instance.Run(batch, Now(), elapsed, _silence.Now, ending: false);
+            if (instance.HoldsLines) Count(isHolding: true);
             instance.NoteDropped(batch);
             if (_stored is not null) Store();
             else if (!instance.HoldsLines) _held = null;
@@ -61,37 +65,75 @@ public sealed class ProcessInlet(
         finally
         {
             if (!sent) FanOut.Abandon(batch);
+            EndCall();
         }
     }
 
     public async ValueTask ReleaseAsync(bool ending, CancellationToken cancel)
     {
-        if (_instance is { HoldsLines: true } instance)
+        ending |= Holding is { IsClosed: true };
+        try
         {
-            instance.IdleTime = time.GetElapsedTime(_idleSince ??= time.GetTimestamp());
-            await ReleaseAsync(instance, ending, null, cancel);
-        }
+            if (_instance is { HoldsLines: true })
+            {
+                if (_stored is { Lines.IsBlocked: true }) _silence.NoteBlocked();
+                else _silence.NoteIdle(Elapsed());
+                var instance = await FollowAsync(null, cancel);
+                if (instance.HoldsLines) await ReleaseAsync(instance, ending, null, cancel);
+            }
 
-        await next.ReleaseAsync(ending, cancel);
+            await next.ReleaseAsync(ending, cancel);
+        }
+        finally
+        {
+            EndCall();
+        }
     }
 
     public void Dispose()
     {
         _stored?.Lines.Detach(_stored.Value.Holder);
         _stored = null;
+        Count(isHolding: false);
         next.Dispose();
+    }
+
+    private void EndCall()
+    {
+        var isHolding = _instance is { HoldsLines: true };
+        if (isHolding) _silence.NoteReturn(Elapsed());
+        Count(isHolding);
+    }
+
+    private void Count(bool isHolding)
+    {
+        if (isHolding == _isCounted) return;
+        _isCounted = isHolding;
+        if (isHolding) Holding?.Add();
+        else Holding?.Remove();
+    }
+
+    private void Forget()
+    {
+        (_compiled, _instance, _stored) = (null, null, null);
+        Count(isHolding: false);
     }
 
     private void Attach(HeldLines lines, PipelineInstance instance)
     {
         if (Host is not { } host) return;
-        var holder = lines.Attach(host.Id, () => (_compiled, _instance, _stored) = (null, null, null));
+        var holder = lines.Attach(host.Id, Forget);
         var stages = new StoredStages(instance, holder.Key, host.Labels);
         _stored = (lines, holder, stages);
-        if (stages.Restore(holder.Records, Elapsed()) is not (> 0 and var displaced)) return;
-        host.Events.Log.Write(LogSeverity.Warn, host.Id,
+        LogRestarted(stages.Restore(holder.Records, _silence.Now));
+    }
+
+    private void LogRestarted(int lines)
+    {
+        if (lines == 0) return;
+        Host!.Events.Log.Write(LogSeverity.Warn, Host.Id,
             "the stages have changed since lines were held: these lines pass all stages again",
-            new LogField("lines", displaced));
+            new LogField("lines", lines));
     }
 
     /// <returns>Whether the held lines have changed.</returns>
@@ -103,18 +145,27 @@ public sealed class ProcessInlet(
         var compiled = pipeline();
         if (ReferenceEquals(compiled, _compiled)) return _instance!;
         var instance = compiled.Instantiate();
-        var (stored, isTakenOver) = (_stored, false);
-        if (stored is var (lines, holder, previous))
-        {
-            var stages = new StoredStages(instance, holder.Key, Host!.Labels);
-            isTakenOver = stages.TryTakeOver(previous, holder.Records, Elapsed());
-            stored = (lines, holder, stages);
-        }
-
-        if (!isTakenOver && _instance is { HoldsLines: true } before)
+        if (_instance is { HoldsLines: true } before && !TryMove(before, compiled, instance))
             await ReleaseAsync(before, ending: true, current, cancel);
-        (_compiled, _stored) = (compiled, stored);
+        if (_stored is var (lines, holder, _))
+            _stored = (lines, holder, new StoredStages(instance, holder.Key, Host!.Labels));
+        _compiled = compiled;
         return _instance = instance;
+    }
+
+    /// <returns>False: the lines must leave through the stages that hold them.</returns>
+    private bool TryMove(PipelineInstance before, CompiledPipeline compiled, PipelineInstance instance)
+    {
+        if (Host is not { } host) return false;
+        var key = new HolderKey(host.Id, Route: 0);
+        var previous = new StoredStages(before, key, host.Labels);
+        var stages = new StoredStages(instance, key, host.Labels);
+        var isDownstreamKept = compiled.DownstreamVersion == _compiled!.DownstreamVersion;
+        if (stages.TryTakeOver(previous, isDownstreamKept, _silence.Now)) return true;
+        if (isDownstreamKept) return false;
+        // A stage, such as a redaction, may have moved here from downstream.
+        LogRestarted(stages.Restart(previous));
+        return true;
     }
 
     /// <summary>Sends on what the stages let go of, with a position that passes no line still held.</summary>
@@ -128,7 +179,7 @@ public sealed class ProcessInlet(
         var sent = false;
         try
         {
-            var delay = instance.Run(batch, Now(), Elapsed(), ending);
+            var delay = instance.Run(batch, Now(), Elapsed(), _silence.Now, ending);
             if (_stored?.Lines is { } lines)
             {
                 if (!Store()) return;

@@ -4,7 +4,7 @@ using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Pipeline.Process;
 
-/// <summary>The entries that one pipeline instance holds, as records for the spool.</summary>
+/// <summary>The entries that one pipeline instance holds, as records for the spool or for its successor.</summary>
 internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, LabelSets labels)
 {
     private readonly List<HoldingPlace> _places = instance.ListHoldingPlaces();
@@ -31,41 +31,61 @@ internal sealed class StoredStages(PipelineInstance instance, HolderKey holder, 
     /// <summary>Gives each entry back to its stage. If that stage is gone, or the stages before it have changed, the
     /// entry passes the whole pipeline with the next batch, so that it misses no stage.</summary>
     /// <returns>The number of entries that pass the whole pipeline.</returns>
-    public int Restore(IReadOnlyList<byte[]> records, long elapsed)
+    public int Restore(IReadOnlyList<byte[]> records, long silence)
     {
         var displaced = new List<HeldEntry>();
         foreach (var record in records)
         {
             var (before, entry) = (HeldRecord.ReadHeader(record).Place, HeldEntry.Decode(record, labels));
-            if (_places.Find(place => place.Before == before)?.Stage.TryResume(entry, elapsed) != true)
+            if (_places.Find(place => place.Before == before)?.Stage.TryResume(entry, silence) != true)
                 displaced.Add(entry);
         }
 
-        if (displaced.Count > 0) instance.Prepend([.. displaced.OrderBy(entry => entry.Timestamp)]);
-        return displaced.Count;
+        return Prepend(displaced);
     }
 
     /// <summary>At a reload, takes over the entries of the previous pipeline, if each of them then passes exactly the
     /// old stages or exactly the new ones.</summary>
-    public bool TryTakeOver(StoredStages previous, IReadOnlyList<byte[]> records, long elapsed)
+    /// <param name="isDownstreamKept">The old stages of the components downstream still apply.</param>
+    public bool TryTakeOver(StoredStages previous, bool isDownstreamKept, long silence)
     {
         var moves = new List<(HoldingPlace From, HoldingPlace To)>();
         foreach (var from in previous._places.Where(place => place.Stage.HoldsLines))
         {
             var to = _places.Find(place => place.Before == from.Before)
-                ?? _places.Find(place => place.After == from.After);
+                ?? _places.Find(place => isDownstreamKept && place.After == from.After);
             if (to is null || moves.Exists(move => ReferenceEquals(move.To, to))) return false;
             moves.Add((from, to));
         }
 
-        foreach (var record in records)
-        {
-            var before = HeldRecord.ReadHeader(record).Place;
-            // The new stage is empty, and the old one had one entry per stream.
-            _ = moves.Find(move => move.From.Before == before).To.Stage
-                .TryResume(HeldEntry.Decode(record, labels), elapsed);
-        }
-
+        // The new stage is empty, and the old one had one entry per stream.
+        foreach (var (from, to) in moves)
+            foreach (var entry in previous.Copy(from)) _ = to.Stage.TryResume(entry, silence);
         return true;
+    }
+
+    /// <summary>At a reload, lets the entries of the previous pipeline pass all stages with the next batch.</summary>
+    /// <returns>The number of entries.</returns>
+    public int Restart(StoredStages previous) => Prepend([.. previous._places.SelectMany(previous.Copy)]);
+
+    private int Prepend(List<HeldEntry> entries)
+    {
+        if (entries.Count > 0) instance.Prepend([.. entries.OrderBy(entry => entry.Timestamp)]);
+        return entries.Count;
+    }
+
+    /// <summary>Copies entries through their stored form, which names values, because another pipeline has other
+    /// slots.</summary>
+    private List<HeldEntry> Copy(HoldingPlace place)
+    {
+        var entries = new List<HeldEntry>();
+        place.Stage.ListHeld(entries);
+        var header = new HeldHeader(holder, LedgerOutcome.Read, place.Before);
+        return entries.ConvertAll(entry =>
+        {
+            var copy = HeldEntry.Decode(entry.Encode(header, instance.Slots, _record, _pair), labels);
+            copy.ResumeAt(entry.Resume);
+            return copy;
+        });
     }
 }

@@ -44,6 +44,8 @@ public sealed class LokiRelabelComponent(IComponentHost host) : Component<LokiRe
     public ILogsInlet Open() => new LogRelabelInlet(
         () => Volatile.Read(ref _setting), Host, new FanOut(() => Volatile.Read(ref _receivers)));
 
+    int ILogsReceiver.GetLinesMax() => FanOut.GetLinesMax(Volatile.Read(ref _receivers));
+
     protected override ValueTask ApplyAsync(LokiRelabelOptions options, CancellationToken cancel)
     {
         var setting = new RelabelSetting(new RelabelRules(options.Rules), options.MaxCacheSize);

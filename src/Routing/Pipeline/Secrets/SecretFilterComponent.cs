@@ -88,6 +88,8 @@ public sealed class SecretFilterComponent(IComponentHost host, Func<string, byte
         }
     }
 
+    int ILogsReceiver.GetLinesMax() => FanOut.GetLinesMax(Volatile.Read(ref _receivers));
+
     protected override ValueTask ApplyAsync(SecretFilterOptions options, CancellationToken cancel)
     {
         var finder = options.GitleaksConfig.Length == 0

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Stages;
@@ -17,6 +18,9 @@ public sealed class CompiledPipeline : IDisposable
         _stages = stages;
         _compiler = compiler;
     }
+
+    /// <summary>Differs from that of an earlier pipeline if a component downstream has changed or gone since.</summary>
+    internal int DownstreamVersion { get; set; }
 
     /// <exception cref="ComponentException">A stage's arguments cannot work.</exception>
     public static CompiledPipeline Compile(IReadOnlyList<IStageOptions> stages, StageCompiler compiler)
@@ -38,6 +42,15 @@ public sealed class CompiledPipeline : IDisposable
     public PipelineInstance Instantiate() => new(_options, _stages.Instantiate(), _compiler);
 
     public void Dispose() => _compiler.RemoveMetrics();
+
+    /// <inheritdoc cref="ILogsReceiver.GetLinesMax"/>
+    internal int GetLinesMax(TimeProvider time)
+    {
+        var linesMax = int.MaxValue;
+        foreach (var limit in _compiler.WaitingLimits)
+            linesMax = Math.Min(linesMax, limit.GetLinesMax(UnixNanoseconds.Of(time.GetElapsedTime(0))));
+        return linesMax;
+    }
 }
 
 /// <summary>One source's pass through the stages. For that source's loop only.</summary>
@@ -58,17 +71,10 @@ public sealed class PipelineInstance
     }
 
     /// <summary>Lines are held back for a later batch.</summary>
-    public bool HoldsLines => _stages.HoldsLines;
+    public bool HoldsLines => _prepended is not null || _stages.HoldsLines;
 
     /// <summary>The earliest <see cref="Entry.Resume"/> among held lines.</summary>
-    public long EarliestHeld => _stages.EarliestHeld;
-
-    /// <inheritdoc cref="StageBatch.IdleTime"/>
-    internal TimeSpan IdleTime
-    {
-        get => _batch.IdleTime;
-        set => _batch.IdleTime = value;
-    }
+    public long EarliestHeld => Math.Min(_stages.EarliestHeld, _prepended?.Min(entry => entry.Resume) ?? long.MaxValue);
 
     internal SlotTable Slots => _compiler.Slots;
 
@@ -82,10 +88,15 @@ public sealed class PipelineInstance
     /// <param name="elapsed">Nanoseconds of a clock that nobody sets.</param>
     /// <param name="ending">Nothing is held back any more.</param>
     /// <returns>How long the batch must wait before it goes on: usually zero.</returns>
-    public TimeSpan Run(LogBatch lines, long now, long elapsed, bool ending)
+    public TimeSpan Run(LogBatch lines, long now, long elapsed, bool ending) =>
+        Run(lines, now, elapsed, silence: elapsed, ending);
+
+    /// <param name="silence">As <see cref="StageBatch.Silence"/>.</param>
+    internal TimeSpan Run(LogBatch lines, long now, long elapsed, long silence, bool ending)
     {
         if (_stages.Count == 0 && _prepended is null) return TimeSpan.Zero;
         _batch.Begin(lines, now, elapsed, ending);
+        _batch.Silence = silence;
         if (_prepended is { } prepended) EmitFirst(prepended);
         _stages.Apply(_batch);
         var delay = _batch.Delay;

@@ -49,7 +49,7 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
     /// <summary>A joined line that reaches this goes out unfinished, as no fragment could hold more.</summary>
     public const int JoinedBytesMax = 1024 * 1024;
 
-    /// <summary>An unfinished line is flushed when its source has been idle this long. A container's last output
+    /// <summary>An unfinished line is flushed when its stream has been silent this long. A container's last output
     /// without a newline is a P record that no F record follows.</summary>
     public static readonly TimeSpan IdleTimeMax = TimeSpan.FromSeconds(30);
 
@@ -87,16 +87,19 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
             }
         }
 
-        var isOverdue = batch.IdleTime >= IdleTimeMax;
-        if (isOverdue) plan.Flushed.Add(_partial.Count);
-        if (batch.Ending || isOverdue) Flush(batch, StageBatch.OrderLast);
+        if (batch.Ending) Flush(batch, StageBatch.OrderLast);
+        else if (_partial.Count > 0) FlushOverdue(batch);
         batch.FinishOutput();
         if (malformed > 0) plan.Failed.Add(malformed);
     }
 
     public override void ListHeld(List<HeldEntry> entries) => entries.AddRange(_partial.Values);
 
-    public override bool TryResume(HeldEntry entry, long elapsed) => _partial.TryAdd(entry.Labels, entry);
+    public override bool TryResume(HeldEntry entry, long silence)
+    {
+        entry.LastAt = silence;
+        return _partial.TryAdd(entry.Labels, entry);
+    }
 
     /// <summary>Takes the line apart and changes the entry; none of it when it has another form.</summary>
     private CriFlag Parse(StageBatch batch, int entry)
@@ -142,6 +145,7 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
             held.TruncateLine(length);
         }
 
+        held.LastAt = batch.Silence;
         held.AppendLine(batch.Lines.Line(batch.Lines[entry]));
         if (held.LineLength > plan.LineBytesMax)
         {
@@ -173,6 +177,16 @@ internal sealed class CriStage(CriPlan plan) : HoldingStage
         target.Resume = held.Resume;
         held.Return();
         _spare.Push(held);
+    }
+
+    private void FlushOverdue(StageBatch batch)
+    {
+        foreach (var (labels, held) in _partial)
+        {
+            if (!held.IsOverdue(batch, UnixNanoseconds.Of(IdleTimeMax))) continue;
+            plan.Flushed.Increment();
+            Release(batch, labels, held, StageBatch.OrderLast);
+        }
     }
 
     private void Flush(StageBatch batch, int order)

@@ -29,8 +29,16 @@ internal sealed class HeldEntry
 
     public LabelSet Labels => _entry.Labels;
 
+    public bool IsStderr => _entry.IsStderr;
+
     /// <summary>Lines that <c>stage.multiline</c> has joined in it. It changes only together with the line.</summary>
     public int Lines { get; set; }
+
+    /// <summary>The <see cref="StageBatch.Silence"/> at which its last line came. It is not stored.</summary>
+    public long LastAt { get; set; }
+
+    /// <summary>Whether its stream has been silent for <paramref name="waitMax"/> nanoseconds.</summary>
+    public bool IsOverdue(StageBatch batch, long waitMax) => batch.Silence - LastAt >= waitMax;
 
     /// <param name="record">From <see cref="Encode"/>.</param>
     public static HeldEntry Decode(ReadOnlySpan<byte> record, LabelSets sets)
@@ -46,6 +54,7 @@ internal sealed class HeldEntry
                 case HeldRecord.Origin: origin.Add(HeldRecord.ReadLabel(fields.Bytes)); break;
                 case HeldRecord.Lines: held.Lines = (int)fields.Number; break;
                 case HeldRecord.Line: held.AppendLine(fields.Bytes); break;
+                case HeldRecord.Stderr: held._entry.IsStderr = fields.Number != 0; break;
                 case HeldRecord.Metadata:
                     held._entry.MetadataStart = held.Keep(fields.Bytes);
                     held._entry.MetadataLength = fields.Bytes.Length;
@@ -81,6 +90,7 @@ internal sealed class HeldEntry
         foreach (var (start, length, value) in _names)
             HeldRecord.WriteValue(record, pair, _rest.AsSpan(start, length), value.Kind, GetText(value));
         record.Bytes(HeldRecord.Line, Line);
+        if (IsStderr) record.Number(HeldRecord.Stderr, 1);
         return _record = record.Written.ToArray();
     }
 
@@ -91,6 +101,7 @@ internal sealed class HeldEntry
         var metadata = batch.Append(Metadata);
         ref var entry = ref batch.Add(_entry.Timestamp, _entry.Labels, Line, resume: 0);
         (entry.MetadataStart, entry.MetadataLength) = (metadata, _entry.MetadataLength);
+        entry.IsStderr = _entry.IsStderr;
         Return();
     }
 
@@ -119,6 +130,8 @@ internal sealed class HeldEntry
     }
 
     public ReadOnlySpan<byte> Line => _line.AsSpan(0, LineLength);
+
+    public ReadOnlySpan<byte> Metadata => _rest.AsSpan(_entry.MetadataStart, _entry.MetadataLength);
 
     public void TruncateLine(int length) => (LineLength, _record) = (length, null);
 
@@ -152,8 +165,6 @@ internal sealed class HeldEntry
         _origin = null;
         TruncateLine(0);
     }
-
-    private ReadOnlySpan<byte> Metadata => _rest.AsSpan(_entry.MetadataStart, _entry.MetadataLength);
 
     private ReadOnlySpan<byte> GetText(ExtractedValue value) =>
         value.HasText ? _rest.AsSpan(value.Start, value.Length) : [];

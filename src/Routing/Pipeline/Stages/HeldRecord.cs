@@ -24,6 +24,7 @@ internal static class HeldRecord
     public const int Lines = 9;
     public const int Value = 10;
     public const int Line = 11;
+    public const int Stderr = 12;
 
     private const int Component = 1;
     private const int Route = 2;

@@ -46,10 +46,15 @@ public sealed record LimitOptions : IStageOptions, IValidated
             problems.Warn("max_distinct_labels", $"values below {DistinctLabelsMin} are rounded up", "remove it");
     }
 
-    public Stage Compile(StageCompiler compiler) => ByLabel.Length > 0
-        ? new LabelLimitStage(
-            ByLabel, Rate, Burst, Math.Max(DistinctLabelsMax, DistinctLabelsMin), compiler)
-        : new LimitStage(new TokenBucket(Rate, Burst), Drops ? compiler.Dropped("ratelimit_drop_stage") : null);
+    public Stage Compile(StageCompiler compiler)
+    {
+        if (ByLabel.Length > 0)
+            return new LabelLimitStage(ByLabel, Rate, Burst, Math.Max(DistinctLabelsMax, DistinctLabelsMin), compiler);
+        var dropped = Drops ? compiler.Dropped("ratelimit_drop_stage") : null;
+        var stage = new LimitStage(new TokenBucket(Rate, Burst), dropped);
+        if (!Drops) compiler.WaitingLimits.Add(stage);
+        return stage;
+    }
 }
 
 /// <summary>Tokens that come at a rate, up to a burst. Not for use from two threads at once.</summary>
@@ -77,6 +82,14 @@ internal sealed class TokenBucket(double rate, int burst)
         return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / rate);
     }
 
+    /// <summary>The tokens that are there now, or those that come in <paramref name="period"/> if they are
+    /// more. At least 1.</summary>
+    public int Measure(TimeSpan period, long now)
+    {
+        Refill(now);
+        return (int)Math.Clamp(Math.Max(_tokens, rate * period.TotalSeconds), 1, int.MaxValue);
+    }
+
     private void Refill(long now)
     {
         if (_at != long.MinValue && now > _at) _tokens = Math.Min(burst, _tokens + (now - _at) / 1e9 * rate);
@@ -88,7 +101,16 @@ internal sealed class TokenBucket(double rate, int burst)
 /// <param name="dropped">Null where it waits.</param>
 internal sealed class LimitStage(TokenBucket bucket, DropCounter? dropped) : Stage
 {
+    /// <summary>How long one source uses the budget before the next source that waits.</summary>
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock _gate = new();
+
+    /// <summary>The lines that can pass without waiting, or in one turn.</summary>
+    public int GetLinesMax(long elapsed)
+    {
+        lock (_gate) return bucket.Measure(Turn, elapsed);
+    }
 
     public override void Apply(StageBatch batch)
     {

@@ -17,7 +17,7 @@ public sealed record MultilineOptions : IStageOptions, IValidated
     [Argument("max_lines")]
     public int LinesMax { get; init; } = 128;
 
-    /// <summary>How long a block waits for its next line.</summary>
+    /// <summary>How long a block waits for its next line. Time that Weir spends waiting does not count.</summary>
     [Argument("max_wait_time")]
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(3);
 
@@ -70,7 +70,7 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
             var earliest = long.MaxValue;
             if (_open == 0) return earliest;
             foreach (var block in _blocks.Values)
-                if (block.Lines > 0) earliest = Math.Min(earliest, block.Resume);
+                if (block.Lines > 0) earliest = Math.Min(earliest, block.Head.Resume);
             return earliest;
         }
     }
@@ -80,9 +80,9 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
     public override void Apply(StageBatch batch)
     {
         batch.StartOutput();
-        if (_open > 0) FlushWaited(batch);
         foreach (var entry in batch.Live) Take(batch, entry);
         if (batch.Ending) FlushAll(batch, StageBatch.OrderLast);
+        else if (_open > 0) FlushOverdue(batch);
         batch.FinishOutput();
     }
 
@@ -92,9 +92,10 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
             if (block.Lines > 0) entries.Add(block.Head);
     }
 
-    public override bool TryResume(HeldEntry entry, long elapsed)
+    public override bool TryResume(HeldEntry entry, long silence)
     {
-        if (!_blocks.TryAdd(entry.Labels, new Block(entry.Labels, entry) { LastAt = elapsed })) return false;
+        if (!_blocks.TryAdd(entry.Labels, new Block(entry.Labels, entry))) return false;
+        entry.LastAt = silence;
         _open++;
         _heldBytes += entry.LineLength;
         return true;
@@ -140,7 +141,7 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
         if (block.Lines == 0)
         {
             _open++;
-            block.Resume = at.Resume;
+            block.Head.ResumeAt(at.Resume);
         }
 
         var before = block.Head.LineLength;
@@ -148,14 +149,14 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
         if (block.Head.LineLength > 0) block.Head.AppendLine("\n"u8);
         block.Head.AppendLine(line);
         block.Lines++;
-        block.LastAt = batch.Elapsed;
+        block.Head.LastAt = batch.Silence;
         _heldBytes += block.Head.LineLength - before;
     }
 
-    private void FlushWaited(StageBatch batch)
+    private void FlushOverdue(StageBatch batch)
     {
         foreach (var block in _blocks.Values)
-            if (batch.Elapsed - block.LastAt >= waitMax) Flush(batch, block, StageBatch.OrderFirst);
+            if (block.Head.IsOverdue(batch, waitMax)) Flush(batch, block, StageBatch.OrderLast);
     }
 
     private void FlushAll(StageBatch batch, int order)
@@ -174,7 +175,6 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
     private void Flush(StageBatch batch, Block block, int order)
     {
         if (block.Lines == 0) return;
-        block.Head.ResumeAt(block.Resume);
         _heldBytes -= block.Head.LineLength;
         // The head stays: lines without a first one may still follow.
         batch.Emit(block.Head.RestoreLine(batch, order));
@@ -194,11 +194,5 @@ internal sealed class MultilineStage(GoRegex firstLine, int linesMax, long waitM
             get => Head.Lines;
             set => Head.Lines = value;
         }
-
-        /// <summary>When its last line came, nanoseconds.</summary>
-        public long LastAt { get; set; }
-
-        /// <summary>Where its first line begins.</summary>
-        public long Resume { get; set; }
     }
 }

@@ -42,14 +42,15 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>Nanoseconds since the epoch, the same for all entries of the batch.</summary>
     public long Now { get; private set; }
 
-    /// <summary>Nanoseconds of a clock that nobody sets: what waits or is limited is measured by it.</summary>
+    /// <summary>Nanoseconds of a clock that nobody sets: rate limits are measured by it.</summary>
     public long Elapsed { get; private set; }
 
     /// <summary>No more lines come: whatever is held goes out.</summary>
     public bool Ending { get; private set; }
 
-    /// <summary>How long the source has had nothing to read. Time under backpressure does not count.</summary>
-    internal TimeSpan IdleTime { get; set; }
+    /// <summary>Nanoseconds of a clock that stands still while Weir waits for its turn, for the CPU or for room. It
+    /// measures how long the stream of a held line has been silent.</summary>
+    internal long Silence { get; set; }
 
     /// <summary>How long the batch must wait before it goes on, for stages that limit a rate.</summary>
     public TimeSpan Delay { get; private set; }
@@ -68,6 +69,7 @@ public sealed partial class StageBatch(SlotTable slots)
         _dropped.Clear();
         Now = now;
         Elapsed = elapsed;
+        Silence = elapsed;
         Ending = ending;
         Delay = TimeSpan.Zero;
         Array.Clear(_labelTexts);
@@ -164,6 +166,7 @@ public sealed partial class StageBatch(SlotTable slots)
         ref var added = ref Lines.Add(entry.Timestamp, entry.Labels, entry.LineStart, entry.LineLength, entry.Resume);
         added.MetadataStart = entry.MetadataStart;
         added.MetadataLength = entry.MetadataLength;
+        added.IsStderr = entry.IsStderr;
         _values.AsSpan(index * Slots.Count, Slots.Count).Clear();
         _origins[index] = origin;
         _orders[index] = order;

@@ -46,6 +46,9 @@ public sealed class StageCompiler(
     /// <summary>The source of other generators' seeds.</summary>
     public Random Random { get; } = random;
 
+    /// <summary>The compiled rate limits that apply backpressure.</summary>
+    internal List<LimitStage> WaitingLimits { get; } = [];
+
     /// <summary>The time zone of the host.</summary>
     internal TimeZoneInfo LocalZone => time.LocalTimeZone;
 

@@ -89,6 +89,20 @@ public sealed class HeldLinesTests
         Assert.Equal(["E last\n at 1\n at 2"], files.Receiver.Texts);
     }
 
+    [Fact]
+    public async Task A_restart_behind_a_rate_limit_continues_within_the_batch()
+    {
+        var limit = new LimitOptions { Rate = 0.001, Burst = 2 };
+        await using var files = await ReadAsync(limit, "one\ntwo\nthree\nfour\n", "one\ntwo\n".Length);
+        var before = await files.KillAsync();
+
+        await files.StartAsync("a.log");
+        await files.Receiver.UntilCountAsync(2);
+
+        Assert.Equal(["one", "two"], before.Select(line => line.Line));
+        Assert.Equal(["three", "four"], files.Receiver.Texts);
+    }
+
     private static MultilineOptions Blocks() => new() { FirstLine = "^E", WaitMax = TimeSpan.FromHours(1) };
 
     private static async Task<FileSourceFixture> ReadAsync(IStageOptions stage, string text, int heldFrom)

@@ -198,6 +198,56 @@ public sealed class HeldLinesTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task A_redaction_that_a_reload_adds_or_moves_applies_without_another_push(bool isMoved)
+    {
+        var before = isMoved ? Process("first", Join, Second) + Process("second", Redact) : Process("first", Join);
+        var brief = Join.Replace("1h", "1ms");
+        await RunAsync(Api(First) + before, async () =>
+        {
+            await PushAsync("E secret");
+            await LoadAsync(Api(First) + Process("first", isMoved ? Redact + brief : brief + Redact));
+            await ArrivedAsync(1);
+        });
+
+        Assert.Equal(["E ***"], Lines);
+        AssertErased();
+    }
+
+    [Fact]
+    public async Task Held_lines_leave_renamed_components_before_these_stop()
+    {
+        const string Former =
+            "loki.write \"former\" {\n endpoint {\n url = \"http://127.0.0.1:1/loki/api/v1/push\"\n }\n }\n";
+        await RunAsync(Api(First) + Process("first", Join + Redact, "loki.write.former.receiver") + Former, async () =>
+        {
+            await PushAsync("E secret");
+            await LoadAsync(Api(Second) + Process("second", Join));
+            Assert.Equal(["E ***"], Lines);
+        });
+
+        Assert.DoesNotContain(_log.Lines, line => line.Contains("faults_in_a_row", StringComparison.Ordinal));
+        AssertErased();
+    }
+
+    [Fact]
+    public async Task A_push_passes_a_rate_limit_in_parts_and_is_answered_after_the_last()
+    {
+        string[] lines = ["E 1", "a", "b", "E 2", "c", "E 3"];
+        var text = Api(First) + Process("first", "stage.limit {\n rate = 20\n burst = 2\n }\n" + Join);
+        await RunAsync(text, async () =>
+        {
+            await PushAsync(lines);
+            Assert.InRange(_node.Delivery.Positions.Find(new("loki.source.api.in", "pushes"))!.Offset, 2, 100);
+        });
+
+        await RunAsync(text, () => PushAsync("d", "E 4"));
+
+        Assert.Equal(["E 1\na\nb", "E 2\nc", "E 3\nd"], Lines);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task A_source_that_does_not_come_back_releases_its_lines(bool isDrained)
     {
         await RunAsync(Api(First) + Process("first", Join + Redact), async () =>

@@ -2,6 +2,8 @@ using System.IO.Pipelines;
 using System.Text;
 using Weir.Node.Sources.Stdin;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Process;
+using Weir.Routing.Pipeline.Stages;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Stdin;
@@ -50,6 +52,24 @@ public sealed class StdinSourceTests
         await running.WaitAsync(Signals.Patience);
 
         Assert.Equal(["Gr\u00fc\u00dfe", "\u4e0a"], _receiver.Lines, StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_held_line_times_out_while_the_input_stays_open()
+    {
+        var pipe = new Pipe();
+        await using var process = new ProcessComponent(_host, new(File.ReadAllBytes, _ => null));
+        var join = new MultilineOptions { FirstLine = "^E", WaitMax = TimeSpan.FromMilliseconds(1) };
+        await process.ApplyAsync(new ProcessOptions { ForwardTo = [_receiver], Stages = [join] }, default);
+        var source = new StdinSource(_host, new MemoryPositions(), () => pipe.Reader.AsStream(), () => true, () => { });
+        await source.ApplyAsync((object)new StdinSourceOptions { ForwardTo = [process] }, default);
+        var running = source.RunAsync(default);
+
+        await pipe.Writer.WriteAsync("E one\n at 1\n"u8.ToArray());
+
+        Assert.Equal(["E one\n at 1"], await _receiver.LinesAsync(1));
+        await pipe.Writer.CompleteAsync();
+        await running.WaitAsync(Signals.Patience);
     }
 
     [Fact]

@@ -149,6 +149,23 @@ public sealed class ProcessComponentTests
     }
 
     [Fact]
+    public async Task Held_lines_pass_a_stage_that_a_reload_adds_and_keep_their_place_without_another_batch()
+    {
+        var component = await StartAsync(new CriOptions());
+        using var inlet = component.Open();
+        await SendAsync(inlet, 2, "t stdout F a", "t stdout P secret");
+
+        var redact = new ReplaceOptions { Expression = "(secret)", Replace = "***" };
+        await component.ApplyAsync(Options(new CriOptions(), redact), default);
+        await inlet.ReleaseAsync(ending: false, default);
+        await SendAsync(inlet, 3, "other");
+        await inlet.ReleaseAsync(ending: true, default);
+
+        Assert.Equal(["a", "other", "***"], _sink.Lines);
+        Assert.Equal([1L, 1L, 3L], _sink.Offsets);
+    }
+
+    [Fact]
     public async Task A_reload_that_changes_only_the_receivers_keeps_what_the_stages_hold()
     {
         var component = await StartAsync(new CriOptions());

@@ -55,17 +55,17 @@ public sealed class MultilineStageTests
     }
 
     [Fact]
-    public void A_block_that_waits_too_long_goes_out_before_what_comes_next()
+    public void A_block_that_waits_too_long_goes_out_unless_the_batch_continues_it()
     {
         var rig = new StageRig(new MultilineOptions { FirstLine = "^#", WaitMax = TimeSpan.FromSeconds(2) });
-        rig.Lines("# a");
+        rig.Run(rig.Batch(("# a", "s=1"), ("# b", "s=2")));
 
         var early = rig.Run(new LogBatch(), StageRig.Now + 2 * Second - 1).Count;
-        var late = rig.Run(rig.Batch(("b", "")), StageRig.Now + 2 * Second);
+        var late = rig.Run(rig.Batch(("c", "s=2")), StageRig.Now + 2 * Second);
 
         Assert.Equal(0, early);
         Assert.Equal(["# a"], StageRig.Lines(late));
-        Assert.True(rig.Pipeline.HoldsLines);
+        Assert.Equal(["# b\nc"], StageRig.Lines(rig.Run(new LogBatch(), ending: true)));
     }
 
     [Fact]
