@@ -95,29 +95,35 @@ internal sealed class LocalCopy : IAsyncDisposable
     {
         await foreach (var piece in _waiting.Reader.ReadAllAsync())
         {
+            var isHandled = false;
             try
             {
-                if (piece is null) _store.Expire(UnixNanoseconds.Of(_time.GetUtcNow() - _settings.Age));
-                else if (_settings.DiskFree() >= DiskFreeMin) Store(piece);
-                else LeaveOut("disk_full", piece, $"the disk has less than {DiskFreeMin >> 20} MiB free");
-            }
-            catch (Exception failure) when (failure is IOException or PushException)
-            {
-                LeaveOut("store_failed", piece, failure.Message);
-            }
-            catch (Exception)
-            {
-                CountLeftOut("store_failed", piece?.Facts.Entries ?? 0);
-                throw;
+                Handle(piece);
+                isHandled = true;
             }
             finally
             {
-                if (piece?.Body.Array is { } rented)
+                if (piece is { Body.Array: { } rented })
                 {
+                    if (!isHandled) CountLeftOut("store_failed", piece.Facts.Entries);
                     Interlocked.Add(ref _waitingBytes, -rented.Length);
                     ArrayPool<byte>.Shared.Return(rented);
                 }
             }
+        }
+    }
+
+    private void Handle(Piece? piece)
+    {
+        try
+        {
+            if (piece is null) _store.Expire(UnixNanoseconds.Of(_time.GetUtcNow() - _settings.Age));
+            else if (_settings.DiskFree() >= DiskFreeMin) Store(piece);
+            else LeaveOut("disk_full", piece, $"the disk has less than {DiskFreeMin >> 20} MiB free");
+        }
+        catch (Exception failure) when (failure is IOException or PushException)
+        {
+            LeaveOut("store_failed", piece, failure.Message);
         }
     }
 

@@ -20,19 +20,21 @@ internal sealed class StaleLanes(ISpool spool)
     public async ValueTask<IReadOnlyList<LaneBacklog>> ReadAsync(
         IReadOnlyCollection<LaneKey> moved, CancellationToken cancel)
     {
+        var error = "an unexpected error: see the node's log";
         try
         {
-            return await spool.ListBacklogsAsync(cancel);
+            var backlogs = await spool.ListBacklogsAsync(cancel);
+            error = null;
+            return backlogs;
         }
-        catch (Exception failure)
+        catch (IOException failure)
         {
-            lock (_gate)
-            {
-                _moved.UnionWith(moved);
-                _fault = SpoolFaults.Unreadable.Create().With("error", failure.Message);
-            }
-
+            error = failure.Message;
             throw;
+        }
+        finally
+        {
+            if (error is not null) Add(moved, error);
         }
     }
 
@@ -52,6 +54,15 @@ internal sealed class StaleLanes(ISpool spool)
         {
             _moved.Clear();
             _fault = null;
+        }
+    }
+
+    private void Add(IReadOnlyCollection<LaneKey> moved, string error)
+    {
+        lock (_gate)
+        {
+            _moved.UnionWith(moved);
+            _fault = SpoolFaults.Unreadable.Create().With("error", error);
         }
     }
 }

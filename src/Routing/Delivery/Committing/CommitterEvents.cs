@@ -53,8 +53,7 @@ internal sealed class CommitterEvents(NodeEvents node)
         }
     }
 
-    public void CommitterFaulted(Exception fault) =>
-        SetSpoolTrouble(SpoolFaults.CommitterCrashed.Create().With("exception", fault.GetType().Name));
+    public void CommitterFaulted() => SetSpoolTrouble(SpoolFaults.CommitterCrashed.Create());
 
     public void CommitsAgain()
     {

@@ -79,16 +79,21 @@ internal sealed class CommitterLoop(
     public async Task RunAsync(CancellationToken cancel)
     {
         events.Ledger.RequestCommit = inbox.Work.Set;
+        var hasEnded = false;
         try
         {
-            await CommitUntilStoppedAsync(cancel);
+            if (_isStopping && _failures >= StopAttemptsMax) CompleteFlushes(stopping: true);
+            else await CommitUntilStoppedAsync(cancel);
+            hasEnded = true;
         }
-        catch (Exception fault) when (!cancel.IsCancellationRequested)
+        finally
         {
-            _events.CommitterFaulted(fault);
-            inbox.Work.Set(); // the next run continues with what this one has taken
-            if (++_failures < StopAttemptsMax || !_isStopping) throw;
-            CompleteFlushes(stopping: true);
+            if (!hasEnded && !cancel.IsCancellationRequested)
+            {
+                _failures++;
+                _events.CommitterFaulted();
+                inbox.Work.Set(); // the next run continues with what this one has taken
+            }
         }
 
         foreach (var pending in _round.Concat(_waiting)) pending.Abandon(); // the spool did not store it
@@ -174,11 +179,11 @@ internal sealed class CommitterLoop(
             {
                 step.Done.TrySetException(failure);
             }
-            catch (Exception fault)
+            finally
             {
-                // Its caller recovers as from a disk failure, and the supervisor counts the fault.
-                step.Done.TrySetException(new IOException($"{fault.GetType().Name}: {fault.Message}", fault));
-                throw;
+                // The supervisor gets any other exception, and the step's caller recovers as from a disk failure.
+                if (!step.Done.Task.IsCompleted)
+                    step.Done.TrySetException(new IOException("the committer crashed: see the node's log"));
             }
         }
     }

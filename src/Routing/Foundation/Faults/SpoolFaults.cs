@@ -22,7 +22,7 @@ internal static class SpoolFaults
     public static readonly FaultKind CommitterCrashed = new("spool.committer_crashed", FaultLevel.Error)
     {
         Meaning = "The loop that writes to the spool ended with an unexpected error, and has not committed since.",
-        Cause = "its committer failed with {exception}: sources are blocked while Weir retries",
+        Cause = "its committer crashed: sources are blocked while Weir retries",
         Remedy = "report it with a `weir support` bundle, then restart the node",
         Runbook = TakesNothing,
     };

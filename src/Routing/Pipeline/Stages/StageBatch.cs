@@ -10,8 +10,7 @@ namespace Weir.Routing.Pipeline.Stages;
 /// extracted from them.</summary>
 /// <remarks>
 /// The values are a table, a row an entry and a column a name known when the configuration was loaded
-/// (<see cref="SlotTable"/>); their text lies in the arena of <see cref="Lines"/>. Whatever adds to the arena may
-/// move
+/// (<see cref="SlotTable"/>); their text lies in the arena of <see cref="Lines"/>. Whatever adds to the arena may move
 /// it: take values (offsets) first, spans last. One per source, used by its loop only; the memory is rented for the
 /// time of one batch.
 /// </remarks>
@@ -48,8 +47,7 @@ public sealed partial class StageBatch(SlotTable slots)
     /// <summary>No more lines come: whatever is held goes out.</summary>
     public bool Ending { get; private set; }
 
-    /// <summary>Nanoseconds of a clock that stands still while Weir waits for its turn, for the CPU or for room. It
-    /// measures how long the stream of a held line has been silent.</summary>
+    /// <summary>Nanoseconds of the clock that times held lines. It stands still while Weir itself waits.</summary>
     internal long Silence { get; set; }
 
     /// <summary>How long the batch must wait before it goes on, for stages that limit a rate.</summary>
@@ -69,7 +67,6 @@ public sealed partial class StageBatch(SlotTable slots)
         _dropped.Clear();
         Now = now;
         Elapsed = elapsed;
-        Silence = elapsed;
         Ending = ending;
         Delay = TimeSpan.Zero;
         Array.Clear(_labelTexts);
