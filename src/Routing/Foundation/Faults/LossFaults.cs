@@ -30,8 +30,8 @@ internal static class LossFaults
     {
         Meaning = "A file disappeared before Weir had read all of it. The number of lost lines is unknown.",
         Cause = "{count:file} could not be read to the end after a rotation or removal",
-        Remedy = "the node's log names the paths; keep more rotated files, readable and in the log's own folder, "
-            + "plain or gzipped (logrotate: rotate, noolddir; kubelet: containerLogMaxFiles)",
+        Remedy = "the node's log names the paths; keep more rotated files, readable and in or below the log's folder, "
+            + "plain or gzipped (logrotate: rotate, olddir; kubelet: containerLogMaxFiles)",
         Runbook = Section,
     };
 
@@ -48,8 +48,8 @@ internal static class LossFaults
     {
         Meaning = "A log was removed or replaced while Weir could not see it, and nothing shows that it had unread "
             + "lines. The note lasts an hour.",
-        Cause = "{subject} was removed or replaced while Weir could not read it: if it was written to between {from} "
-            + "and {to}, those lines are missing",
+        Cause = "{subject} disappeared or was replaced while Weir could not read it: any lines written to it between "
+            + "{from} and {to} may be missing",
         Remedy = "if it was idle, nothing is needed; otherwise keep logs until Weir has read them",
         Runbook = Section,
     };
