@@ -16,6 +16,10 @@ internal sealed class ListenerProgress(TimeProvider time)
     /// <summary>The longest backoff of Loki's clients.</summary>
     private static readonly TimeSpan RejectionGapMax = TimeSpan.FromMinutes(5);
 
+    /// <summary>A sender that was rejected for a minute and then pauses has not recovered. Accepted data ends its
+    /// problem at once.</summary>
+    private static readonly TimeSpan SustainedRejectionGapMax = TimeSpan.FromHours(1);
+
     /// <summary>The longest backoff of OpenTelemetry's exporters.</summary>
     private static readonly TimeSpan DeferralGapMax = TimeSpan.FromSeconds(30);
 
@@ -41,7 +45,7 @@ internal sealed class ListenerProgress(TimeProvider time)
     }
 
     /// <summary>A request had data, and none of it was stored.</summary>
-    public void Reject(Fault fault) => Extend(ref _rejected, fault, RejectionGapMax);
+    public void Reject(Fault fault) => Extend(ref _rejected, fault, RejectionGapMax, SustainedRejectionGapMax);
 
     /// <summary>Port scans cause this too, so it counts only when it continues.</summary>
     public void FailHandshake(string sender, string? error = null) => Extend(
@@ -83,13 +87,15 @@ internal sealed class ListenerProgress(TimeProvider time)
         }
     }
 
-    private void Extend(ref Streak? streak, Fault fault, TimeSpan gapMax)
+    /// <param name="sustainedGapMax">Replaces <paramref name="gapMax"/> once the streak is sustained.</param>
+    private void Extend(ref Streak? streak, Fault fault, TimeSpan gapMax, TimeSpan? sustainedGapMax = null)
     {
         lock (_gate)
         {
             var now = Now;
             var (first, count) = now < streak?.Expiry ? (streak.First, streak.Count) : (now, 0);
             streak = new Streak(fault, count + 1, first, now, now + gapMax);
+            if (streak.IsSustained && sustainedGapMax is { } longer) streak = streak with { Expiry = now + longer };
         }
     }
 

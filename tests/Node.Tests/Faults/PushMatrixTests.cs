@@ -1,3 +1,4 @@
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;
@@ -55,6 +56,29 @@ public sealed class PushMatrixTests : ReceiverTrial
         await ExpectProblemsAsync(code);
         Time.Skip(TimeSpan.FromMinutes(5));
         await ExpectHealthyAsync();
+    }
+
+    [Fact]
+    public async Task A_sender_that_was_rejected_for_a_minute_stays_a_problem_while_it_pauses()
+    {
+        await ListenAsync(Source("api"));
+        EachStep = () => PostAsync(Push, "{");
+        await PassAsync(Long);
+        StopSending();
+
+        Time.Skip(TimeSpan.FromMinutes(30));
+        await PassAsync(TimeSpan.FromSeconds(30));
+
+        await ExpectProblemsAsync("listener.malformed");
+        Assert.DoesNotContain(Running.Running(), one => one.Health.State == HealthState.Unhealthy);
+        Time.Skip(TimeSpan.FromMinutes(30));
+        await ExpectHealthyAsync();
+
+        Task PassAsync(TimeSpan duration)
+        {
+            var end = Time.GetUtcNow() + duration;
+            return UntilAsync("the time to pass", () => Time.GetUtcNow() > end);
+        }
     }
 
     [Theory]

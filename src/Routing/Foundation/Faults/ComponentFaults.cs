@@ -36,8 +36,9 @@ internal static class ComponentFaults
 
     public static readonly FaultKind Lagging = new("source.lagging", FaultLevel.Error)
     {
-        Meaning = "Data that the source saw a minute ago is still unread, and the unread amount has not fallen.",
-        Cause = "reading[[ of {subject}]] is {lag:time} behind and is not catching up"
+        Meaning = "Data that the source saw a minute ago is still unread, and the unread amount has not fallen. It "
+            + "ends when nothing unread is older than a minute.",
+        Cause = "reading[[ of {subject}]] is {lag:time} behind and has not caught up"
             + "[[: {bytes:bytes} unread]][[: {entries:entry|entries} unread]]",
         Remedy = "raise the rate of any stage.limit in its pipeline, simplify slow stages, or give Weir more CPU; "
             + "`weir nodes NODE` shows the lag of each source",

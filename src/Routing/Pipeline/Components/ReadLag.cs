@@ -10,6 +10,8 @@ internal sealed record ProgressReview(
 
 /// <summary>Decides which readers of a source lag: data seen a minute ago is still unread, and the unread amount has
 /// not fallen. A quiet reader, a busy one and one that is catching up do not lag. Not thread-safe.</summary>
+/// <remarks>A source that lags recovers only when nothing unread is older than a minute. Its backlog also falls between
+/// two bursts of an overload.</remarks>
 internal sealed class ReadLag
 {
     /// <summary>An idle node wakes at this period anyway, to describe itself.</summary>
@@ -25,12 +27,13 @@ internal sealed class ReadLag
     private readonly List<(TimeSpan At, long Amount)> _backlogs = [];
 
     private Dictionary<string, List<Observation>> _readers = [];
+    private bool _isLagging;
 
     /// <param name="now">On a monotonic clock.</param>
     public ProgressReview Review(SourceProgress progress, TimeSpan now)
     {
         Dictionary<string, List<Observation>> readers = [];
-        List<Fault> lagging = [];
+        List<Fault> lagging = [], behind = [];
         var (longest, bytes, backlog) = (TimeSpan.Zero, 0L, 0L);
         foreach (var unread in progress.Unread)
         {
@@ -41,8 +44,9 @@ internal sealed class ReadLag
             if (lag > longest) longest = lag;
             if (seen.Count > 1) backlog += unread.Amount;
             if (unread.Unit == UnreadUnit.Bytes) bytes += unread.Amount;
-            if (seen.FindLast(one => now - one.At >= LagMax) is { } earlier && unread.Amount >= earlier.Data.Amount)
-                lagging.Add(CreateFault(unread, lag));
+            if (seen.FindLast(one => now - one.At >= LagMax) is not { } earlier) continue;
+            if (unread.Amount >= earlier.Data.Amount) lagging.Add(CreateFault(unread, lag));
+            if (_isLagging) behind.Add(CreateFault(unread, lag));
         }
 
         _readers = readers;
@@ -50,6 +54,8 @@ internal sealed class ReadLag
         _backlogs.Add((now, backlog));
         // Readers share memory and rate limits, so some wait for their turn while the source catches up.
         if (backlog < _backlogs[0].Amount) lagging.Clear();
+        if (lagging.Count == 0) lagging = behind;
+        _isLagging = lagging.Count > 0;
         return new ProgressReview(longest, bytes, progress.LastContact, [.. progress.Faults, .. lagging]);
     }
 

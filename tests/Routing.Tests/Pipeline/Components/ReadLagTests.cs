@@ -42,6 +42,26 @@ public sealed class ReadLagTests
     }
 
     [Fact]
+    public void Reported_lag_lasts_between_bursts_and_ends_when_nothing_unread_is_a_minute_old()
+    {
+        // Bursts of 30,000 at steps 0 and 9, and 2,000 are read in each step.
+        var lags = Enumerable.Range(0, 32).Select(step =>
+            Review(step, Unread("file", step * 2000, (step < 9 ? 30_000 : 60_000) - (step * 2000))).Faults.Count > 0);
+
+        Assert.Equal(Enumerable.Range(0, 32).Select(step => step is >= 9 and < 30), lags.ToList());
+    }
+
+    [Fact]
+    public void A_reader_that_has_recovered_may_catch_up_with_a_new_backlog()
+    {
+        for (var step = 0; step < 7; step++) Review(step, Unread("file", 0, 100));
+        Assert.Empty(Review(7, Unread("file", 100, 9000)).Faults);
+
+        for (var step = 8; step < 20; step++)
+            Assert.Empty(Review(step, Unread("file", 100 + step, 9000 - step)).Faults);
+    }
+
+    [Fact]
     public void A_position_that_starts_again_is_new_data()
     {
         for (var step = 0; step < 6; step++) Review(step, Unread("file", 9000, 100));
