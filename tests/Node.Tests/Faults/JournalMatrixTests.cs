@@ -61,6 +61,51 @@ public sealed class JournalMatrixTests : TailMatrixTrial
         await ExpectRecoveryAsync();
     }
 
+    [Fact]
+    public async Task A_journal_that_is_replaced_while_running_is_read_on()
+    {
+        await StartHealthyAsync();
+
+        File.Delete($"{Journal}/a.journal");
+
+        await ExpectRecoveryAsync();
+    }
+
+    [Fact]
+    public async Task A_journal_that_is_replaced_while_stopped_is_a_note()
+    {
+        await StartHealthyAsync();
+        await StopAsync();
+
+        await WriteAsync(1);
+        await ReplaceJournalAsync();
+        await StartSourceAsync();
+
+        await UntilAsync("the note", () => Faults.Any(fault => fault.Code == "source.gap"));
+        await ExpectHealthyAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_journal_that_is_replaced_while_blocked_is_a_loss(bool restarts)
+    {
+        await StartHealthyAsync();
+        await StopAsync();
+        await WriteAsync(100);
+        await StartSourceAsync(linesPerSecond: 1);
+        await UntilAsync("a blocked reader", () => Running.Running().Any(one => one.Progress?.Lag > TimeSpan.Zero));
+        await WriteAsync(1);
+        var end = Time.GetUtcNow() + TimeSpan.FromSeconds(30);
+        await UntilAsync("a look at the journal's end", () => Time.GetUtcNow() > end);
+        if (restarts) await StopAsync();
+
+        await ReplaceJournalAsync();
+        if (restarts) await StartSourceAsync();
+
+        await ExpectProblemsAsync("loss.journal_removed");
+    }
+
     protected override async Task AppendAsync(IReadOnlyList<(DateTimeOffset Time, string Text)> lines)
     {
         Directory.CreateDirectory(Journal);
@@ -76,5 +121,12 @@ public sealed class JournalMatrixTests : TailMatrixTrial
         })!;
         await remote.WaitForExitAsync();
         Assert.Equal(0, remote.ExitCode);
+    }
+
+    /// <summary>The new file has other sequence numbers, as a volatile journal has after a reboot.</summary>
+    private Task ReplaceJournalAsync()
+    {
+        File.Delete($"{Journal}/a.journal");
+        return WriteAsync(1);
     }
 }

@@ -21,8 +21,11 @@ internal sealed record JournalPlace(long Index, long Given, string Cursor, strin
     public string Boot => Part(Cursor, "b=").ToString();
 
     /// <summary>When the last entry was stored, in microseconds since the Unix epoch; 0: unknown.</summary>
-    public long StoredAt => long.TryParse(
-        Part(Cursor, "t="), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var time) ? time : 0;
+    public long StoredAt => ReadTime(Cursor);
+
+    /// <inheritdoc cref="StoredAt"/>
+    public static long ReadTime(string cursor) => long.TryParse(
+        Part(cursor, "t="), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var time) ? time : 0;
 
     public SourcePosition ToPosition(SourceKey source) => new(source, Index, string.Create(
         CultureInfo.InvariantCulture, $"{Version} {Index} {Given} {Cursor} {Matches}"));

@@ -10,7 +10,8 @@ internal sealed record JournalForm(JournalLabels Labels, bool AsJson);
 /// <summary>Moves the lines of one open journal to the pipeline, one batch a read.</summary>
 internal sealed class JournalPump(
     IComponentHost host, ISourcePositions positions, SourceKey source, IJournal journal, JournalLines lines,
-    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form, TimestampBacklog backlog, HangWatch hangs)
+    FanOut inlet, JournalMetrics metrics, Func<JournalForm> form, TimestampBacklog backlog, HangWatch hangs,
+    JournalLosses losses)
 {
     /// <summary>Stages that hold lines back are asked this often to let go of those whose time is over.</summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromSeconds(1);
@@ -20,6 +21,9 @@ internal sealed class JournalPump(
 
     /// <summary>Entries dropped in a row after which the position moves on: rules may drop nearly all.</summary>
     private const int DroppedMax = 10_000;
+
+    /// <summary>While a send takes longer, journald may write entries and remove their file.</summary>
+    private static readonly TimeSpan SendTimeMax = TimeSpan.FromSeconds(1);
 
     private long _saved;
 
@@ -53,7 +57,7 @@ internal sealed class JournalPump(
         }
     }
 
-    /// <returns>True at the journal's end.</returns>
+    /// <returns>True at the journal's end. After a long wait for the pipeline, that end is out of date.</returns>
     private async ValueTask<bool> ReadAsync(CancellationToken cancel)
     {
         LogBatch? batch = new();
@@ -62,7 +66,8 @@ internal sealed class JournalPump(
             var (labels, asJson) = form();
             var isEnd = hangs.Watch(() => lines.Fill(batch, labels, asJson));
             metrics.Add(lines.TakeCounts());
-            if (lines.TakeGap() is { } gap) Note(gap);
+            if (lines.TakeGap() is { } gap)
+                losses.Report(source, gap, batch.Count > 0 ? batch.Entries[0].Timestamp : lines.LastTimestamp * 1000);
             if (batch.Count > 0) backlog.NoteSending(batch.Entries[0].Timestamp);
             else if (!isEnd) backlog.NoteSending(lines.LastTimestamp * 1000);
             var place = lines.Place;
@@ -70,25 +75,15 @@ internal sealed class JournalPump(
             if (place is not null) batch.Checkpoint = positions.Begin(place.ToPosition(source));
             var filled = batch;
             batch = null;
+            var sentAt = host.Time.GetTimestamp();
             await inlet.SendAsync(filled, cancel);
             _saved = place?.Index ?? 0;
             Position = DateTimeOffset.UnixEpoch.AddMicroseconds(lines.LastTimestamp);
-            return isEnd;
+            return isEnd && host.Time.GetElapsedTime(sentAt) < SendTimeMax;
         }
         finally
         {
             batch?.Dispose();
         }
-    }
-
-    private void Note(JournalGap gap)
-    {
-        if (gap.Count == 0) return; // only the last entry read is gone, and nothing after it
-        metrics.CursorsLost.Increment();
-        metrics.Lose(gap.Count ?? 0);
-        host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            "journald removed entries before they were read; resuming at the nearest entry. Increase its retention "
-            + "(SystemMaxUse, RuntimeMaxUse, MaxRetentionSec in journald.conf)",
-            new("entries", gap.Count is { } count ? count : "unknown"), new("cursor", gap.Cursor));
     }
 }

@@ -29,6 +29,7 @@ internal sealed class JournalSource(
     private static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly JournalMetrics _metrics = new(host.Events, host.Id);
+    private readonly JournalLosses _losses = new(host, positions, new JournalMetrics(host.Events, host.Id));
     private readonly RunningArguments<Arguments> _arguments = new();
     private readonly TimestampBacklog _backlog = new(host.Time);
     private readonly HangWatch _hangs = new(host.Time);
@@ -43,7 +44,7 @@ internal sealed class JournalSource(
 
     public SourceProgress ReadProgress() => TimestampBacklog.Combine([(HostJournal, _backlog)]) with
     {
-        Faults = _hangs.FindFaults(_arguments.Current?.Options.Path ?? ""),
+        Faults = [.. _hangs.FindFaults(_arguments.Current?.Options.Path ?? ""), .. _losses.FindFaults()],
     };
 
     /// <inheritdoc/>
@@ -85,8 +86,14 @@ internal sealed class JournalSource(
         ReportHealth(journal, isAhead);
         using var inlet = new FanOut(() => _arguments.Current!.Options.ForwardTo) { Source = Host };
         _pump = new JournalPump(
-            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form, _backlog, _hangs);
-        _backlog.FindEndAsync = () => Task.FromResult(FindEnd(options));
+            Host, positions, source, journal, lines, inlet, _metrics, () => _arguments.Current!.Form, _backlog, _hangs,
+            _losses);
+        _backlog.FindEndAsync = () =>
+        {
+            var end = FindEnd(options);
+            _losses.NoteEnd(source, end);
+            return Task.FromResult(end);
+        };
         try
         {
             await _pump.RunAsync(() => ReportHealth(journal, isAhead), CheckClock, cancel);
