@@ -7,7 +7,7 @@ namespace Weir.Node.Spool;
 /// <summary>An open spool: what <see cref="SqliteSpool"/> uses and disposes.</summary>
 internal sealed record SpoolParts(
     FileStream Lock, SqliteDatabase Database, SegmentStore Segments, SpoolIndex Index, SegmentHoles Holes,
-    SpoolReader Reader, LedgerReader Ledger, SendMarks Marks, IReadOnlyList<SourcePosition> Positions,
+    SpoolReader Reader, LedgerReader Ledger, SendMarks Marks, List<SourcePosition> Positions,
     SpoolBudget Budget, DatabaseReserve Reserve, HeldFile Held);
 
 /// <summary>Opens a spool's directory and repairs what a crash or the disk damaged. Damage

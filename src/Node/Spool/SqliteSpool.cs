@@ -54,14 +54,15 @@ public sealed class SqliteSpool : ISpool
         }
     }
 
-    /// <summary>Every fragment that this process stores has this id or a higher one; older
-    /// fragments have lower ids.</summary>
+    /// <summary>Fragments that this process stores have this id or a higher one; older ones have lower ids.</summary>
     public long FirstId { get; }
 
     public IReadOnlyList<SourcePosition> PositionsAtOpen => _parts.Positions;
 
     /// <summary>Called after each <see cref="CommitAsync"/>, on its thread.</summary>
     internal Action? Committed { get; set; }
+
+    internal void ReleasePositions() => _parts.Positions.Clear();
 
     /// <summary>Opens or creates a spool and repairs it. It reads and writes files on the calling thread.</summary>
     /// <param name="random">Creates the salt of a new spool's checksums.</param>

@@ -69,6 +69,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var fleet = OpenFleet(identity, spool);
         await using var copy = Copy is null ? null : new LocalCopy(Store!, Copy, Events, time);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
+        spool.ReleasePositions(); // the committer has them now, and those that it forgets must be freed
         var links = fleet.Attach(delivery);
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
         copy?.Follow(delivery, Address);

@@ -150,8 +150,10 @@ internal sealed class RevisionTrial(Func<HostVitals> read, TimeProvider time)
 
     /// <summary>A destination's health is that of its endpoints, unless the writers have none for it.</summary>
     private static IEnumerable<Fault> ListOwnFaults(ComponentState component) => component.Health.Faults.Where(fault =>
-        component.Health.State == HealthState.Unhealthy && fault.Effect == HealthEffect.Unhealthy
-        && (!IsDestination(component.Name) || fault.Kind == DestinationFaults.NoWriter));
+        (component.Health.State == HealthState.Unhealthy && fault.Effect == HealthEffect.Unhealthy
+            && (!IsDestination(component.Name) || fault.Kind == DestinationFaults.NoWriter))
+        // A restart cannot open a folder, so it leaves the component healthy. A rollback can help.
+        || (fault.Kind == FileFaults.FolderUnreadable && fault.Level == FaultLevel.Error));
 
     private static bool IsDestination(string name) =>
         name is "loki.write" or "prometheus.remote_write"

@@ -32,7 +32,7 @@ public sealed class FileDowntimeTests : SinkTrial
     {
         await RunOnceAsync();
         await File.AppendAllTextAsync(Log, "unread\n");
-        File.Move(Log, Path.Combine(Directory.CreateDirectory(Path.Combine(Folder, "old")).FullName, "app.log.1"));
+        File.Move(Log, Path.Combine(Directory.CreateDirectory(Path.Combine(Folder, "old")).FullName, "moved"));
 
         await using var weir = Start(ConfigureJob("system"));
         await DeliverAsync("next");

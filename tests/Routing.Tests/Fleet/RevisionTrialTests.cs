@@ -25,6 +25,7 @@ public sealed class RevisionTrialTests
     [InlineData("loki.source.api", "component.crashed", true, false)]
     [InlineData("loki.source.api", "source.blocked", false, false)]
     [InlineData("loki.source.file", "file.no_match", false, false)]
+    [InlineData("local.file_match", "file.folder_unreadable", false, true)]
     [InlineData("loki.write", "destination.lane_failing", false, false)]
     [InlineData("loki.write", "destination.no_writer", false, true)]
     [InlineData("otelcol.exporter.otlp", "destination.lane_failing", false, false)]

@@ -82,6 +82,13 @@ public sealed unsafe class FileWatches : IDisposable
             return true;
         }, before as Watch);
 
+    /// <summary>Whether a watch can still report a change. The kernel ends it when a deleted file is closed by its last
+    /// user, or its file system is unmounted.</summary>
+    internal bool IsActive(IDisposable watch)
+    {
+        lock (_lock) return watch is Watch one && (one.HasGrown || _watches.ContainsKey(one.Descriptor));
+    }
+
     public void Dispose()
     {
         if (_inotify < 0 || _disposed) return;

@@ -1,60 +1,111 @@
+using Weir.Node.Sources.Files.Globbing;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files;
 
-/// <summary>Removes the positions of files that have been missing for a day. Pods and dated logs never reuse a path,
-/// so their positions would accumulate. The delay covers a volume that is unmounted for a while.</summary>
+/// <summary>Removes the positions of missing files when there are too many. Pods and dated logs never reuse a path, so
+/// their positions would accumulate. Age alone removes none, because a disk may return after any time.</summary>
+/// <param name="isTarget">Whether the component reads a path now. Any thread calls it.</param>
 /// <seealso href="docs/formats/file-positions.md"/>
 internal sealed class DeletedFiles(
-    string component, ISourcePositions positions, LogFileSystem fileSystem, TimeProvider time)
+    string component, ISourcePositions positions, LogFileSystem fileSystem, TimeProvider time,
+    Predicate<string> isTarget)
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
-    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(1);
+    /// <summary>Paths for each commit. Lines wait for that commit, and this many rows take about 20 ms.</summary>
+    private const int PathsAtOnce = 5000;
 
-    private Dictionary<SourcePosition, long> _missingSince = [];
-    private long _checkedAt = time.GetTimestamp();
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+
+    private long? _checkedAt;
+
+    public PositionLimit Limit { get; init; } = new(component, positions);
 
     /// <summary>Runs in the background, because a former target may be on a mount that hangs.</summary>
-    public Task<List<SourcePosition>>? Check { get; private set; }
+    public Task Check { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Starts a check if one is due, or applies its result. Call it from the loop that starts tails.</summary>
-    public void Sweep(Predicate<(string Path, int Slot)> isTailed)
+    /// <summary>Starts a check at the first call, and then once an hour.</summary>
+    /// <param name="tailed">The paths that have a tail, including former targets.</param>
+    public void Sweep(
+        ICollection<(string Path, int Slot)> tailed, IEnumerable<GlobPattern> globs, CancellationToken cancel)
     {
-        if (Check is { IsCompleted: true } done)
-        {
-            Check = null;
-            _missingSince = done.GetAwaiter().GetResult().Where(IsUnused)
-                .ToDictionary(position => position, position => _missingSince.GetValueOrDefault(position, _checkedAt));
-            foreach (var (position, since) in _missingSince)
-                if (time.GetElapsedTime(since, _checkedAt) >= KeptFor) positions.Forget(position.Source);
-        }
-
-        if (Check is not null || time.GetElapsedTime(_checkedAt) < CheckInterval) return;
+        Limit.NoteFollowed(tailed.Count);
+        if (!Check.IsCompleted || (_checkedAt is { } at && time.GetElapsedTime(at) < CheckInterval)) return;
         _checkedAt = time.GetTimestamp();
-        var folders = positions.List(component).Where(IsUnused)
-            .ToLookup(position => Path.GetDirectoryName(FileKeys.GetReader(position).Path) ?? "/");
-        Check = Task.Run(() => folders.SelectMany(FindMissing).ToList());
-
-        bool IsUnused(SourcePosition position) =>
-            FileKeys.GetReader(position) is { Path.Length: > 0 } reader && !isTailed(reader)
-            && position.Held is null && positions.Find(position.Source) == position;
+        var before = Check;
+        Check = Task.CompletedTask;
+        before.GetAwaiter().GetResult();
+        var (all, missingMax) = (positions.List(component), Limit.MissingMax);
+        if (all.Count <= missingMax) return;
+        var (open, roots) = (tailed.ToHashSet(), globs.SelectMany(glob => glob.FixedFolders).ToHashSet());
+        Check = Task.Run(() => ForgetAsync(ChooseExcess(all, open, roots, missingMax), cancel), cancel);
     }
 
-    /// <summary>A name that starts with the path, such as that of a rotated file, keeps the position.</summary>
-    private IEnumerable<SourcePosition> FindMissing(IGrouping<string, SourcePosition> folder)
+    private List<MissingPath> ChooseExcess(
+        IReadOnlyList<SourcePosition> all, HashSet<(string Path, int Slot)> tailed, HashSet<string> roots, int max)
+    {
+        var unused = all.GroupBy(FileKeys.GetReader)
+            .Where(path => path.Key.Path.Length > 0 && !tailed.Contains(path.Key)).ToList();
+        if (unused.Count <= max) return [];
+        var populated = new Dictionary<string, bool>(StringComparer.Ordinal);
+        var missing = new List<MissingPath>();
+        foreach (var folder in unused.GroupBy(path => Path.GetDirectoryName(path.Key.Path) ?? "/"))
+        {
+            if (TryList(folder.Key) is not { } present) continue;
+            var root = FindRoot(folder.Key, roots) ?? folder.Key;
+            if (!populated.TryGetValue(root, out var isMounted))
+                populated[root] = isMounted = TryList(root)?.Length > 0;
+            Array.Sort(present, StringComparer.Ordinal);
+            // A name that starts with the path, such as that of a rotated file, keeps the positions.
+            missing.AddRange(folder
+                .Where(path => !FolderNames.Find(present, path.Key.Path).Any() && path.All(one => one.Held is null))
+                .Select(path => new MissingPath(path, isMounted, path.Max(GetModified))));
+        }
+
+        return [.. missing.OrderBy(path => !path.IsMounted).ThenBy(path => path.Modified).SkipLast(max)];
+
+        static long GetModified(SourcePosition position) => ReadPart.Of(position)?.Place.Modified ?? 0;
+    }
+
+    private async Task ForgetAsync(List<MissingPath> excess, CancellationToken cancel)
+    {
+        for (var i = 0; i < excess.Count; i++)
+        {
+            if (i % PathsAtOnce == PathsAtOnce - 1) await Task.Delay(Pause, time, cancel);
+            var known = excess[i].Positions;
+            var (path, slot) = known.Key;
+            if (isTarget(path) || known.Any(one => positions.Find(one.Source) != one)) continue; // it has returned
+            foreach (var position in known) positions.Forget(position.Source);
+            var record = PathRecord.GetKey(component, path, slot);
+            if (positions.Find(record) is not null) positions.Forget(record);
+        }
+    }
+
+    /// <returns>The nearest fixed folder of a glob at or above a folder; null if there is none.</returns>
+    private static string? FindRoot(string? folder, HashSet<string> roots)
+    {
+        while (folder is not null && !roots.Contains(folder)) folder = Path.GetDirectoryName(folder);
+        return folder;
+    }
+
+    /// <returns>Null if the folder cannot be read, which says nothing about its files.</returns>
+    private string[]? TryList(string folder)
     {
         try
         {
-            var present = fileSystem.List(folder.Key);
-            Array.Sort(present, StringComparer.Ordinal);
-            return folder.Where(position => !FolderNames.Find(present, FileKeys.GetReader(position).Path).Any());
+            return fileSystem.List(folder);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return failure is DirectoryNotFoundException ? folder : Array.Empty<SourcePosition>();
+            return failure is DirectoryNotFoundException ? [] : null;
         }
     }
+
+    /// <param name="IsMounted">The fixed folder of its glob is readable and not empty.</param>
+    private sealed record MissingPath(
+        IGrouping<(string Path, int Slot), SourcePosition> Positions, bool IsMounted, long Modified);
 }

@@ -18,12 +18,17 @@ internal sealed class DiscoveryHorizon(string component, ISourcePositions positi
 
     private static readonly TimeSpan FirstTargetsDelayMax = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan FirstScanDelayMax = TimeSpan.FromSeconds(2);
+
     private readonly SourceKey _key = new(component, "watched since");
     private readonly long _startedAt = time.GetTimestamp();
     private long _earlierRuns = long.MaxValue;
 
     /// <summary>The first targets may still be on their way.</summary>
     public bool IsStarting => Uptime < FirstTargetsDelayMax;
+
+    /// <summary>Even a <c>local.file_match</c> may not have finished its first scan.</summary>
+    public bool AwaitsTargets => Uptime < FirstScanDelayMax;
 
     /// <summary>Files created from this time on are new in this run.</summary>
     public long ThisRun => UnixNanoseconds.Of(time.GetUtcNow() - (IsSettled ? DiscoveryDelayMax : Uptime));

@@ -50,8 +50,13 @@ internal static class FileMatcher
         matches.Globs.Add((glob, pattern));
         // If such a glob finds nothing, its files are probably in the folders that deny access.
         var needsAll = files.Count == 0 && !glob.IsRecursive;
-        matches.Faults.AddRange(walk.Unreadable.Values.Select(fault =>
-            needsAll && fault.Kind == FileFaults.Skipped ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault));
+        foreach (var fault in walk.Unreadable.Values)
+        {
+            var isSuspected = needsAll && fault.Kind == FileFaults.Skipped;
+            matches.Faults.Add(isSuspected ? FileFaults.FolderUnreadable.Create(fault.Subject) : fault);
+            if (isSuspected) matches.Suspected.Add(matches.Faults[^1]);
+        }
+
         foreach (var file in files)
         {
             if (youngerThan > 0 && FileFacts.TryRead(file, out var facts, out _) && facts.Modified < youngerThan)
@@ -80,6 +85,9 @@ internal sealed class FileMatches
 
     /// <summary>Wrong patterns and folders that may not be read.</summary>
     public List<Fault> Faults { get; } = [];
+
+    /// <summary>The <see cref="Faults"/> that would be notes if their glob matched a file.</summary>
+    public HashSet<Fault> Suspected { get; } = [];
 
     /// <summary>The valid patterns, with their labels.</summary>
     public List<(GlobPattern Glob, IReadOnlyDictionary<string, string> Labels)> Globs { get; } = [];

@@ -33,11 +33,15 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     private readonly DiscoveryHorizon _horizon;
     private readonly RenamedJobs _renamed;
     private readonly TargetPaths _targets;
+    private readonly ClosedFiles _closed;
+    private readonly SourceGaps _gaps;
+    private readonly GlobHealth _globHealth;
     private readonly Dictionary<(string Path, int Slot), FileTail> _tails = [];
     private IReadOnlyList<FileTail> _shown = [];
     private FileSourceOptions _options = new();
     private FileSourceOptions? _applied;
     private Assignment? _assigned;
+    private VanishedFiles? _vanished;
     private bool _lacksLegacy; // this process began without positions, and cannot see legacy_positions_file
     private LegacyPositions? _legacy;
 
@@ -54,6 +58,9 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         _targets = new TargetPaths(positions, Id, _owners);
         _wake = new WakeSignal(Time);
         _discovery = new FileDiscovery(watches, Time, _wake);
+        _closed = new ClosedFiles(watches, _owners, Time, _wake);
+        _gaps = new SourceGaps(Id, positions, Time);
+        _globHealth = new GlobHealth(Time, _timings.MissingPatience);
     }
 
     /// <summary>Where an Alloy before this node kept its positions.</summary>
@@ -87,7 +94,11 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
             [.. tails.Select(tail => tail.Unread).OfType<UnreadData>()],
             readAt == 0 ? null : UnixNanoseconds.ToTime(readAt))
         {
-            Faults = [.. tails.SelectMany(tail => tail.Hangs.FindFaults(tail.Path)), .. _discovery.Hangs.FindFaults()],
+            Faults =
+            [
+                .. tails.SelectMany(tail => tail.FindTimedFaults()), .. _discovery.Hangs.FindFaults(),
+                .. _closed.FindFaults(), .. _gaps.FindFaults(),
+            ],
         };
     }
 
@@ -95,16 +106,23 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     {
         await using var stopping = cancel.Register(_wake.Pulse);
         _horizon.Load();
-        var deleted = new DeletedFiles(Id, _positions, FileSystem, Time);
+        var deleted = new DeletedFiles(Id, _positions, FileSystem, Time, _targets.Contains);
         try
         {
             for (;;)
             {
                 cancel.ThrowIfCancellationRequested();
                 var options = Volatile.Read(ref _options);
-                await SyncAsync(options, cancel);
-                deleted.Sweep(_tails.ContainsKey);
+                var matches = await SyncAsync(options, cancel);
+                var hasTargets = _tails.Count > 0 || options.FileMatch.Enabled || !_horizon.AwaitsTargets;
+                _vanished ??= new VanishedFiles(Id, _positions, FileSystem, _wake);
+                StartFormer(hasTargets ? _vanished.Take(_assigned!.Paths) : [], options);
+                _shown = [.. _tails.Values];
+                ReportHealth(matches, options);
+                var globs = ListOrigins(matches, options).SelectMany(origin => origin.Globs).Select(one => one.Glob);
+                if (hasTargets) deleted.Sweep(_tails.Keys, globs, cancel);
                 var period = options.FileMatch.Enabled ? options.FileMatch.SyncPeriod : SweepPeriod;
+                if (_closed.IsSearching && period > ClosedFiles.SearchPeriod) period = ClosedFiles.SearchPeriod;
                 await _discovery.WaitAsync(CommonPeriod.Rest(period, Time));
             }
         }
@@ -119,6 +137,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
     public override async ValueTask DisposeAsync()
     {
         await StopTailsAsync();
+        _closed.Dispose();
         _discovery.Dispose();
         _wake.Dispose();
         await base.DisposeAsync();
@@ -131,7 +150,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask SyncAsync(FileSourceOptions options, CancellationToken cancel)
+    private async ValueTask<FileMatches> SyncAsync(FileSourceOptions options, CancellationToken cancel)
     {
         if (_applied is not null && !ReadsAlike(_applied, options)) await StopTailsAsync();
         _applied = options;
@@ -155,8 +174,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         if (!_horizon.IsStarting) _renamed.ForgetInherited();
         _lacksLegacy = PrivateTmp.Hides(options.LegacyPositionsFile) && (_lacksLegacy || IsFirstStart);
         await StartMissingAsync(wanted, options, cancel);
-        _shown = [.. _tails.Values];
-        ReportHealth(matches, options);
+        return matches;
     }
 
     private bool IsFirstStart => _tails.Count == 0 && !Alloy.TryFind(Id, out _)
@@ -228,12 +246,13 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         var missing = wanted.Where(target => !_tails.ContainsKey(target.Key)).ToList();
         if (missing.Count == 0) return;
         var setting = Setting(options);
-        var known = KnownByPath();
+        var paths = missing.Select(one => one.Key.Path);
+        var known = FileKeys.Group(_positions.List(Id), paths);
         // Every job of a Promtail configuration has this argument. In Alloy, a new label is a new component.
         if (options.LegacyPositionsFile.Length > 0)
         {
             await _renamed.InheritAsync([.. missing.Select(one => one.Key).Where(key => !known.Contains(key))], cancel);
-            known = KnownByPath();
+            known = FileKeys.Group(_positions.List(Id), paths);
         }
 
         var added = new List<(FileTail Tail, List<SourcePosition> Positions)>();
@@ -251,6 +270,30 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         // All claim what they have read before anyone opens what another's file is named now.
         foreach (var (tail, positions) in added) tail.Recover(positions);
         foreach (var (tail, _) in added) tail.Start();
+    }
+
+    /// <summary>Starts tails that only finish the rotated files of a path, and passes on late writes.</summary>
+    private void StartFormer(List<FormerTarget> former, FileSourceOptions options)
+    {
+        var written = _closed.Review();
+        foreach (var file in written.Where(file => !_tails.ContainsKey(file.Path.Reader)))
+        {
+            // A path that exists and is no target was left out on purpose.
+            if (File.Exists(file.Path.Name)) file.Settle();
+            else former.Add(new FormerTarget(file.Path.Reader, file.Path.Labels.Labels.ToArray()));
+        }
+
+        var added = former.Where(one => !_tails.ContainsKey(one.Reader)).DistinctBy(one => one.Reader).ToList();
+        var known = FileKeys.Group(added.Count > 0 ? _positions.List(Id) : [], added.Select(one => one.Reader.Path));
+        foreach (var (key, labels) in added)
+        {
+            var tail = _tails[key] = new FileTail(Setting(options), key.Path, key.Slot, Labels.Of(labels), default);
+            tail.Retire();
+            tail.Recover([.. known[key]]);
+        }
+
+        foreach (var file in written) _tails.GetValueOrDefault(file.Path.Reader)?.Reopen(file);
+        foreach (var one in added) _tails[one.Reader].Start();
     }
 
     private LegacyPositions ReadLegacy(FileSourceOptions options) =>
@@ -275,9 +318,6 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         return new StartAt(Offset: null, _horizon.ThisRun, _horizon.IsStarting);
     }
 
-    private ILookup<(string Path, int Slot), SourcePosition> KnownByPath() =>
-        _positions.List(Id).ToLookup(FileKeys.GetReader);
-
     private FileTailSetting Setting(FileSourceOptions options) => new()
     {
         Component = Id,
@@ -289,6 +329,8 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         Timings = _timings,
         Metrics = _metrics,
         Owners = _owners,
+        Closed = _closed,
+        Gaps = _gaps,
         Folders = Folders,
         FileSystem = FileSystem,
         OpenInlet = () => new FanOut(() => Volatile.Read(ref _options).ForwardTo) { Source = Host },
@@ -304,15 +346,13 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
     private void ReportHealth(FileMatches matches, FileSourceOptions options)
     {
-        var faults = GlobHealth.FindFaults(
+        var faults = _globHealth.Review(
             matches, options.Targets, PrivateTmp, options.FileMatch is { Enabled: true, IgnoreOlderThan.Ticks: 0 });
         // Read first, so that a file that is denied meanwhile is not reported before it is classified.
         var remarks = _shown.Select(tail => (Tail: tail, tail.Fault)).Where(one => one.Fault is not null).ToList();
         if (remarks.Count > 0)
         {
-            var origins = options.FileMatch.Enabled ? [matches] : (Host.ListConfigured() ?? [])
-                .Select(one => (one.Component as LocalFileMatch)?.Matches).OfType<FileMatches>();
-            var skipped = GlobHealth.FindSkipped(_shown, origins, Labels, IsDefault());
+            var skipped = GlobHealth.FindSkipped(_shown, ListOrigins(matches, options), Labels, IsDefault());
             faults.AddRange(remarks.Where(one => !PrivateTmp.Hides(one.Tail.Path))
                 .Select(one => skipped.Contains(one.Tail) ? FileFaults.Skipped.Create(one.Tail.Path) : one.Fault!));
         }
@@ -322,11 +362,20 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         Host.Report(faults, Amount.Of(_tails.Count, "file"));
     }
 
+    /// <summary>The results of the globs that may have found the targets. They are listed on demand.</summary>
+    private IEnumerable<FileMatches> ListOrigins(FileMatches own, FileSourceOptions options)
+    {
+        if (options.FileMatch.Enabled) yield return own;
+        foreach (var other in options.FileMatch.Enabled ? [] : Host.ListConfigured() ?? [])
+            if (other.Component is LocalFileMatch { Matches: { } matches }) yield return matches;
+    }
+
     private async ValueTask StopTailsAsync()
     {
         var tails = _tails.Values.ToList();
         _tails.Clear();
         (_shown, _assigned) = ([], null);
+        _vanished = null; // deleted files are closed now, so the next tails have to account for them
         foreach (var tail in tails) tail.Cancel();
         foreach (var tail in tails) await tail.DisposeAsync();
     }

@@ -6,8 +6,26 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Files;
 
 /// <summary>Decides which results of globs are problems, and which are only notes.</summary>
-internal static class GlobHealth
+/// <param name="patience">How long globs that have matched may match nothing, as during a rotation or a deploy.</param>
+internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
 {
+    private bool _hasMatched;
+    private long? _emptySince;
+
+    /// <summary>Call it with the result of each scan.</summary>
+    /// <inheritdoc cref="FindFaults" path="/param"/>
+    public List<Fault> Review(
+        FileMatches matches, IEnumerable<IReadOnlyDictionary<string, string>> patterns, PrivateTmp tmp,
+        bool expectsFiles)
+    {
+        _hasMatched |= matches.Targets.Count > 0;
+        _emptySince = matches.Targets.Count > 0 ? null : _emptySince ?? time.GetTimestamp();
+        var isBrieflyEmpty = _hasMatched && _emptySince is { } since && time.GetElapsedTime(since) < patience;
+        if (!isBrieflyEmpty) return FindFaults(matches, patterns, tmp, expectsFiles);
+        return FindFaults(matches, patterns, tmp, expectsFiles: false)
+            .ConvertAll(fault => matches.Suspected.Contains(fault) ? FileFaults.Skipped.Create(fault.Subject) : fault);
+    }
+
     /// <param name="expectsFiles">False if old files are left out on purpose, or nothing was looked for.</param>
     public static List<Fault> FindFaults(
         FileMatches matches, IEnumerable<IReadOnlyDictionary<string, string>> patterns, PrivateTmp tmp,

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Foundation.Faults;
@@ -40,6 +41,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
 {
     private readonly WakeSignal _wake;
     private readonly FileDiscovery _discovery;
+    private readonly GlobHealth _health;
     private LocalFileMatchOptions _options = new();
     private LocalFileMatchOptions? _scanned;
     private FileMatches? _exported;
@@ -49,6 +51,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
     {
         _wake = new WakeSignal(Time);
         _discovery = new FileDiscovery(watches, Time, _wake);
+        _health = new GlobHealth(Time, new FileTimings().MissingPatience);
     }
 
     /// <summary>The targets.</summary>
@@ -99,7 +102,7 @@ public sealed class LocalFileMatch : Component<LocalFileMatchOptions>, IProgress
             Host.Export(new LocalFileMatchExports { Targets = matches.Targets });
         }
 
-        var faults = GlobHealth.FindFaults(
+        var faults = _health.Review(
             matches, options.PathTargets, PrivateTmp.OfProcess, options.IgnoreOlderThan == TimeSpan.Zero);
         Host.Report(faults.ConvertAll(Demote), Amount.Of(matches.Targets.Count, "file"));
     }

@@ -14,6 +14,7 @@ internal sealed class SpoolProblems : IProblemKind
     public IEnumerable<Problem> Find(ClusterFacts facts) => facts.Shown
         .Where(member => member.State.Spool is not null)
         .SelectMany(member => ReadFaults(member.State.Spool)
+            .Select(fault => fault.WithPositive("deleted_files", CountDeleted(facts, member.Id)))
             .Select(fault => Problem.Create(fault, facts.Names.Of(member.Id), "spool", "spool", null)));
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
@@ -22,6 +23,10 @@ internal sealed class SpoolProblems : IProblemKind
         return errors.Count > 0 ? $"the spool of {Amount.Of(errors.Count, "node")} is unhealthy: {errors[0].Cause}"
             : $"the spool of {Amount.Of(found.Count, "node")} is nearly full";
     }
+
+    /// <summary>Deleted files that a node still has to read, and that a restart for a larger spool loses.</summary>
+    private static long CountDeleted(ClusterFacts facts, string node) => facts.Faults
+        .Where(one => one.Node == node && one.Fault.Kind == FileFaults.DeletedUnread).Sum(one => one.Fault.More + 1L);
 
     private static IEnumerable<Fault> ReadFaults(SpoolState spool)
     {

@@ -20,6 +20,7 @@ internal static class FileFaults
         Cause = "{subject}: permission denied",
         Remedy = "let the user that runs weir list and enter this folder",
         Summary = "{count:folder} cannot be read",
+        Effect = HealthEffect.None,
     };
 
     public static readonly FaultKind Skipped = new("file.skipped", FaultLevel.Note)
@@ -40,7 +41,8 @@ internal static class FileFaults
 
     public static readonly FaultKind NoMatch = new("file.no_match", FaultLevel.Warning)
     {
-        Meaning = "None of a component's globs matches a file. It is a note in the built-in configuration.",
+        Meaning = "None of a component's globs has matched a file since the start, or for a minute. It is a note in "
+            + "the built-in configuration.",
         Cause = "{subject}[[ matches{alone:if}]][[ and {others:more glob} match]] no file",
         Remedy = "check the spelling, and in a container whether the folder is mounted: a file is read as soon as it "
             + "appears",
@@ -117,6 +119,26 @@ internal static class FileFaults
         Effect = HealthEffect.None,
     };
 
+    public static readonly FaultKind DeletedUnread = new("file.deleted_unread", FaultLevel.Note)
+    {
+        Meaning = "A file was deleted before all of its lines were in the spool. Weir keeps it open and reads it.",
+        Cause = "{subject} was deleted, and {bytes:bytes} of it are still to be read",
+        Remedy = "do not stop or restart Weir until this note is gone, or those lines are lost",
+        Runbook = "WeirEntriesLost",
+    };
+
+    public static readonly FaultKind StillWritten = new("file.still_written", FaultLevel.Error)
+    {
+        Meaning = "An application writes to a log that was deleted, or moved out of its folder, and that Weir has "
+            + "closed. Those lines are lost.",
+        Cause = "an application still writes to a deleted or moved file of {subject}, and those lines cannot be read",
+        Remedy = "restart the application, and make it reopen its log after each rotation (logrotate: postrotate or "
+            + "copytruncate)",
+        Summary = Unread,
+        Effect = HealthEffect.None,
+        Runbook = "WeirEntriesLost",
+    };
+
     public static readonly FaultKind ArchiveTruncated = new("file.archive_truncated", FaultLevel.Error)
     {
         Meaning = "A compressed file ends early. The lines before that point were read.",
@@ -159,7 +181,7 @@ internal static class FileFaults
         Meaning = "A file was truncated while Weir was not running. The warning lasts an hour.",
         Cause = "[[{subject}: ]]it was truncated while weir was down and no copy was found, so its last lines may be "
             + "missing",
-        Remedy = "configure rotation to keep a copy in the same folder",
+        Remedy = "configure rotation to keep a copy in or below the same folder",
     };
 
     public static readonly FaultKind CopyUncertain = new("file.copy_uncertain", FaultLevel.Warning)

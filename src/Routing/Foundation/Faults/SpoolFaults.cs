@@ -9,7 +9,10 @@ internal static class SpoolFaults
         + "little free space]]";
 
     private const string MakeRoom = "fix the stalled endpoints (`weir lanes`), or [[{is_reduced:if}free space on the "
-        + "disk]][[{is_whole:if}raise --spool.max-bytes]]";
+        + "disk]][[{is_whole:if}raise --spool.max-bytes]]" + RestartLoses;
+
+    private const string RestartLoses =
+        "[[; a restart now loses the unread lines of {deleted_files:deleted file} that Weir still has open]]";
 
     public static readonly FaultKind DiskFailed = new("spool.disk_failed", FaultLevel.Error)
     {
@@ -63,7 +66,7 @@ internal static class SpoolFaults
     {
         Meaning = "The spool uses more than 80% of its size limit.",
         Cause = "{bytes:bytes} of {limit:bytes} used, and a full spool blocks the sources",
-        Remedy = "find the stalled endpoints with `weir lanes`, or raise --spool.max-bytes",
+        Remedy = "find the stalled endpoints with `weir lanes`, or raise --spool.max-bytes" + RestartLoses,
         Runbook = "WeirSpoolFills",
     };
 

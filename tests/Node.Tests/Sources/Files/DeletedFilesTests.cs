@@ -1,7 +1,9 @@
 using Weir.Node.Sources.Files;
+using Weir.Node.Sources.Files.Globbing;
 using Weir.Node.Sources.Files.Reading;
 using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
@@ -11,74 +13,99 @@ public sealed class DeletedFilesTests
     private readonly ManualTime _time = new();
     private readonly MemoryPositions _positions = new();
     private readonly Disk _disk = new();
-    private readonly DeletedFiles _deleted;
-
-    public DeletedFilesTests() => _deleted = new DeletedFiles("c", _positions, _disk, _time);
+    private readonly List<(string Path, int Slot)> _tailed = [];
+    private int _age;
 
     [Fact]
-    public async Task Only_positions_of_files_that_are_missing_for_a_day_are_removed()
+    public async Task Age_alone_removes_no_position()
     {
-        string[] kept = ["/denied/a", "/logs/present", "/logs/rotated", "/logs/tailed"];
-        foreach (var path in kept.Concat(["/logs/deleted", "/deleted/a"])) Put(path);
+        Put("/share/a", "/logs/deleted");
+        var deleted = Create(missingMax: 2);
+
+        for (var day = 0; day < 30; day++)
+        {
+            _time.Advance(TimeSpan.FromDays(1));
+            Assert.Equal(["/logs/deleted", "/share/a"], await SweepAsync(deleted));
+        }
+    }
+
+    [Fact]
+    public async Task The_first_sweep_of_a_run_removes_only_missing_files()
+    {
+        string[] kept = ["/denied/a", "/logs/present", "/logs/returned", "/logs/rotated", "/logs/tailed"];
+        Put([.. kept, "/logs/deleted", "/deleted/a", "/deleted/newest"]);
         _positions.Put(new SourcePosition(new("c", "watched since"), 1, ""));
-        _disk.Logs = ["/logs/rotated.1.gz", "/logs/present"];
+        _tailed.Add(("/logs/tailed", 0));
 
-        Assert.Equal(7, (await PassAsync(hours: 24)).Count);
-        Assert.Equal(kept.Prepend(""), await PassAsync(hours: 1));
+        Assert.Equal(["", "/deleted/newest", .. kept], await SweepAsync(Create(missingMax: 1)));
+    }
+
+    [Theory]
+    [InlineData(4, "/logs/new /logs/pod/0 /share/new /share/old")]
+    [InlineData(2, "/share/new /share/old")]
+    [InlineData(1, "/share/new")]
+    public async Task The_oldest_go_first_and_those_of_an_empty_mount_point_last(int missingMax, string expected)
+    {
+        Put("/share/old", "/share/new", "/logs/old", "/logs/pod/0", "/logs/new");
+
+        Assert.Equal(expected.Split(' '), await SweepAsync(Create(missingMax)));
     }
 
     [Fact]
-    public async Task A_file_that_returns_starts_a_new_day()
+    public async Task As_many_may_be_missing_as_were_ever_followed_at_once()
     {
-        Put("/logs/a");
-        await PassAsync(hours: 20);
-        _disk.Logs = ["/logs/a"];
-        await PassAsync(hours: 1);
-        _disk.Logs = [];
+        Put("/share/a", "/share/b", "/share/c");
+        _tailed.AddRange([("/share/a", 0), ("/share/b", 0), ("/share/c", 0)]);
+        await SweepAsync(Create(missingMax: 1));
+        _tailed.Clear();
 
-        Assert.Single(await PassAsync(hours: 24));
-        Assert.Empty(await PassAsync(hours: 1));
+        Assert.Equal(3, (await SweepAsync(Create(missingMax: 1))).Count);
     }
 
     [Fact]
-    public async Task A_running_source_removes_the_position_of_a_deleted_file()
+    public async Task A_source_prunes_its_positions_when_it_starts()
     {
-        await using var files = new FileSourceFixture(time: _time);
-        var key = FileKeys.Of(files.Host.Id, files.PathOf("deleted.log"), 0, 1);
-        files.Positions.Begin(new SourcePosition(key, 1, "")).Release();
-        Assert.NotNull(files.Positions.Find(key));
+        await using var files = new FileSourceFixture();
+        for (var i = 0; i < PositionLimit.MissingMin + 100; i++)
+        {
+            var key = FileKeys.Of(files.Host.Id, files.PathOf($"deleted-{i}.log"), 0, 1);
+            files.Positions.Begin(new SourcePosition(key, 1, "")).Release();
+        }
 
         await files.StartAsync("other.log");
 
-        await Signals.PollAsync("the position is removed", () =>
-        {
-            _time.Advance(TimeSpan.FromHours(6));
-            return files.Positions.Find(key) is null;
-        });
+        await Signals.PollAsync("the excess is removed", () => PositionLimit.MissingMin
+            == files.Positions.List(files.Host.Id).Count(position => FileKeys.GetReader(position).Path.Length > 0));
     }
 
-    private void Put(string path) => _positions.Put(new SourcePosition(FileKeys.Of("c", path, 0, 1), 1, ""));
-
-    private async Task<List<string>> PassAsync(int hours)
+    /// <summary>Each file was last written after those before it.</summary>
+    private void Put(params string[] paths)
     {
-        for (var hour = 0; hour < hours; hour++)
+        foreach (var path in paths)
         {
-            _time.Advance(TimeSpan.FromHours(1));
-            _deleted.Sweep(_ => false);
-            await _deleted.Check!;
-            _deleted.Sweep(reader => reader.Path == "/logs/tailed"); // its tail has started during the check
+            var place = default(FilePlace) with { Modified = ++_age };
+            _positions.Put(new SourcePosition(FileKeys.Of("c", path, 0, 1), 1, place.Format()));
         }
+    }
 
+    private DeletedFiles Create(int missingMax) => new("c", _positions, _disk, _time, path => path == "/logs/returned")
+    {
+        Limit = new PositionLimit("c", _positions, missingMax),
+    };
+
+    private async Task<List<string>> SweepAsync(DeletedFiles deleted)
+    {
+        deleted.Sweep(_tailed, [GlobPattern.Parse("/logs/**"), GlobPattern.Parse("/share/*")], default);
+        await deleted.Check;
         return [.. _positions.List("c").Select(one => FileKeys.GetReader(one).Path).Order(StringComparer.Ordinal)];
     }
 
     private sealed class Disk : LogFileSystem
     {
-        public string[] Logs { get; set; } = [];
-
         public override string[] List(string folder) => folder switch
         {
-            "/logs" => Logs,
+            "/logs" => ["/logs/rotated.1.gz", "/logs/present"],
+            "/share" => [],
             "/denied" => throw new UnauthorizedAccessException(),
             _ => throw new DirectoryNotFoundException(),
         };

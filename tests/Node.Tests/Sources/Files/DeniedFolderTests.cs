@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Sources.Files;
+using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
@@ -55,6 +56,7 @@ public sealed class DeniedFolderTests : IDisposable
 
         Assert.Equal(code, matches.Faults.SingleOrDefault()?.Code);
         Assert.All(matches.Faults, fault => Assert.Equal(_guarded, fault.Subject));
+        Assert.Equal(HealthState.Healthy, Health.Create(matches.Faults, "", default).State); // for /-/healthy
     }
 
     [DllImport("libc", EntryPoint = "setfsuid")]

@@ -1,3 +1,4 @@
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Protocol.Batches;
 using Weir.Support;
 
@@ -83,6 +84,61 @@ public sealed class FileLossTests
         await files.Receiver.UntilCountAsync(2);
 
         Assert.Equal(lost, files.CountLost());
+    }
+
+    [Fact]
+    public async Task A_backlog_is_stored_without_a_stop_and_is_a_loss_if_its_file_is_gone_after_a_kill()
+    {
+        await using var files = await BlockAsync();
+        await files.Receiver.UntilAsync(
+            () => files.Positions.Durable.Any(one => PathRecord.Parse(one)?.Ends.Count > 0), "the record");
+        await files.KillAsync();
+
+        File.Delete(files.PathOf("a.log"));
+        await files.StartAsync("other.log");
+
+        var notes = new List<LedgerNote>();
+        await Signals.PollAsync("the loss", () =>
+        {
+            files.Host.Events.Ledger.TakeTo(notes);
+            return notes.Exists(note => note.Outcome == "missed: file_removed");
+        });
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task A_file_that_is_truncated_before_its_first_read_is_a_loss_without_a_copy(bool isCopied, int lost)
+    {
+        await using var files = await BlockAsync();
+        files.Move("a.log", "a.log.2");
+        files.Rewrite("a.log", "waits for its turn\n");
+        await files.UntilShownAsync("the new file", state => state.Pending == 1 && state.Size > 5);
+
+        if (isCopied) File.Copy(files.PathOf("a.log"), files.PathOf("a.log.1"));
+        files.Rewrite("a.log", "new\n");
+        await files.UntilShownAsync("the truncation", state => state.Size == 4);
+        files.Receiver.Reopen();
+        await files.Receiver.UntilLineAsync("new");
+
+        Assert.Equal((lost, 3 - lost), ((int)files.CountLost(), files.Receiver.Lines.Count));
+    }
+
+    [Fact]
+    public async Task A_file_that_moved_to_another_target_while_down_is_neither_lost_nor_read_twice()
+    {
+        await using var files = new FileSourceFixture();
+        await files.ReadAndKillAsync("read\n");
+
+        files.Write("a.log", "unread\n");
+        files.Move("a.log", "b.log");
+        await files.StartAsync("b.log");
+        await files.UntilDurableAsync("b.log", 12);
+        await Signals.PollAsync("the record is removed", () => files.Positions.Find(
+            PathRecord.GetKey(files.Host.Id, files.PathOf("a.log"), 0)) is null);
+
+        Assert.Equal(["unread"], files.Receiver.Texts);
+        Assert.Empty(files.ReadProgress().Faults);
     }
 
     [Fact]

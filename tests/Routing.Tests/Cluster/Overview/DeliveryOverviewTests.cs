@@ -56,6 +56,21 @@ public sealed class DeliveryOverviewTests
         Assert.Equal(codes, Of(node).Problems.Select(problem => problem.Code));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Kind", "Wording")]
+    public void The_remedy_of_a_full_spool_warns_against_a_restart_while_deleted_files_are_open(bool hasDeleted)
+    {
+        var node = NodeNamed("a");
+        node.Spool.Faults.Add(FaultMessages.Write(SpoolFaults.AtReserve.Create().With("is_whole", true)));
+        if (hasDeleted) node.Faults.Add(FaultMessages.Write(FileFaults.DeletedUnread.Create("a.log"), "s"));
+
+        var remedy = Assert.Single(Of(node).Problems).Remedy;
+
+        Assert.Equal(hasDeleted, remedy.Contains("1 deleted file", StringComparison.Ordinal));
+    }
+
     private static RecentLines CreateLedger(long lost) => new(Now.AddHours(-2), Now,
         [new() { Key = "s", Node = "a", Read = new(9, 0), Dropped = [new(DropReason.BacklogFull, 8)], Lost = lost }]);
 

@@ -22,6 +22,10 @@ public sealed class GlobPattern
 
     internal bool IsRecursive => _alternatives.Any(segments => segments.Any(segment => segment.IsAnyDepth));
 
+    /// <summary>For each alternative, the folder before its first wildcard.</summary>
+    internal IEnumerable<string> FixedFolders => _alternatives.Select(segments =>
+        "/" + string.Join('/', segments.SkipLast(1).Select(one => one.Literal).TakeWhile(name => name is not null)));
+
     /// <summary>Whether it spells out this path without a wildcard.</summary>
     internal bool Names(string path) => _alternatives.Any(segments =>
         segments.Select(segment => segment.Literal).SequenceEqual(AbsolutePath.NamesOf(path)));

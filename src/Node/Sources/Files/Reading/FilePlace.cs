@@ -103,6 +103,16 @@ internal readonly record struct FilePlace(
     public bool BeginsAs(IFileContent content, long size, long offset) =>
         size < offset && size >= MarkBytes && !Marks.IsEmpty && HasStart(content, size);
 
+    /// <summary>Reads only the inode number, for an index of many positions.</summary>
+    /// <returns>0 if the context is not a file's.</returns>
+    public static ulong ReadInode(string context)
+    {
+        Span<Range> fields = stackalloc Range[4];
+        var text = context.AsSpan();
+        return text.Split(fields, ' ') == fields.Length
+            && ulong.TryParse(text[fields[2]], NumberStyles.None, Invariant, out var inode) ? inode : 0;
+    }
+
     public static bool TryParse(string context, out FilePlace place)
     {
         place = default;

@@ -23,6 +23,22 @@ internal static class FileKeys
     public static (string Path, int Slot) GetReader(SourcePosition position) =>
         TryParse(position.Source.Key, out var path, out var slot, out _) ? (path, slot) : ("", 0);
 
+    /// <summary>Groups the positions of some paths. It allocates nothing for those of other paths, which can be tens of
+    /// thousands.</summary>
+    public static ILookup<(string Path, int Slot), SourcePosition> Group(
+        IReadOnlyList<SourcePosition> positions, IEnumerable<string> paths)
+    {
+        var wanted = paths.ToHashSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
+        return positions.Where(IsWanted).ToLookup(GetReader);
+
+        bool IsWanted(SourcePosition position)
+        {
+            var key = position.Source.Key.AsSpan();
+            var end = key[..Math.Max(0, key.LastIndexOf('@'))].LastIndexOf('@');
+            return end >= 0 && wanted.Contains(key[..end]);
+        }
+    }
+
     /// <summary>Taken apart from the end: a path may hold any character.</summary>
     public static bool TryParse(string key, out string path, out int slot, out long sequence)
     {

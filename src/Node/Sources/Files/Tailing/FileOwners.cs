@@ -35,6 +35,12 @@ internal sealed class FileOwners
         lock (_lock) return _readers.TryGetValue(file, out var paths) && paths.Contains(path);
     }
 
+    /// <param name="except">A path whose tails do not count.</param>
+    public bool IsOpen(FileIdentity file, string? except = null)
+    {
+        lock (_lock) return _readers.TryGetValue(file, out var paths) && paths.Exists(path => path != except);
+    }
+
     /// <summary>Another path's tail that still reads the file though its path names another by now.</summary>
     /// <remarks>Where its path still names the file, both are names of one file (links), and both are read.</remarks>
     /// <returns>Null: nobody; the caller may read it.</returns>

@@ -6,8 +6,9 @@ using Weir.Routing.Foundation.Faults;
 namespace Weir.Node.Sources.Files.Tailing;
 
 /// <summary>Finds the files of known positions again after a restart.</summary>
+/// <param name="stored">Has what the last run knew to be unread.</param>
 internal sealed class FileRecovery(
-    TailedPath path, Generations files, PathFolder folder, IReadOnlyList<SourcePosition> positions)
+    TailedPath path, Generations files, PathFolder folder, IReadOnlyList<SourcePosition> positions, PathRecord? stored)
 {
     private readonly TargetPaths _targets = path.Setting.Targets;
     private readonly long _startedAt = path.Setting.Time.GetTimestamp();
@@ -35,7 +36,24 @@ internal sealed class FileRecovery(
         path.ReportObstacle(obstacle);
         if (obstacle is not null) Reset();
         foreach (var one in _missing) Report(one);
+        foreach (var (known, file) in _found) CheckUnbegun(known, file);
         return obstacle is null;
+    }
+
+    /// <summary>The path is no target any more. If it does not exist either, reports the files that were not found.
+    /// </summary>
+    public void Abandon()
+    {
+        if (FileFacts.TryRead(path.Name, out _, out var error)
+            || error is not (LibC.ErrorNotFound or LibC.ErrorNotDirectory)) return;
+        var hasNeighbours = HasNeighbours();
+        foreach (var one in _known.Where(known => !known.Read.Place.IsDone))
+        {
+            if (HadUnread(one) && (hasNeighbours || IsMounted(one.Read))) path.ReportLoss(one.Read.Offset);
+            else if (HadUnread(one) || !HasBegunSuccessor(one)) path.ReportGap(one.Read);
+            // An empty folder may be a mount point, and the file may return.
+            if (hasNeighbours) MarkDone(one.Read);
+        }
     }
 
     private static IEnumerable<Known> Parse(IReadOnlyList<SourcePosition> positions)
@@ -102,6 +120,12 @@ internal sealed class FileRecovery(
             if (Siblings.AreSame(before, siblings)) break;
         }
 
+        if (folder.TryFindOldFolder(known.Read))
+        {
+            siblings = folder.List(NameScope.All, inode);
+            if (TryResumeAmong(siblings, known, isLatest)) return true;
+        }
+
         return isLatest && TryResume(siblings, known, FileVerdict.CutShort);
     }
 
@@ -127,7 +151,7 @@ internal sealed class FileRecovery(
         foreach (var evidence in folder.Describe(siblings.FindAll(file => known.Read.IsFrom(file.Facts))))
         {
             if (evidence.IsOtherTarget && wanted == FileVerdict.CutShort) continue;
-            if (evidence.IsOtherTarget && _targets.Knows(evidence.File.Path, evidence.File.Facts))
+            if (evidence.IsOtherTarget && (path.IsRetiring || _targets.Knows(evidence.File.Path, evidence.File.Facts)))
             {
                 files.Finished.Add(known.Read, known.Sequence, isGone: false); // that target goes on with it
                 return true;
@@ -173,8 +197,15 @@ internal sealed class FileRecovery(
     }
 
     /// <summary>A generation is read to its end before the next one starts.</summary>
+    private bool HasBegunSuccessor(Known known) =>
+        _known.Exists(later => later.Sequence > known.Sequence && later.Read.Offset > 0);
+
+    private long GetEnd(Known known) => stored?.Ends.GetValueOrDefault(known.Sequence) ?? 0;
+
+    private bool HadUnread(Known known) => GetEnd(known) > known.Read.Offset;
+
     private bool IsFullyRead(Missing missing) => missing.Verdicts.Contains(FileVerdict.Duplicate)
-        || _known.Exists(later => later.Sequence > missing.Known.Sequence && later.Read.Offset > 0)
+        || (HasBegunSuccessor(missing.Known) && !HadUnread(missing.Known))
         || missing.Siblings.Exists(file =>
             missing.Known.Read.IsAllOf(file.Facts) && file.Facts.Size == missing.Known.Read.Offset);
 
@@ -189,17 +220,57 @@ internal sealed class FileRecovery(
         if (read.Offset == 0 && rotated.Exists(file => file.IsCompressed
             && (IdentityRules.IsSameTime(file.Facts.Modified, read.Place.Modified)
                 || (file.Format is not null && file.Facts.Modified > read.Place.Modified)))) return;
-        if (!isTruncated || rotated.Exists(file => file.Facts.Modified > read.Place.Modified))
+        var hasEvidence = HadUnread(missing.Known) || rotated.Exists(file => file.Facts.Modified > read.Place.Modified);
+        if (hasEvidence || !isTruncated)
         {
-            path.ReportLoss(read.Offset);
-            // Marked as done, so that the next start does not count it again.
-            path.Setting.Positions.Begin(read.Position with { Context = (read.Place with { IsDone = true }).Format() })
-                .Release();
+            // A log that has a successor was in use. One that is gone with its target may have ended long ago.
+            if (hasEvidence || !path.IsRetiring) path.ReportLoss(read.Offset);
+            else path.ReportGap(read);
+            MarkDone(read);
         }
         else if (!verdicts.Contains(FileVerdict.Doubtful)) path.ReportDoubt(FileFaults.TruncatedWhileDown.Create());
 
         foreach (var file in verdicts[FileVerdict.Doubtful].Take(1))
             path.ReportDoubt(FileFaults.CopyUncertain.Create().With("rotated", file.Path));
+    }
+
+    /// <summary>A position at the start of a file matches whatever the file holds now. Only its size and time can show
+    /// that it was truncated.</summary>
+    private void CheckUnbegun(Known known, OpenedFile file)
+    {
+        var (read, end) = (known.Read, GetEnd(known));
+        if (read.Offset > 0 || file.IsCompressed || file.Facts.Modified == read.Place.Modified) return;
+        folder.TryFindOldFolder(read);
+        if (file.Facts.Size < end && !folder.HasLikelyCopy(file.Identity, end, read.Place.Modified))
+            path.ReportLoss(readTo: 0);
+    }
+
+    /// <summary>So that the next start does not report the file again.</summary>
+    private void MarkDone(in ReadPart read) => path.Setting.Positions
+        .Begin(read.Position with { Context = (read.Place with { IsDone = true }).Format() }).Release();
+
+    private bool HasNeighbours()
+    {
+        try
+        {
+            return path.Setting.Folders.List(Path.GetDirectoryName(path.Name) ?? "/", "").Any();
+        }
+        catch (Exception unlisted) when (unlisted is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Whether the nearest folder that exists is on the file system that the file was on.</summary>
+    private bool IsMounted(in ReadPart read)
+    {
+        for (var above = Path.GetDirectoryName(path.Name); above is not null; above = Path.GetDirectoryName(above))
+        {
+            if (FileFacts.TryRead(above, out var facts, out _))
+                return facts.Identity.Device == read.Place.Identity.Device;
+        }
+
+        return false;
     }
 
     /// <summary>A position at which reading cannot resume, with the files that were considered.</summary>

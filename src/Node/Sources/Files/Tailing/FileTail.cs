@@ -2,6 +2,7 @@ using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Actors;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Sources.Files.Tailing;
@@ -19,6 +20,8 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly TailWatch _watch;
     private readonly Generations _files;
     private readonly PathFolder _folder;
+    private readonly PathRecord? _stored;
+    private readonly PathRecorder _recorder;
     private readonly PathFollower _follower;
     private readonly GenerationReader _reader;
     private readonly FileHints _hints;
@@ -33,8 +36,10 @@ internal sealed class FileTail : IAsyncDisposable
         _path = new TailedPath(setting, path, slot, labels);
         _watch = new TailWatch(setting, path);
         _files = new Generations(_path, _watch);
-        _folder = new PathFolder(_path, _watch, _files);
-        _follower = new PathFollower(_path, _watch, _files, _folder, new StartPoint(_path, _files, startAt));
+        _stored = PathRecord.Parse(setting.Positions.Find(_path.RecordKey));
+        _folder = new PathFolder(_path, _watch, _files) { OldFolder = _stored?.OldFolder };
+        _recorder = new PathRecorder(_path, _files, _folder, _stored);
+        _follower = new PathFollower(_path, _watch, _files, _folder, new StartPoint(_path, _files, startAt), _recorder);
         _reader = new GenerationReader(_path, _watch, _files, _follower);
         _hints = new FileHints(_path, _files);
     }
@@ -56,7 +61,12 @@ internal sealed class FileTail : IAsyncDisposable
     /// <inheritdoc cref="TailedPath.ReadAt"/>
     public long ReadAt => _path.ReadAt;
 
-    public HangWatch Hangs => _path.Hangs;
+    /// <summary>The faults that arise or end as time passes.</summary>
+    public IReadOnlyList<Fault> FindTimedFaults()
+    {
+        var (hangs, deleted) = (_path.Hangs.FindFaults(Path), _path.DeletedBytes);
+        return deleted > 0 ? [.. hangs, FileFaults.DeletedUnread.Create(Path).With("bytes", deleted)] : hangs;
+    }
 
     /// <summary>Ended by itself, after <see cref="Retire"/>.</summary>
     public bool IsDone => _run.IsCompleted;
@@ -72,7 +82,7 @@ internal sealed class FileTail : IAsyncDisposable
     /// here on, so a rotation from now on is one like any other.</remarks>
     public void Recover(IReadOnlyList<SourcePosition> positions)
     {
-        var recovery = new FileRecovery(_path, _files, _folder, positions);
+        var recovery = new FileRecovery(_path, _files, _folder, positions, _stored);
         if (!recovery.TryRun()) _recovery = recovery;
     }
 
@@ -96,6 +106,13 @@ internal sealed class FileTail : IAsyncDisposable
         _watch.Pulse();
     }
 
+    /// <summary>Looks for a file of this path that was written to after it had been closed.</summary>
+    public void Reopen(ClosedFile file)
+    {
+        _path.AskReopen(file);
+        _watch.Pulse();
+    }
+
     public void Cancel() => _stop.Cancel();
 
     /// <summary>Stops where it is; the next start goes on there.</summary>
@@ -109,6 +126,15 @@ internal sealed class FileTail : IAsyncDisposable
         catch (OperationCanceledException)
         {
             // What was asked for.
+        }
+
+        try
+        {
+            if (_recovery is null) _recorder.Save();
+        }
+        catch (Exception failed) when (failed is IOException or PositionLostException)
+        {
+            // The record of the last wait stays.
         }
 
         _files.Dispose();
@@ -149,6 +175,7 @@ internal sealed class FileTail : IAsyncDisposable
             return;
         }
 
+        _recorder.Update();
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
         for (;;)
         {
@@ -161,6 +188,7 @@ internal sealed class FileTail : IAsyncDisposable
             }
 
             _follower.RestartIfAsked();
+            _follower.ReopenIfAsked();
             var outcome = await _reader.ReadAllAsync(cancel);
             _follower.ShowState();
             if (outcome is PassOutcome.Progressed or PassOutcome.Rearranged)
@@ -181,6 +209,7 @@ internal sealed class FileTail : IAsyncDisposable
 
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
+            _recorder.NoteCaughtUp();
             if (_path.IsRetiring && !_files.HasReplaced)
             {
                 await EndAsync(cancel);
@@ -199,6 +228,7 @@ internal sealed class FileTail : IAsyncDisposable
             cancel.ThrowIfCancellationRequested();
             if (_path.IsRetiring)
             {
+                _recovery.Abandon();
                 _path.ReportObstacle(null);
                 return false;
             }
@@ -215,6 +245,7 @@ internal sealed class FileTail : IAsyncDisposable
     {
         foreach (var file in _files) await file.Inlet.ReleaseAsync(ending: true, cancel);
         _files.Dispose();
+        _recorder.Forget();
         _setting.Metrics.Forget(_path.Name);
     }
 

@@ -22,6 +22,8 @@ internal sealed record FileTailSetting
     public required FileTimings Timings { get; init; }
     public required FileMetrics Metrics { get; init; }
     public required FileOwners Owners { get; init; }
+    public required ClosedFiles Closed { get; init; }
+    public required SourceGaps Gaps { get; init; }
     public required FolderNames Folders { get; init; }
     public required LogFileSystem FileSystem { get; init; }
     public required Func<ILogsInlet> OpenInlet { get; init; }

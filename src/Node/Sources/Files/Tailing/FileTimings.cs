@@ -23,8 +23,8 @@ public sealed record FileTimings
     /// <summary>The hint that a file is no UTF-8 stays so long after the last such byte.</summary>
     public TimeSpan EncodingHint { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>A file that disappears is reported as missing after this long. Until then, a rotation may recreate it
-    /// or discovery may remove its target.</summary>
+    /// <summary>A file that disappears is reported as missing after this long, and so is the last match of a glob.
+    /// Until then, a rotation may recreate it or discovery may remove its target.</summary>
     public TimeSpan MissingPatience { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>At a start, a path waits this long for permission to read the rest of a rotated file.</summary>

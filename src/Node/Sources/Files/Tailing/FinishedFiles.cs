@@ -21,6 +21,9 @@ internal sealed class FinishedFiles(ISourcePositions positions)
     /// <param name="isGone">Its file holds something else by now, or is no more.</param>
     public void Add(in ReadPart read, long sequence, bool isGone) => _files.Add(new Finished(read, sequence, isGone));
 
+    /// <summary>The file is read on. Its position stays.</summary>
+    public void Remove(long sequence) => _files.RemoveAll(one => one.Sequence == sequence);
+
     /// <summary>Their positions stay.</summary>
     public void Clear() => _files.Clear();
 

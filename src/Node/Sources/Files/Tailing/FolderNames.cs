@@ -43,6 +43,10 @@ internal sealed class FolderNames(
     /// <inheritdoc cref="List" path="/exception"/>
     public IEnumerable<string> ListNamesOf(string folder, FileIdentity file) => GetListing(folder).ByInode.Value[file];
 
+    /// <summary>Lists the folders in a folder, the most recently changed first.</summary>
+    /// <inheritdoc cref="List" path="/exception"/>
+    public IEnumerable<string> ListSubfolders(string folder) => GetListing(folder).Subfolders.Value;
+
     /// <summary>Frees the memory of all listings.</summary>
     public void Clear() => _shared.Clear();
 
@@ -58,10 +62,19 @@ internal sealed class FolderNames(
         var listing = new Listing(
             paths, IsSorted: settled is not null,
             new(() => Array.FindAll(paths, path => !IsClaimed(path))),
-            new(() => paths.ToLookup(path => FileSystem.TryStat(path, out var file, out _) ? file.Identity : default)));
+            new(() => paths.ToLookup(path => FileSystem.TryStat(path, out var file, out _) ? file.Identity : default)),
+            new(() => FindSubfolders(paths)));
         if (settled is not null) _shared[folder] = (settled.Value, listing);
         return listing;
     }
+
+    private string[] FindSubfolders(string[] paths) =>
+    [
+        .. paths.Where(path => !IsClaimed(path))
+            .Select(path => (Path: path, Facts: FileSystem.TryStat(path, out var facts, out _) ? facts : default))
+            .Where(one => one.Facts.Kind == FileKind.Directory)
+            .OrderByDescending(one => one.Facts.Modified).Select(one => one.Path),
+    ];
 
     private bool IsClaimed(string path)
     {
@@ -94,5 +107,6 @@ internal sealed class FolderNames(
     }
 
     private sealed record Listing(
-        string[] Paths, bool IsSorted, Lazy<string[]> Unclaimed, Lazy<ILookup<FileIdentity, string>> ByInode);
+        string[] Paths, bool IsSorted, Lazy<string[]> Unclaimed, Lazy<ILookup<FileIdentity, string>> ByInode,
+        Lazy<string[]> Subfolders);
 }

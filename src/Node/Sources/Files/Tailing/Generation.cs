@@ -26,6 +26,7 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     private readonly List<SourceKey> _superseded = []; // forgotten once this one's position is durable
     private FileFacts _surveyed = file.Listed;
     private FileFacts _refreshed = file.Facts;
+    private FileFacts? _waiting; // as last seen while it waited for its first read
     private long _firstModified = file.Facts.Modified;
     private long _keptAt = -1; // the offset of the last checkpoint that was made without lines
     private bool _isDone;
@@ -63,6 +64,9 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
 
     /// <summary>That its compressed file is damaged was counted, and the file has not changed since.</summary>
     public bool IsDamageCounted { get; set; }
+
+    /// <summary>Another path's tail goes on with its file.</summary>
+    public bool IsHandedOver => _successor is not null;
 
     /// <summary>The last read reached the end of the file.</summary>
     public bool IsAtEnd { get; private set; }
@@ -212,7 +216,14 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
         File.Content.FileChanged();
     }
 
-    public void NoteRead(bool isAtEnd) => (IsAtEnd, HasBacklog) = (isAtEnd, !isAtEnd);
+    public void NoteRead(bool isAtEnd)
+    {
+        (IsAtEnd, HasBacklog) = (isAtEnd, !isAtEnd);
+        if (!File.IsCompressed) File.Growth.NoteRead(Cursor.Offset);
+    }
+
+    /// <summary>The offset up to which it is known to have lines, if the file has this size.</summary>
+    public long MeasureEnd(long size) => IsDiscarded ? 0 : Cursor.Offset + MeasureUnread(Cursor.Offset, size);
 
     /// <summary>The bytes after an offset. An incomplete last line does not count, as it cannot be read yet.</summary>
     public long MeasureUnread(long from, long size) => IsGone || (IsAtEnd && size == _refreshed.Size)
@@ -223,6 +234,17 @@ internal sealed class Generation(OpenedFile file, ILogsInlet inlet, ISourcePosit
     {
         if (!HasBacklog && !IsGone && !File.IsCompressed && File.Size > Cursor.Offset && Cursor.IsIntact())
             NoteRead(isAtEnd: false);
+    }
+
+    /// <summary>Under backpressure: notices the truncation of a file that no line was read from. It has no checksums
+    /// that would show this later.</summary>
+    /// <returns>The file as it was before; null if it has not shrunk.</returns>
+    public FileFacts? CheckShrunk()
+    {
+        if (IsGone || File.IsCompressed) return null;
+        var before = _waiting ?? File.Facts;
+        _waiting = File.Peek();
+        return _waiting.Value.Size < before.Size ? before : null;
     }
 
     /// <summary>Whether the file still has what was read. An archive is only checked if it has changed.</summary>

@@ -36,6 +36,9 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     /// <summary>Some are not read to their end yet, or not durable, though the path names another file.</summary>
     public bool HasReplaced => _files.Exists(file => file.IsReplaced);
 
+    /// <summary>Some have no name left, and cannot be opened again after a stop.</summary>
+    public bool HasDeleted => _files.Exists(file => file.File.Facts.Links == 0);
+
     /// <summary>Some are compressed and not read to their end.</summary>
     public bool HasUnreadArchive => _files.Exists(file => file.File.IsCompressed && !file.IsGone && !file.IsAtEnd);
 
@@ -118,6 +121,18 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
     }
 
     public void Add(Generation file) => _files.Add(file);
+
+    /// <summary>Goes on with a finished file that was written to again.</summary>
+    public void Reopen(OpenedFile opened, in ReadPart read, long sequence)
+    {
+        var file = Create(opened);
+        file.Recover(read, sequence);
+        AddRecovered(read.Place, sequence);
+        Finished.Remove(sequence);
+        var next = _files.FindIndex(other => other.Sequence > sequence || other == Current);
+        _files.Insert(next < 0 ? _files.Count : next, file);
+        file.Keep(); // its position is marked as done, or was forgotten
+    }
 
     /// <summary>Adds what an emptied file holds now, after what it held.</summary>
     public void AddNext(Generation next, Generation emptied)
@@ -249,10 +264,15 @@ internal sealed class Generations(TailedPath path, TailWatch watch) : IFileSucce
 
     private bool TryFinish(Generation file)
     {
-        if (file.IsDiscarded) path.Setting.Positions.Forget(file.Key);
-        else if (file.TryHandOver(path.Setting.Owners) && file.TryFinish(out var read))
-            Finished.Add(read, file.Sequence, file.IsGone);
-        else return false;
+        if (file.IsDiscarded)
+        {
+            path.Setting.Positions.Forget(file.Key);
+            return true;
+        }
+
+        if (!file.TryHandOver(path.Setting.Owners) || !file.TryFinish(out var read)) return false;
+        Finished.Add(read, file.Sequence, file.IsGone);
+        if (!file.IsGone && !file.IsHandedOver && !file.File.IsCompressed) path.Setting.Closed.Add(path, file, read);
         return true;
     }
 

@@ -22,6 +22,8 @@ internal sealed class OpenedFile(
     /// list.</summary>
     public FileFacts Listed { get; init; }
 
+    public GrowthProbe Growth { get => field ??= new(handle); init; }
+
     public FileIdentity Identity => Facts.Identity;
 
     public IFileContent Content { get; private set; } = read(handle);
@@ -31,7 +33,14 @@ internal sealed class OpenedFile(
     public bool IsWatched => watch is not null;
 
     /// <summary>Its size now; to look at, without taking notice of a change.</summary>
-    public long Size => FileFacts.Of(handle).Size;
+    public long Size => Peek().Size;
+
+    /// <summary>Its facts now, likewise.</summary>
+    public FileFacts Peek() => FileFacts.Of(handle);
+
+    /// <summary>Adds a watch that can outlast the descriptor.</summary>
+    public IDisposable? TryWatch(FileWatches watches, Func<FileChange, bool> changed) =>
+        watches.TryWatch(handle, changed);
 
     public FileFacts Refresh() => Facts = FileFacts.Of(handle);
 
@@ -40,6 +49,7 @@ internal sealed class OpenedFile(
     {
         Content.Dispose();
         Content = read(handle);
+        Growth.Reset();
         Refresh();
     }
 

@@ -17,6 +17,10 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
     /// descriptors. Such a search does not prove that a file is gone. Null: nothing has failed.</summary>
     public Fault? Failure { get; private set; }
 
+    /// <summary>The folder below the log's own in which a rotated file of it was last found; null if there is none.
+    /// Every listing includes it.</summary>
+    public string? OldFolder { get; set; }
+
     public void BeginSearch() => Failure = null;
 
     /// <summary>The file at the path, and its possible rotations. With <c>decompression</c>, only the former.</summary>
@@ -27,7 +31,13 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         {
             var target = SymbolicLink.FindTarget(path.Name);
             watch.WatchTarget(target);
-            return path.IsArchive ? ListCurrent() : Siblings.Of(_setting.Folders, path.Name, target, scope, sought);
+            if (path.IsArchive) return ListCurrent();
+            var siblings = Siblings.Of(_setting.Folders, path.Name, target, scope, sought);
+            if (OldFolder is null) return siblings;
+            var listed = siblings.Select(file => file.Facts.Identity).ToHashSet();
+            siblings.AddRange(OldFolders.ListRotated(_setting.Folders, OldFolder, target ?? path.Name)
+                .Where(file => listed.Add(file.Facts.Identity)));
+            return siblings;
         }
         catch (IOException failed)
         {
@@ -35,6 +45,33 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
             return [];
         }
     }
+
+    /// <summary>Searches the folders below the log for the file of a position, or for a copy of it.</summary>
+    /// <returns>True if <see cref="OldFolder"/> has changed.</returns>
+    public bool TryFindOldFolder(ReadPart read)
+    {
+        if (path.IsArchive || Failure is not null) return false;
+        try
+        {
+            var log = SymbolicLink.FindTarget(path.Name) ?? path.Name;
+            var found = OldFolders.ListBelow(_setting.Folders, Path.GetDirectoryName(log) ?? "/")
+                .FirstOrDefault(below => HasTraceOf(OldFolders.ListRotated(_setting.Folders, below, log), read));
+            if (found is null || found == OldFolder) return false;
+            OldFolder = found;
+            return true;
+        }
+        catch (IOException failed)
+        {
+            Failure = FileErrors.ToFault(failed);
+            return false;
+        }
+    }
+
+    /// <summary>Whether a rotated file may hold what a file had before it was truncated unread.</summary>
+    /// <param name="size">Of the file before the truncation, as is <paramref name="modified"/>.</param>
+    public bool HasLikelyCopy(FileIdentity file, long size, long modified) => List().Exists(other =>
+        other.Facts.Identity != file && other.Kinship is Kinship.Backup or Kinship.Rotated
+        && (other.IsCompressed || other.Facts.Size >= size) && IsWrittenSince(other, modified));
 
     public List<Sibling> ListCurrent() =>
         FileFacts.TryRead(path.Name, out var facts, out _) && facts.Kind == FileKind.Regular
@@ -60,11 +97,18 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
 
         var claim = claims ? _setting.Owners.Claim(facts.Identity, path.Name) : null;
-        var changes = _setting.Watches.TryWatch(handle, watch.OnChange);
+        var growth = new GrowthProbe(handle);
+        var changes = _setting.Watches.TryWatch(handle, change =>
+        {
+            var isWoken = watch.OnChange(change);
+            if (!isWoken) growth.Look();
+            return isWoken;
+        });
         var format = _setting.Decompression?.Format ?? file.Format;
         return new OpenedFile(handle, facts, one => _setting.FileSystem.CreateContent(one, format), claim, changes)
         {
             Listed = file.Facts,
+            Growth = growth,
         };
     }
 
@@ -142,7 +186,23 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
 
     /// <summary>Reads an emptied file on from a copy of what it held.</summary>
     /// <returns>False: there is none.</returns>
-    public bool TryMoveToCopy(Generation emptied, in ReadPart read)
+    public bool TryMoveToCopy(Generation emptied, in ReadPart read) =>
+        TryMoveToListedCopy(emptied, read) || (TryFindOldFolder(read) && TryMoveToListedCopy(emptied, read));
+
+    /// <summary>The verdicts on all files, to explain why reading could not resume at a position.</summary>
+    public ILookup<FileVerdict, Sibling> Explain(List<Sibling> siblings, ReadPart read) => Describe(siblings).ToLookup(
+        evidence =>
+        {
+            var verdict = Identify(evidence, read, out var opened);
+            opened?.Dispose();
+            return verdict;
+        },
+        evidence => evidence.File);
+
+    private static bool IsWrittenSince(Sibling file, long modified) =>
+        file.Facts.Modified >= modified || IdentityRules.IsSameTime(file.Facts.Modified, modified);
+
+    private bool TryMoveToListedCopy(Generation emptied, in ReadPart read)
     {
         List<Sibling>? before = null;
         for (var attempts = 0; attempts < AttemptsMax; attempts++)
@@ -161,15 +221,16 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         return false;
     }
 
-    /// <summary>The verdicts on all files, to explain why reading could not resume at a position.</summary>
-    public ILookup<FileVerdict, Sibling> Explain(List<Sibling> siblings, ReadPart read) => Describe(siblings).ToLookup(
-        evidence =>
-        {
-            var verdict = Identify(evidence, read, out var opened);
-            opened?.Dispose();
-            return verdict;
-        },
-        evidence => evidence.File);
+    /// <summary>A position at the start of a file has no checksums, so names and times have to do.</summary>
+    private bool HasTraceOf(List<Sibling> rotated, ReadPart read)
+    {
+        if (rotated.Count == 0) return false;
+        if (read.Offset == 0)
+            return rotated.Exists(file => file.Kinship == Kinship.Rotated && IsWrittenSince(file, read.Place.Modified));
+        return Explain([.. rotated, .. ListCurrent()], read)
+            .Where(alike => alike.Key is FileVerdict.Same or FileVerdict.Copy or FileVerdict.Duplicate)
+            .Any(alike => alike.Any(file => file.Path != path.Name));
+    }
 
     private ContentMatch Compare(OpenedFile file, in ReadPart read)
     {

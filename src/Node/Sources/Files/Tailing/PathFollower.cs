@@ -1,5 +1,6 @@
 using Weir.Node.Platform.Linux;
 using Weir.Node.Sources.Files.Identity;
+using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -19,8 +20,11 @@ internal enum SurveyOutcome : byte
 
 /// <summary>Notices when the path names another file, or when a file was emptied, and opens what came of it.</summary>
 internal sealed class PathFollower(
-    TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start)
+    TailedPath path, TailWatch watch, Generations files, PathFolder folder, StartPoint start, PathRecorder recorder)
 {
+    /// <summary>A file that was written this shortly before its truncation may have had one more line.</summary>
+    private const long BusyWithin = UnixNanoseconds.PerSecond;
+
     private readonly PathSurvey _survey = new(path, files, folder, start);
     private bool _isSurveyed;
     private bool _hasExisted;
@@ -71,11 +75,14 @@ internal sealed class PathFollower(
             TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         while (!done.IsCompleted)
         {
-            sending?.CheckBacklog();
+            CheckWaiting();
             ShowState(sending, from);
             path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
-            await watch.WaitAsync(watch.GetPeriod(files.AreWatched));
+            var period = watch.GetPeriod(files.AreWatched);
+            if (!recorder.TryNoteBacklog() && period > PathRecorder.BacklogAfter) period = PathRecorder.BacklogAfter;
+            await watch.WaitAsync(period);
             if (watch.IsCheckDue(files.AreWatched)) Follow();
+            ReopenIfAsked();
         }
 
         await done;
@@ -126,7 +133,7 @@ internal sealed class PathFollower(
         }
         else
         {
-            if (file.HasBacklog && !path.IsArchive && !IsReadElsewhere(read)) path.ReportLoss(read.Offset);
+            if (!path.IsArchive) ReportTruncation(file, read);
             file.Lose(read);
         }
 
@@ -158,6 +165,27 @@ internal sealed class PathFollower(
             new LogField("to", next.Cursor.Offset));
     }
 
+    /// <summary>Opens a rotated file again that was written to after it had been closed.</summary>
+    public void ReopenIfAsked()
+    {
+        if (path.TakeReopen() is not { IsSettled: false } closed) return;
+        var read = closed.Read;
+        folder.BeginSearch();
+        var file = Find();
+        if (file.Path is null && folder.TryFindOldFolder(read)) file = Find();
+        if (file.Path is null) closed.NoteMiss();
+        else if (files.IsOpen(file.Facts.Identity) || path.Setting.Targets.Contains(file.Path)) closed.Settle();
+        else if (folder.TryOpen(file, out _) is not { } opened) closed.NoteMiss();
+        else
+        {
+            if (read.IsIn(opened)) files.Reopen(opened, read, closed.Sequence);
+            else opened.Dispose(); // the next copy was written over it
+            closed.Settle();
+        }
+
+        Sibling Find() => folder.List(NameScope.Related, read.Place.Identity).Find(one => read.IsFrom(one.Facts));
+    }
+
     /// <param name="sending">As in <see cref="FollowUntilAsync"/>.</param>
     public void ShowState(Generation? sending = null, long from = 0)
     {
@@ -174,9 +202,29 @@ internal sealed class PathFollower(
             files.Count - 1);
     }
 
-    /// <summary>Whether the copy of a truncated file is a target of its own.</summary>
-    private bool IsReadElsewhere(in ReadPart read) => folder.Explain(folder.List(), read)[FileVerdict.Duplicate]
-        .Any(copy => path.Setting.Targets.Contains(copy.Path));
+    /// <summary>Keeps track of files that wait for the pipeline, so that a truncation counts as a loss.</summary>
+    private void CheckWaiting()
+    {
+        foreach (var file in files)
+        {
+            if (file.IsBegun) file.CheckBacklog();
+            else if (file.CheckShrunk() is { } seen && !folder.HasLikelyCopy(seen.Identity, seen.Size, seen.Modified))
+                path.ReportLoss(readTo: 0);
+        }
+    }
+
+    /// <summary>A file was truncated, and no copy can be read on.</summary>
+    private void ReportTruncation(Generation file, in ReadPart read)
+    {
+        var hasGrown = file.File.Growth.HasSeenBytesAfter(read);
+        var wasBusy = Math.Abs(file.File.Facts.Modified - read.Place.Modified) < BusyWithin;
+        if (!file.HasBacklog && !hasGrown && !wasBusy) return;
+        var copies = folder.Explain(folder.List(), read)[FileVerdict.Duplicate].ToList();
+        if (copies.Exists(copy => path.Setting.Targets.Contains(copy.Path))) return; // its own tail reads it
+        // With a shorter copy, the lines came between the copy and the truncation, as copytruncate allows.
+        if (file.HasBacklog || (hasGrown && copies.Count == 0)) path.ReportLoss(read.Offset);
+        else path.ReportGap(read);
+    }
 
     private void Apply(SurveyResult survey)
     {

@@ -22,7 +22,8 @@ internal sealed class TailedPath
     private Fault? _obstacle;
     private Fault? _readError;
     private (Fault Fault, long At)? _doubt;
-    private long _passed, _unread;
+    private long _passed, _unread, _deleted;
+    private ClosedFile? _reopen;
 
     /// <param name="slot">0, or a number where one path is tailed several times, with other labels.</param>
     public TailedPath(FileTailSetting setting, string name, int slot, LabelSet labels)
@@ -38,6 +39,10 @@ internal sealed class TailedPath
     public FileTailSetting Setting { get; }
 
     public string Name { get; }
+
+    public (string Path, int Slot) Reader => (Name, _slot);
+
+    public SourceKey RecordKey => PathRecord.GetKey(Setting.Component, Name, _slot);
 
     public FileCounters Counters { get; }
 
@@ -82,6 +87,13 @@ internal sealed class TailedPath
         }
     }
 
+    /// <summary>Bytes of deleted files that wait for the pipeline, and that a stop would lose.</summary>
+    public long DeletedBytes
+    {
+        get => Volatile.Read(ref _deleted);
+        set => Volatile.Write(ref _deleted, value);
+    }
+
     /// <summary>When a read last succeeded, in Unix nanoseconds; 0: never.</summary>
     public long ReadAt { get; private set; }
 
@@ -108,6 +120,10 @@ internal sealed class TailedPath
     public void AskRestart(FileRestart where) => _restart = where;
 
     public FileRestart TakeRestart() => Interlocked.Exchange(ref _restart, FileRestart.None);
+
+    public void AskReopen(ClosedFile file) => Volatile.Write(ref _reopen, file);
+
+    public ClosedFile? TakeReopen() => Interlocked.Exchange(ref _reopen, null);
 
     public SourceKey KeyOf(long sequence) => FileKeys.Of(Setting.Component, Name, _slot, sequence);
 
@@ -186,6 +202,14 @@ internal sealed class TailedPath
         Setting.Events.Ledger.Missed(Setting.Component, "file_removed", lines: 1);
         Warn("a tracked file is gone; any lines written after the last read were not collected",
             new LogField("read_to", readTo));
+    }
+
+    /// <summary>A file is gone, and nothing shows whether it was written to after the last read.</summary>
+    public void ReportGap(in ReadPart read)
+    {
+        var now = UnixNow;
+        Setting.Gaps.Add(
+            Name, UnixNanoseconds.ToTime(Math.Clamp(read.Place.Modified, 0, now)), UnixNanoseconds.ToTime(now));
     }
 
     /// <param name="problem">Why the path cannot be read; null: it can.</param>

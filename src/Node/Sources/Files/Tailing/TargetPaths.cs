@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
@@ -41,10 +42,10 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
         if (_index is not { } index || index.Releases != releases)
         {
             _index = index = new KeysByFile(releases, positions.List(component).ToLookup(
-                position => ReadPart.Of(position)?.Place.Identity ?? default, position => position.Source));
+                position => FilePlace.ReadInode(position.Context), position => position.Source));
         }
 
-        return index.Keys[file].Select(positions.Find).OfType<SourcePosition>();
+        return index.Keys[file.Inode].Select(positions.Find).OfType<SourcePosition>();
     }
 
     private static IEnumerable<(string Path, ReadPart Read)> PartsOf(FileFacts file, IEnumerable<SourcePosition> known)
@@ -56,5 +57,5 @@ internal sealed class TargetPaths(ISourcePositions positions, string component, 
         }
     }
 
-    private sealed record KeysByFile(long Releases, ILookup<FileIdentity, SourceKey> Keys);
+    private sealed record KeysByFile(long Releases, ILookup<ulong, SourceKey> Keys);
 }

@@ -1,0 +1,143 @@
+using Weir.Node.Platform.Linux;
+using Weir.Routing.Foundation.Faults;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Notices applications that write to a rotated or deleted file after Weir has closed it. A file that can be
+/// found is read on. Any other is a loss, and a problem until the application closes it.</summary>
+/// <remarks>Tails add files, and the component's loop reviews them.</remarks>
+/// <param name="wake">Pulsed when a review is due.</param>
+internal sealed class ClosedFiles(FileWatches watches, FileOwners owners, TimeProvider time, WakeSignal wake)
+    : IDisposable
+{
+    /// <summary>An eighth of the smallest default of <c>fs.inotify.max_user_watches</c>. The oldest go first.</summary>
+    public const int FilesMax = 1024;
+
+    /// <summary>A rename can overtake one search, and the end of a watch is reported late.</summary>
+    public static readonly TimeSpan SearchPeriod = TimeSpan.FromSeconds(1);
+
+    private const int MissesMin = 2;
+
+    /// <summary>A loss is shown for an hour, so one that goes on is counted again before that.</summary>
+    private static readonly TimeSpan LossInterval = TimeSpan.FromMinutes(30);
+
+    /// <summary>The watch of a file that has a name elsewhere outlasts its writer, so only silence ends its problem.
+    /// </summary>
+    private static readonly TimeSpan QuietMin = TimeSpan.FromHours(1);
+
+    private readonly Lock _gate = new();
+    private readonly List<Entry> _entries = [];
+
+    /// <summary>Some written files are being searched for. Review them again after <see cref="SearchPeriod"/>.
+    /// </summary>
+    public bool IsSearching { get; private set; }
+
+    /// <summary>Call it before the generation's descriptor is closed.</summary>
+    public void Add(TailedPath path, Generation file, in ReadPart read)
+    {
+        var entry = new Entry(new ClosedFile(path, read, file.Sequence, wasDeleted: file.File.Facts.Links == 0));
+        entry.Watch = file.File.TryWatch(watches, change =>
+        {
+            if (entry.File.TryNoteWrite(change) && !entry.IsLost) wake.Pulse();
+            return true;
+        });
+        if (entry.Watch is null) return;
+        lock (_gate)
+        {
+            _entries.Add(entry);
+            if (_entries.Count > FilesMax) Remove(_entries.Find(one => one.WrittenAt is null) ?? entry);
+        }
+    }
+
+    /// <returns>The written files that their tails have to look for.</returns>
+    public List<ClosedFile> Review()
+    {
+        var sought = new List<ClosedFile>();
+        lock (_gate)
+        {
+            for (var i = _entries.Count - 1; i >= 0; i--)
+            {
+                var entry = _entries[i];
+                if (!TryKeep(entry)) Remove(entry);
+                else if (entry.WrittenAt is not null && !entry.IsLost) sought.Add(entry.File);
+            }
+        }
+
+        IsSearching = sought.Count > 0;
+        return sought;
+    }
+
+    public List<Fault> FindFaults()
+    {
+        lock (_gate)
+        {
+            return _entries.FindAll(entry => entry.IsLost)
+                .ConvertAll(entry => FileFaults.StillWritten.Create(entry.File.Path.Name));
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            foreach (var entry in _entries) entry.Watch?.Dispose();
+            _entries.Clear();
+        }
+    }
+
+    private bool TryKeep(Entry entry)
+    {
+        var file = entry.File;
+        var exists = watches.IsActive(entry.Watch!); // first, so that a last write is not missed
+        var isWritten = file.TakeWrite();
+        if (file.IsSettled) return false;
+        if (isWritten && (entry.IsLost || entry.WrittenAt is null)) entry.WrittenAt = time.GetTimestamp();
+        if (entry.WrittenAt is not { } writtenAt) return exists;
+        if (entry.IsLost)
+        {
+            if (owners.IsOpen(file.Read.Place.Identity)) return false; // it has come back
+            if (isWritten && time.GetElapsedTime(entry.LostAt) >= LossInterval) Lose(entry);
+            if (file.WasDeleted || time.GetElapsedTime(writtenAt) < QuietMin) return exists;
+            entry.IsLost = false;
+            entry.WrittenAt = null;
+        }
+        else if (file.WasDeleted) Lose(entry);
+        else if (!exists) file.Path.ReportGap(file.Read); // logrotate's shred also writes and then deletes
+        else if (file.Misses >= MissesMin && time.GetElapsedTime(writtenAt) >= SearchPeriod)
+        {
+            if (owners.IsOpen(file.Read.Place.Identity, except: file.Path.Name)) return false;
+            Lose(entry);
+        }
+
+        return exists;
+    }
+
+    private void Lose(Entry entry)
+    {
+        entry.IsLost = true;
+        entry.LostAt = time.GetTimestamp();
+        entry.File.Path.ReportLoss(entry.File.Read.Offset);
+    }
+
+    private void Remove(Entry entry)
+    {
+        _entries.Remove(entry);
+        entry.Watch?.Dispose();
+    }
+
+    private sealed class Entry(ClosedFile file)
+    {
+        public ClosedFile File => file;
+
+        public IDisposable? Watch { get; set; }
+
+        /// <summary>When the first write was noticed, or the last one to a lost file. Null while it is quiet.
+        /// </summary>
+        public long? WrittenAt { get; set; }
+
+        public bool IsLost { get; set; }
+
+        /// <summary>When the loss was last counted.</summary>
+        public long LostAt { get; set; }
+    }
+}

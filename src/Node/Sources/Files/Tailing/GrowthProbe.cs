@@ -1,0 +1,49 @@
+using Microsoft.Win32.SafeHandles;
+using Weir.Node.Sources.Files.Reading;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Finds out whether a file has grown while its next read is put off, so that a truncation in that time is
+/// known to have removed lines.</summary>
+/// <remarks>inotify reports writes and truncations alike, and a size alone may be that of the next content. So the
+/// probe also takes the checksum of the last bytes that were read.</remarks>
+internal sealed class GrowthProbe(SafeFileHandle handle)
+{
+    /// <summary>One character in any encoding. Zero bytes are only reserved space.</summary>
+    private const int NextBytes = 4;
+
+    private long _readTo;
+    private volatile Sighting? _seen;
+
+    public void NoteRead(long offset) => Volatile.Write(ref _readTo, offset);
+
+    /// <summary>The file has been truncated.</summary>
+    public void Reset()
+    {
+        NoteRead(0);
+        _seen = null;
+    }
+
+    /// <summary>Called by inotify's thread. Once it has seen growth, it does nothing until the next read.</summary>
+    public void Look()
+    {
+        var offset = Volatile.Read(ref _readTo);
+        if (offset == 0 || _seen?.Offset == offset) return;
+        var length = (int)Math.Min(offset, FilePlace.TailBytesMax);
+        Span<byte> bytes = stackalloc byte[FilePlace.TailBytesMax + NextBytes];
+        try
+        {
+            var count = RandomAccess.Read(handle, bytes[..(length + NextBytes)], offset - length);
+            if (count > length && bytes[length..count].ContainsAnyExcept((byte)0))
+                _seen = new Sighting(offset, Fingerprint.Of(bytes[..length]));
+        }
+        catch (IOException)
+        {
+            NoteRead(0); // the tail's own read reports the error
+        }
+    }
+
+    public bool HasSeenBytesAfter(in ReadPart read) => _seen == new Sighting(read.Offset, read.Place.Tail);
+
+    private sealed record Sighting(long Offset, Fingerprint Tail);
+}

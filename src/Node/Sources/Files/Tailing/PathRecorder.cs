@@ -1,0 +1,109 @@
+using System.Collections.ObjectModel;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Sources.Files.Tailing;
+
+/// <summary>Keeps the <see cref="PathRecord"/> of a tail up to date. A tail that keeps up writes it only once.
+/// </summary>
+/// <param name="stored">The record of an earlier run.</param>
+internal sealed class PathRecorder(TailedPath path, Generations files, PathFolder folder, PathRecord? stored)
+{
+    /// <summary>Every busy file waits for the pipeline now and then. Only a longer wait is a backlog.</summary>
+    public static readonly TimeSpan BacklogAfter = TimeSpan.FromSeconds(1);
+
+    private IReadOnlyDictionary<long, long> _ends = stored?.Ends ?? ReadOnlyDictionary<long, long>.Empty;
+    private LabelSet? _labels;
+    private string? _oldFolder;
+    private long? _measuredAt; // null while the tail has caught up
+    private bool _isForgotten;
+
+    /// <summary>Call it when everything is read.</summary>
+    public void NoteCaughtUp()
+    {
+        // The last lines of a deleted file are still at risk until they are durable.
+        if (files.HasDeleted)
+        {
+            TryNoteBacklog();
+            return;
+        }
+
+        _measuredAt = null;
+        path.DeletedBytes = 0;
+        Update();
+    }
+
+    /// <summary>Call it while lines wait for the pipeline.</summary>
+    /// <returns>False if it is too early: call it again after <see cref="BacklogAfter"/>.</returns>
+    public bool TryNoteBacklog()
+    {
+        _measuredAt ??= path.Setting.Time.GetTimestamp();
+        if (!path.IsOver(BacklogAfter, _measuredAt.Value)) return false;
+        _measuredAt = path.Setting.Time.GetTimestamp();
+        var ends = new Dictionary<long, long>();
+        var (deleted, isNew) = (0L, false);
+        foreach (var file in files)
+        {
+            var (facts, durable) = (file.IsGone ? file.File.Facts : file.File.Peek(), FindDurable(file));
+            var end = file.MeasureEnd(facts.Size);
+            if (end <= durable) continue;
+            ends[file.Sequence] = end;
+            isNew |= _ends.GetValueOrDefault(file.Sequence) <= durable;
+            if (facts.Links == 0) deleted += end - durable;
+        }
+
+        path.DeletedBytes = deleted;
+        if (isNew) Write(ends);
+        else Update();
+        return true;
+    }
+
+    /// <summary>Writes the record if the labels or the folder of rotated files have changed.</summary>
+    public void Update()
+    {
+        if (!path.Labels.Equals(_labels) || folder.OldFolder != _oldFolder) Write(_ends);
+    }
+
+    /// <summary>Call it at a stop, before the files are closed.</summary>
+    public void Save()
+    {
+        if (_isForgotten) return;
+        var ends = new Dictionary<long, long>();
+        foreach (var file in files)
+        {
+            // A network mount may hang, and must not delay the stop.
+            var facts = file.File.IsWatched && !file.IsGone ? file.File.Peek() : file.File.Facts;
+            var (end, durable) = (file.MeasureEnd(facts.Size), FindDurable(file));
+            if (!file.File.IsWatched) end = Math.Max(end, _ends.GetValueOrDefault(file.Sequence));
+            if (end > durable) ends[file.Sequence] = end;
+            if (facts.Links > 0) continue;
+            if (end > file.Cursor.Offset || (end > durable && path.DeletedBytes > 0))
+                path.Warn("a deleted file is closed with unread lines", new LogField("bytes", end - durable));
+            else if (facts.Size == durable && file.Cursor.Offset == durable)
+                file.TryFinish(out _); // it was read and then deleted, which the next start must not report
+        }
+
+        if (ends.Count + _ends.Count > 0) Write(ends);
+        else Update();
+    }
+
+    /// <summary>The path is not followed any more.</summary>
+    public void Forget()
+    {
+        _isForgotten = true;
+        path.Setting.Positions.Forget(path.RecordKey);
+    }
+
+    private long FindDurable(Generation file) => path.Setting.Positions.Find(file.Key)?.Offset ?? 0;
+
+    private void Write(IReadOnlyDictionary<long, long> ends)
+    {
+        var isFirst = _labels is null;
+        _ends = ends;
+        _labels = path.Labels;
+        _oldFolder = folder.OldFolder;
+        var context = new PathRecord(ends, _oldFolder, _labels.Labels.ToArray()).Format();
+        if (isFirst && path.Setting.Positions.Find(path.RecordKey)?.Context == context) return;
+        path.Setting.Positions.Begin(new SourcePosition(path.RecordKey, path.UnixNow, context)).Release();
+    }
+}

@@ -1,0 +1,65 @@
+using Weir.Node.Platform.Linux;
+using Weir.Node.Sources.Files.Reading;
+using Weir.Node.Sources.Files.Tailing;
+using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Ports;
+
+namespace Weir.Node.Sources.Files;
+
+/// <summary>A path that is no target any more, and whose rotated files still have to be read or reported.</summary>
+internal sealed record FormerTarget((string Path, int Slot) Reader, Label[] Labels);
+
+/// <summary>Finds the paths that the last run followed and that no longer exist. No glob finds them, so nothing else
+/// would look for the rest of their lines.</summary>
+/// <param name="wake">Pulsed when the search has ended.</param>
+internal sealed class VanishedFiles(
+    string component, ISourcePositions positions, LogFileSystem fileSystem, WakeSignal wake)
+{
+    private Task<List<FormerTarget>>? _search;
+    private bool _isTaken;
+
+    /// <summary>Starts the search, or returns its result once. It runs in the background, because a former target may
+    /// be on a mount that hangs.</summary>
+    /// <param name="targets">The paths that the component reads now. The set must not change afterwards.</param>
+    public List<FormerTarget> Take(HashSet<string> targets)
+    {
+        if (_search is null)
+        {
+            var records = positions.List(PathRecord.GetComponent(component))
+                .Where(record => !targets.Contains(FileKeys.GetReader(record).Path)).ToList();
+            _isTaken = records.Count == 0;
+            _search = Task.Run(() => Find(records, targets));
+            if (!_isTaken) _ = _search.ContinueWith(_ => wake.Pulse(), TaskScheduler.Default);
+        }
+
+        if (_isTaken || !_search.IsCompleted) return [];
+        _isTaken = true;
+        return _search.GetAwaiter().GetResult();
+    }
+
+    private List<FormerTarget> Find(List<SourcePosition> records, HashSet<string> targets)
+    {
+        var missing = records.FindAll(record => IsMissing(FileKeys.GetReader(record).Path));
+        if (missing.Count == 0) return [];
+        var known = FileKeys.Group(positions.List(component), missing.Select(one => FileKeys.GetReader(one).Path));
+        var present = targets.Select(path => fileSystem.TryStat(path, out var facts, out _) ? facts : default)
+            .ToLookup(facts => facts.Identity);
+        var vanished = new List<FormerTarget>();
+        foreach (var record in missing)
+        {
+            var reader = FileKeys.GetReader(record);
+            if (PathRecord.Parse(record) is { } stored && known[reader].Any(IsLeftOver))
+                vanished.Add(new FormerTarget(reader, stored.Labels));
+            else positions.Forget(record.Source);
+        }
+
+        return vanished;
+
+        // A file that was moved to another target is read on by that target's tail.
+        bool IsLeftOver(SourcePosition position) => ReadPart.Of(position) is { Place.IsDone: false } read
+            && !present[read.Place.Identity].Any(facts => read.IsFrom(facts));
+    }
+
+    private bool IsMissing(string path) =>
+        !fileSystem.TryStat(path, out _, out var error) && error is LibC.ErrorNotFound or LibC.ErrorNotDirectory;
+}
