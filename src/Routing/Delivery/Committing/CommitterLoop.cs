@@ -325,6 +325,12 @@ internal sealed class CommitterLoop(
             {
                 countMax = count / 2;
             }
+            catch (SpoolFullException) when (_isStopping && count > 0)
+            {
+                // Losses, and what sources know to be unread, need no room and must outlast the stop.
+                await CommitFirstAsync(0, cancel);
+                throw;
+            }
         }
     }
 

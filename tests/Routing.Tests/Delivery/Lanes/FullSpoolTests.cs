@@ -39,6 +39,21 @@ public sealed class FullSpoolTests
     }
 
     [Fact]
+    public void A_stop_behind_a_full_spool_commits_the_positions_that_wait_for_no_lines()
+    {
+        _fixture.Spool.BytesMax = 0;
+        var record = new SourcePosition(new("followed files", "a.log"), 1, "");
+        _fixture.Run(DeliveryFixture.Settings(DeliveryFixture.Endpoint(new ScriptedPushClient())), async () =>
+        {
+            await SendAsync(i => new LogBatch(LineBytes, 1) { Checkpoint = Begin(i + 1) }, 1);
+            await Task.Delay(TimeSpan.FromSeconds(10), _fixture.Time);
+            _fixture.Delivery.Positions.Begin(record).Release();
+        });
+
+        Assert.Equal(record, Assert.Single(_fixture.Spool.PositionsAtOpen));
+    }
+
+    [Fact]
     public void What_a_listener_took_and_the_spool_did_not_take_before_the_end_is_counted()
     {
         _fixture.Spool.BytesMax = 0;
