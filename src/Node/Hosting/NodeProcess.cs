@@ -197,10 +197,11 @@ internal sealed class NodeProcess(
                 node.WatchAsync("revisions",
                     managed?.RunAsync(node, configuration, events.Ledger, planner, stop) ?? Task.CompletedTask),
                 node.WatchAsync("cluster", node.Cluster.Participation.RunAsync(stop)),
-                node.WatchAsync("watchdog", _manager.KeepAliveAsync(stop)),
-                node.WatchAsync("server", remote?.FollowAsync(configuration.ReloadAsync, stop) ?? Task.CompletedTask),
-                node.WatchAsync("config.watch", WatchConfigurationAsync(configuration, stop)),
-                node.WatchAsync("memory", new MemoryRelease(_time).RunAsync(stop)));
+                node.SuperviseAsync("watchdog", _manager.KeepAliveAsync, stop),
+                node.SuperviseAsync("server",
+                    cancel => remote?.FollowAsync(configuration.ReloadAsync, cancel) ?? Task.CompletedTask, stop),
+                node.SuperviseAsync("config.watch", cancel => WatchConfigurationAsync(configuration, cancel), stop),
+                node.SuperviseAsync("memory", new MemoryRelease(_time).RunAsync, stop));
             _manager.Stopping();
         }
 

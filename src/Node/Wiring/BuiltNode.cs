@@ -18,6 +18,8 @@ internal sealed record BuiltNode(
     ProcessLog Log, IFleet Fleet, ClusterLinks Links, NodeDelivery Delivery, ClusterPart Cluster, OwnLogSource OwnLog,
     ComponentFactory Factory, Graph Graph, Supervisor Host, Func<IReadOnlyList<ComponentState>> Running)
 {
+    private static readonly RestartPolicy FewRestarts = RestartPolicy.Forever with { FaultsMax = 5 };
+
     private readonly ConcurrentDictionary<string, ComponentState> _failedTasks = new();
 
     public IEnumerable<ComponentState> FailedTasks => _failedTasks.Select(task => task.Value);
@@ -35,6 +37,10 @@ internal sealed record BuiltNode(
             .RunAsync(Orphans.RunAsync, RestartPolicy.Forever, stop)),
         WatchAsync("own log", Host.CreateChild("own log", "loop")
             .RunAsync(OwnLog.RunAsync, RestartPolicy.Forever, stop)));
+
+    /// <summary>Runs a loop that the node can work without. If restarts do not help, it is a failed task.</summary>
+    public Task SuperviseAsync(string name, Func<CancellationToken, Task> run, CancellationToken stop) =>
+        WatchAsync(name, Host.CreateChild(name, "loop").RunAsync(run, FewRestarts, stop));
 
     /// <summary>Waits for a task of the node. Its fault is logged at once, and ends nothing else.</summary>
     public async Task WatchAsync(string name, Task task)

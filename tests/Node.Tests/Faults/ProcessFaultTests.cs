@@ -83,6 +83,19 @@ public sealed class ProcessFaultTests : FaultTrial
         await ExpectProblemsAsync("node.task_failed");
     }
 
+    [Fact]
+    public async Task A_background_loop_is_restarted_after_a_fault()
+    {
+        await StartAsync("");
+        var runs = 0;
+
+        await Running.SuperviseAsync(
+            "watchdog", _ => ++runs == 1 ? throw new InvalidOperationException() : Task.CompletedTask, default);
+
+        Assert.Equal(2, runs);
+        Assert.Empty(Running.FailedTasks);
+    }
+
     /// <summary>Starts that are never followed by a stop.</summary>
     private void Crash(params int[] uptimeMinutes)
     {
