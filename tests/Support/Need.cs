@@ -9,6 +9,7 @@ public enum Need
     Docker,
     Faketime,
     FormerRelease,
+    Java,
     Journald,
     JournalRemote,
     Kcat,

@@ -34,6 +34,7 @@ public sealed class NeedsAttribute(params Need[] needs) : Attribute
         Need.Faketime => Package("faketime", "faketime"),
         Need.FormerRelease => Environment.GetEnvironmentVariable("WEIR_OLD") is { Length: > 0 }
             ? null : "the former release: WEIR_OLD names its program, and ./test.sh builds it from the git history",
+        Need.Java => Package("default-jdk-headless", "javac"),
         Need.Journald => FindLacking(Need.Root) ?? Package("systemd", "/lib/systemd/systemd-journald"),
         Need.JournalRemote => Package("systemd-journal-remote", "/lib/systemd/systemd-journal-remote"),
         Need.Kcat => Package("kcat", "kcat"),

@@ -216,7 +216,11 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         _flushed = isSplit ? _flushed with { Length = _flushed.Length - flushed } : default;
         var set = line.Stream == DockerStream.Stdout ? labels.Stdout : labels.Stderr;
         if (line.Line.Length == 0) _counts.Empty++;
-        else if (flushed < line.Line.Length) Add(batch, set, timestamp + flushed, line.Line[flushed..], line.Timestamp);
+        else if (flushed < line.Line.Length)
+        {
+            Add(batch, set, timestamp + flushed, line.Line[flushed..], line.Timestamp);
+            if (set is not null) batch[batch.Count - 1].IsStderr = line.Stream == DockerStream.Stderr;
+        }
     }
 
     private int GetFlushedBytes(long timestamp) => timestamp == _flushed.Timestamp ? _flushed.Length : 0;

@@ -35,6 +35,7 @@ internal sealed class ExtractedNames
                 _names.Add(stage.Text("source"));
                 break;
             case "stage.pattern": _names.UnionWith(GroupsOf(stage.Text("pattern"))); break;
+            case "stage.detect": _names.Add("level"); break;
             case "stage.template": _names.Add(stage.Text("source")); break;
             case "stage.eventlogmessage" or "stage.windowsevent" or "stage.docker" or "stage.cri" or "stage.geoip":
                 _isOpen = true;

@@ -17,6 +17,8 @@ public sealed class StageArgumentTests
     /// <summary>Shows the extracted value <c>x</c> as a label.</summary>
     private const string ShowX = "\nstage.labels { values = {x = \"\"} }";
 
+    private const string ShowLevel = "\nstage.labels { values = {x = \"level\"} }";
+
     /// <summary>Shows all extracted values with an underscore, or the name <c>a</c> as metadata.</summary>
     private const string ShowFields = "\nstage.structured_metadata { regex = \"^a$|_\" }";
 
@@ -93,6 +95,9 @@ public sealed class StageArgumentTests
     [InlineData(Pairs + "stage.luhn { source = \"card\" }", "a=1 card=4242424242424242", "**REDACTED**")]
     [InlineData("stage.multiline {\n firstline = \"^a\"\n max_lines = 2\n}", "a|b|c", "a\nb|c")]
     [InlineData("stage.multiline {\n firstline = \"^a\"\n trim_newlines = false\n}", "a\r|b", "a\r\nb")]
+    [InlineData("stage.detect { }" + ShowLevel, "ERROR a| b|c", "ERROR a\n b {x=error}|c")]
+    [InlineData("stage.detect { multiline = false }" + ShowLevel, "ERROR a| b", "ERROR a {x=error}| b")]
+    [InlineData("stage.detect { level = false }" + ShowLevel, "ERROR a| b", "ERROR a\n b")]
     public void Rewriting_stages_change_the_line(string stages, string lines, string expected) =>
         Assert.Equal(expected, Run(Rig(stages), lines));
 
