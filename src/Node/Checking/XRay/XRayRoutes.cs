@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Weir.Node.Configuration;
 using Weir.Node.Platform.Http.Server;
@@ -8,6 +9,7 @@ using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Syntax;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Pipeline.Components;
@@ -56,7 +58,21 @@ internal sealed record XRayStep(string Stage, double Nanoseconds, string Reason,
 
 /// <param name="Entry">As it came.</param>
 /// <param name="Stages">The blocks as they stand in the configuration; null where they come from a module.</param>
-internal sealed record XRayAnswer(XRayEntry Entry, string? Stages, IReadOnlyList<XRayStep> Steps);
+internal sealed record XRayAnswer(XRayEntry Entry, string? Stages, IReadOnlyList<XRayStep> Steps)
+{
+    /// <summary>The line leaves as a part of a stack trace, and no stage joins lines.</summary>
+    public bool IsUnjoinedTrace
+    {
+        get
+        {
+            var joins = Steps.Any(step => step.Stage is "stage.detect" or "stage.multiline")
+                || Stages?.Contains("stage.multiline", StringComparison.Ordinal) == true
+                || Stages?.Contains("stage.detect", StringComparison.Ordinal) == true;
+            var sent = Steps.Count == 0 ? [Entry] : Steps[^1].Entries;
+            return !joins && sent.Any(entry => StackTraces.IsInside(Encoding.UTF8.GetBytes(entry.Line)));
+        }
+    }
+}
 
 /// <summary><c>POST /api/v1/xray</c>: what a line is after each stage of a <c>loki.process</c> of this node. The line
 /// goes nowhere.</summary>

@@ -45,7 +45,18 @@ public sealed class XRayRoutesTests
         Assert.DoesNotContain("hunter2", answer, StringComparison.Ordinal);
     }
 
-    private static async Task<string> TryAsync(string stages)
+    [Theory]
+    [InlineData("stage.cri { }", "t stderr F \tat a.B.c(B.java:1)", "true")]
+    [InlineData("stage.detect { }", "\tat a.B.c(B.java:1)", "false")]
+    [InlineData("stage.decolorize { }", "  an indented line", "false")]
+    public async Task A_frame_that_no_stage_joins_is_pointed_out(string stages, string line, string isUnjoined)
+    {
+        var answer = await TryAsync(stages, line);
+
+        Assert.Contains($"\"is_unjoined_trace\": {isUnjoined}", answer, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> TryAsync(string stages, string line = "x")
     {
         var process = new StageProcess(File.ReadAllBytes, name => name == "PASSWORD" ? "hunter2" : null);
         await using var component = new ProcessComponent(new RecordingHost(Id), process);
@@ -60,7 +71,7 @@ public sealed class XRayRoutesTests
 
         using var answer = await rig.Client.PostAsJsonAsync("/api/v1/xray", new
         {
-            component = Id, stages, entry = new { line = "x", timestamp = "1", labels = new { } },
+            component = Id, stages, entry = new { line, timestamp = "1", labels = new { } },
         });
         return await answer.Content.ReadAsStringAsync();
     }

@@ -86,6 +86,9 @@ function Result({ component, components, result }) {
       <h2 id="entry">Original line</h2>
       <pre class="block">${showControls(entry.line)}</pre>
       <${Labels} labels=${entry.labels} />
+      ${result.is_unjoined_trace && html`
+        <p>This line is part of a stack trace, and is sent by itself. Add <code>stage.detect { }</code> to this
+          pipeline to send each trace as one entry.</p>`}
     </section>
     <section aria-labelledby="steps">
       <h2 id="steps">Stage by stage</h2>
