@@ -13,6 +13,7 @@ loki:
   extraEndpointConfig: remote_timeout = "20s"
 agents:
   dockerRoot: /var/lib/docker
+  detect: true
   extraStages: stage.decolorize { }
   extraConfig: logging { level = "warn" }
   extraArgs: [--store.copy=1d]

@@ -79,6 +79,10 @@ class ChartTests(unittest.TestCase):
         self.assertTrue((CHART / 'files/alerts.yaml').read_text() == (CHART / '../../prometheus/weir-alerts.yaml').read_text(),
                         'run: cp deploy/prometheus/weir-alerts.yaml deploy/helm/weir/files/alerts.yaml')
 
+    def test_traces_are_joined_only_on_request(self):
+        self.assertIn('stage.detect', str(render('--set agents.detect=true')))
+        self.assertNotIn('stage.detect', str(render('')))
+
     def test_a_docker_root_is_mounted_at_its_own_path_and_selects_the_docker_format(self):
         objects = render('--set agents.dockerRoot=/data/docker/')
         pod, path = pod_of(objects, 'DaemonSet'), '/data/docker/containers'

@@ -30,7 +30,9 @@ agents:
   # Set this where Docker is the kubelet's runtime (cri-dockerd): Docker's data root, usually /var/lib/docker.
   # The agents then mount its folder "containers", and parse logs with stage.docker instead of stage.cri.
   dockerRoot: ""
-  # Stages that run after stage.cri or stage.docker, in Alloy syntax.
+  # Adds stage.detect, which sends a stack trace as one entry and extracts "level" for extraStages.
+  detect: false
+  # Stages that run after these, in Alloy syntax.
   extraStages: ""
   # The folder on each node for read positions and the backlog. The default is /var/lib/weir-helm/NAMESPACE/RELEASE.
   hostPath: ""

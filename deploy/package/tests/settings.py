@@ -30,6 +30,9 @@ LEVELS = {
     "fatal: no such branch": "crit",
     "finished without an error": "info",
     "ERRORS=0": "info",
+    "NOTICE: ready": "notice",
+    "fail: Shop.Login[1]": "error",
+    "opened /var/log/ERROR/a.log": "info",
     "<4>ERROR with a priority": "warning",
 }
 

@@ -37,6 +37,10 @@ loki.process "pods" {
   stage.label_drop {
     values = ["filename"]
   }
+  {{- if .Values.agents.detect }}
+
+  stage.detect { }
+  {{- end }}
   {{- with .Values.agents.extraStages }}
   {{- . | nindent 2 }}
   {{- end }}
