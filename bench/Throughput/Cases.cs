@@ -12,15 +12,23 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     private const string Labels = "\tstage.json {\n\t\texpressions = { level = \"\", app = \"\" }\n\t}\n"
         + "\tstage.labels {\n\t\tvalues = { level = \"\", app = \"\" }\n\t}\n";
 
+    private const string Detect = "\tstage.detect { }\n";
+
+    private const string Thread = @"[^\]]+";
+
     private const string JavaLine =
         @"^(?P<ts>\S+ \S+)\s+(?P<level>\w+)\s+\[(?P<thread>THREAD)\]\s+(?P<logger>\S+)\s+- (?P<message>(?s:.*))$";
 
-    private const string Java = $$$"""
+    private const string JavaParsing = $$$"""
         stage.multiline {
             firstline     = `^\d{4}-\d{2}-\d{2} \d{2}:\d{2}:\d{2}`
             max_wait_time = "1s"
         }
         stage.regex { expression = `{{{JavaLine}}}` }
+        """;
+
+    private const string Java = $$$"""
+        {{{JavaParsing}}}
         stage.template {
             source   = "level"
             template = "{{ ToLower .Value }}"
@@ -52,9 +60,13 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
             + "\tstage.labels {\n\t\tvalues = { id = \"\" }\n\t}\n"),
         new("docker", DockerLine, "\tstage.docker { }\n" + Labels),
         new("cri", (lines, number) => $"{TimeOf(number)} stdout F {lines.Next(number)}", "\tstage.cri { }\n" + Labels),
-        CreateJava("java", @"[^\]]+"),
+        new("detect", (lines, number) => lines.Next(number), Detect),
+        CreateJava("java", Java, Thread),
+        CreateJava("java-regex", JavaParsing, Thread),
+        CreateJava("java-detect", Detect, Thread),
+        new("java-raw", (lines, number) => lines.NextJava(number), ""),
         // The next character does not decide where this group ends, so the pattern needs backtracking.
-        CreateJava("java-lazy", ".*?"),
+        CreateJava("java-lazy", Java, ".*?"),
     ];
 
     /// <summary>The entries that so many lines become.</summary>
@@ -84,8 +96,8 @@ internal sealed record Case(string Name, Func<LogLines, long, string> Line, stri
     public static string Destination(Uri? sink) => sink is null ? "loki.write \"bench\" { }\n"
         : $"loki.write \"bench\" {{\n\tendpoint {{\n\t\turl = \"{sink}\"\n\t}}\n}}\n";
 
-    private static Case CreateJava(string name, string thread) =>
-        new(name, (lines, number) => lines.NextJava(number), Java.Replace("THREAD", thread, StringComparison.Ordinal))
+    private static Case CreateJava(string name, string stages, string thread) =>
+        new(name, (lines, number) => lines.NextJava(number), stages.Replace("THREAD", thread, StringComparison.Ordinal))
         {
             IsJoined = LogLines.IsStackTrace,
         };

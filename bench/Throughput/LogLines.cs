@@ -48,7 +48,8 @@ internal sealed class LogLines(int lineBytes, int seed)
             return $"\tat com.example.shop.orders.OrderService.process(OrderService.java:{_random.Next(900)})";
         _line.Clear();
         Append($"{DateTime.UnixEpoch.AddYears(56).AddMilliseconds(number):yyyy-MM-dd HH:mm:ss.fff} ");
-        Append($"{Pick(Levels).ToUpperInvariant(),-5} [http-nio-8080-exec-{_random.Next(200)}] ");
+        var level = IsStackTrace(number + 1) ? "ERROR" : Pick(Levels).ToUpperInvariant();
+        Append($"{level,-5} [http-nio-8080-exec-{_random.Next(200)}] ");
         Append($"com.example.shop.orders.OrderController - {Pick(Methods)} {Pick(Paths)} ");
         Append($"id={_random.NextInt64():x16} {(number % 50 == 7 ? "password" : "user")}={_random.Next()} ");
         while (_line.Length < lineBytes) _line.Append(Message[_line.Length % Message.Length]);
