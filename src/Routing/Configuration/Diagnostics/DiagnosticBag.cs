@@ -36,14 +36,14 @@ public sealed class DiagnosticBag
         _items.Add(diagnostic);
         if (diagnostic.Severity != DiagnosticSeverity.Error) return;
         ErrorCount++;
-        if (diagnostic.Code != Diagnostic.Invalid) return;
-        foreach (var index in _suspects) _items[index] = _items[index] with { Severity = DiagnosticSeverity.Error };
+        foreach (var index in _suspects)
+            _items[index] = _items[index] with { Severity = DiagnosticSeverity.Error, Code = diagnostic.Code };
         ErrorCount += _suspects.Count;
         _suspects.Clear();
     }
 
-    /// <summary>Adds a warning that may explain a later error. It then becomes an error too, so that it is shown
-    /// wherever that error is.</summary>
+    /// <summary>Adds a warning that may explain a later error. It then becomes an error with the same code, so that
+    /// it is shown and skipped together with that error.</summary>
     internal void Suspect(SourcePlace place, string message, string hint)
     {
         _suspects.Add(_items.Count);

@@ -58,8 +58,9 @@ internal static partial class YamlCharacters
     /// </returns>
     private static (int InScalar, (int Start, int End)? Error) Scan(string text)
     {
-        var (parser, found) = (new YamlDotNet.Core.Parser(new StringReader(text)), -1);
-        var parsed = 0;
+        var scanner = new Scanner(new StringReader(text));
+        var parser = new YamlDotNet.Core.Parser(scanner);
+        var (found, parsed) = (-1, 0);
         try
         {
             while (parser.MoveNext())
@@ -73,11 +74,13 @@ internal static partial class YamlCharacters
         }
         catch (YamlException wrong)
         {
-            return (found, (Math.Min(parsed, Clamp(wrong.Start)), Math.Max(parsed, Clamp(wrong.End))));
+            // Some errors have no place, so the scanner's position ends the range.
+            var start = wrong.Start.Index > 0 ? Math.Min(parsed, Clamp(wrong.Start)) : parsed;
+            return (found, (start, Clamp(scanner.CurrentPosition)));
         }
         catch (InvalidOperationException)
         {
-            return (found, (parsed, parsed)); // the scanner's way to reject some texts
+            return (found, (parsed, Clamp(scanner.CurrentPosition))); // the scanner's way to reject some texts
         }
 
         int Clamp(Mark mark) => (int)Math.Clamp(mark.Index, 0, text.Length);
