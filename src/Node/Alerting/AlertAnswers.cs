@@ -12,8 +12,11 @@ internal sealed record AlertsAnswer(
     /// <summary>The caller may not silence alerts or send tests.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>The names of the rules whose alerts match no receiver. Null from a node of 0.4.0.</summary>
-    public IReadOnlyList<string>? UnroutedRules { get; init; }
+    /// <summary>The number of rules that no receiver matches.</summary>
+    public int UnroutedRules { get; init; }
+
+    /// <summary>The names of the firing log alerts that no receiver matches. Null from a node of 0.4.0.</summary>
+    public IReadOnlyList<string>? UnroutedAlerts { get; init; }
 }
 
 /// <param name="State"><c>pending</c>, <c>firing</c>, <c>silenced</c> or <c>resolved</c>.</param>

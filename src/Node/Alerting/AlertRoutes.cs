@@ -58,11 +58,9 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
                 .Select(one => new UncountedNode(one.Name, one.Status.ToString().ToLowerInvariant()))])
         {
             IsReadOnly = context.Features.Get<TokenRecord>()?.Role == TokenRole.Reader,
-            UnroutedRules = tenants is not null ? [] :
-            [
-                .. settings.Rules.Where(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule)))
-                    .Select(rule => rule.Name).Union(settings.FindUnrouted(shown.Active)),
-            ],
+            UnroutedRules = tenants is not null ? 0
+                : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
+            UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
         };
         return AdminServer.JsonAsync(context, tenants is null ? answer
             : answer with { Evaluator = "", Rules = 0, Receivers = [], Silences = [], MissingNodes = [] });

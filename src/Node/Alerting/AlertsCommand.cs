@@ -138,11 +138,16 @@ internal static class AlertsCommand
         else if (answer is { IsConfigured: true, Role: not "host" }) screen.WriteLine("No alert is firing or pending.");
         foreach (var one in answer.Silences)
             screen.WriteLine($"Silence {one.Id}: {FormatMatchers(one)} until {one.EndsAt:u} {one.Comment}".Trim());
-        if (answer.UnroutedRules is { Count: > 0 } unrouted)
+        if (answer.UnroutedAlerts is { Count: > 0 } unrouted)
         {
-            var rules = string.Join(", ", unrouted.Take(NamesShownMax)) + (unrouted.Count > NamesShownMax ? ", …" : "");
-            var warning = $"No receiver matches alerts of {rules}, so nobody is notified. See `weir alerts rules`.";
-            screen.WriteLine(Readable.Line(warning), Tone.Warning);
+            var shown = string.Join(", ", unrouted.Take(NamesShownMax)) + (unrouted.Count > NamesShownMax ? ", …" : "");
+            screen.WriteLine(Readable.Line($"No receiver matches {shown}, so nobody was notified."), Tone.Warning);
+        }
+
+        if (answer.UnroutedRules > 0)
+        {
+            var rules = Amount.Of(answer.UnroutedRules, "rule has", "rules have");
+            screen.WriteLine($"{rules} no receiver. See `weir alerts rules`.", Tone.Warning);
         }
 
         if (answer.MissingNodes.Count == 0) return;

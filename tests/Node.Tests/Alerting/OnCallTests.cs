@@ -35,7 +35,9 @@ public sealed class OnCallTests : AlertTrial
         await UntilAsync("the value", async () => (await AlertsAsync(0, "rules")).Contains(" 3 "));
         Assert.Matches(@"\nFailed +inactive +no data +no receiver .*\nSpike +inactive +3 +ops +all +sum", $"{Output}");
         Assert.Contains($"{path}:4", $"{Output}");
-        Assert.Matches("No receiver .* Failed", await AlertsAsync(0));
+        Assert.Contains("1 rule has no receiver", await AlertsAsync(0));
+        // Scripts search this answer for the name of an alert.
+        Assert.DoesNotContain("Failed", await AlertsAsync(0, "--json"));
     }
 
     [Fact]

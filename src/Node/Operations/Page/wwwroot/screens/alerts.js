@@ -106,9 +106,9 @@ function Rules({ search }) {
         ]} />`}</section>`;
 }
 
-/** @param {{ rules?: string[] }} props */
-const Unrouted = ({ rules }) => rules && rules.length > 0 && html`
-  <p class="why">${`No receiver matches alerts of ${rules.slice(0, namesMax).join(', ')}, so nobody is notified.`}</p>`;
+/** @param {{ names?: string[] }} props */
+const Unrouted = ({ names }) => names && names.length > 0 && html`
+  <p class="why">${`No receiver matches ${names.slice(0, namesMax).join(', ')}, so nobody was notified.`}</p>`;
 
 /** @param {{ nodes: { name: string, reason: string }[] }} props */
 const MissingNodes = ({ nodes }) => nodes.length > 0 && html`
@@ -151,7 +151,7 @@ export function Alerts() {
     ${title}
     <${Failure} failure=${failure} />
     <${MissingNodes} nodes=${data.missing_nodes} />
-    <${Unrouted} rules=${data.unrouted_rules} />
+    <${Unrouted} names=${data.unrouted_alerts} />
     <div class="tools"><${Search} value=${search} set=${setSearch} label="Name or label" />
       ${!data.is_read_only && html`
         <select aria-label="Length of a silence" value=${length} onChange=${event => setLength(event.target.value)}>
