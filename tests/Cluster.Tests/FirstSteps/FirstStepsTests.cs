@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Weir.Cluster.Tests.Support;
 using Weir.Support;
@@ -23,10 +23,10 @@ public sealed partial class FirstStepsTests : SinkTrial
 
         foreach (var query in new[] { FirstQuery().Match(readme), FirstQuery().Match(weir.Log) })
         {
-            var text = await client.GetStringAsync(
-                $"/loki/api/v1/query_range?query={Uri.EscapeDataString(query.Groups[1].Value)}");
-            using var answer = JsonDocument.Parse(text);
-            Assert.NotEqual(0, answer.RootElement.GetProperty("data").GetProperty("result").GetArrayLength());
+            // The first lines may be those of another source.
+            var path = $"/loki/api/v1/query_range?query={Uri.EscapeDataString(query.Groups[1].Value)}";
+            await Eventually.SeeAsync($"lines of {query.Groups[1].Value}", () => client.GetStringAsync(path),
+                text => JsonNode.Parse(text)!["data"]!["result"]!.AsArray().Count > 0);
         }
     }
 
