@@ -5,6 +5,10 @@ namespace Weir.Support;
 /// <summary>Seeded random input: the same seeds every run, and the seed named when an assertion fails.</summary>
 public static class Fuzz
 {
+    /// <summary>The number of seeds for this run: <c>WEIR_LONG=1</c> makes it a long one.</summary>
+    public static int Seeds(int usual, int longRun) =>
+        Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? longRun : usual;
+
     /// <summary>Runs the body once a seed, 0 to <paramref name="rounds"/> - 1.</summary>
     public static void Run(int rounds, Action<Random> body)
     {

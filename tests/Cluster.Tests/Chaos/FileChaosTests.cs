@@ -8,6 +8,7 @@ namespace Weir.Cluster.Tests.Chaos;
 /// <summary>A node that is killed again and again while files rotate and its destination misbehaves.</summary>
 public sealed class FileChaosTests(ITestOutputHelper output) : SinkTrial
 {
+    private static readonly int Kills = Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? 50 : 20;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     /// <summary>What is refused for good becomes a dead letter, which no trial of losses can tell from a
@@ -16,7 +17,7 @@ public sealed class FileChaosTests(ITestOutputHelper output) : SinkTrial
         [.. Enum.GetValues<SinkMood>().Where(mood => mood != SinkMood.Refuse)];
 
     [Fact]
-    public async Task Fifty_kills_while_files_rotate_and_the_destination_misbehaves_lose_and_double_nothing()
+    public async Task Kills_while_files_rotate_and_the_destination_misbehaves_lose_and_double_nothing()
     {
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
@@ -32,7 +33,7 @@ public sealed class FileChaosTests(ITestOutputHelper output) : SinkTrial
         await SeeFirstLinesAsync(configuration, writers);
         Sink.Mood = () => Moods[mood.Next(Moods.Length)];
 
-        for (var kill = 0; kill < 50; kill++) await LiveAsync(configuration, writers, random);
+        for (var kill = 0; kill < Kills; kill++) await LiveAsync(configuration, writers, random);
         Sink.Mood = () => SinkMood.Accept;
         await using var last = Start(configuration);
         await last.AddressAsync();

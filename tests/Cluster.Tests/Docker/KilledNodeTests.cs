@@ -9,13 +9,13 @@ namespace Weir.Cluster.Tests.Docker;
 [Needs(Need.Docker)]
 public sealed class KilledNodeTests(EngineFixture engine, ITestOutputHelper output) : SinkTrial
 {
-    private const int Kills = 20;
     private const int ShortLines = 300;
 
+    private static readonly int Kills = Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? 20 : 8;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Twenty_kills_in_midstream_neither_lose_nor_double_a_line_of_a_container()
+    public async Task Kills_in_midstream_neither_lose_nor_double_a_line_of_a_container()
     {
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");

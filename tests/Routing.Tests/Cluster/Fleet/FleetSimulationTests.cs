@@ -8,9 +8,8 @@ namespace Weir.Routing.Tests.Cluster.Fleet;
 [Trait("Kind", "Simulation")]
 public sealed class FleetSimulationTests
 {
-    private const int SampleSeeds = 100;
-
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? 1000 : 400;
+    private static readonly int SampleSeeds = Fuzz.Seeds(30, longRun: 100);
+    private static readonly int Seeds = Fuzz.Seeds(100, longRun: 1000);
 
     [Fact]
     public void Without_faults_every_line_reaches_every_endpoint_once_and_hosts_share_pushes() =>

@@ -10,7 +10,7 @@ public sealed class OfferSimulationTests(ITestOutputHelper output)
 {
     private const int LeaselessSeeds = 200;
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("WEIR_LONG") is null ? 1500 : 10_000;
+    private static readonly int Seeds = Fuzz.Seeds(500, longRun: 10_000);
 
     [Fact]
     public void Whatever_happens_nothing_is_lost_all_is_in_order_and_what_can_be_looked_up_is_there_once()

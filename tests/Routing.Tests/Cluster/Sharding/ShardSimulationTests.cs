@@ -4,8 +4,10 @@ namespace Weir.Routing.Tests.Cluster.Sharding;
 [Trait("Kind", "Simulation")]
 public sealed class ShardSimulationTests
 {
+    private static readonly int Seeds = Fuzz.Seeds(20, longRun: 60);
+
     [Fact]
-    public void Whatever_happens_to_writers_nothing_is_lost_and_the_order_stays() => Fuzz.Run(60, random =>
+    public void Whatever_happens_to_writers_nothing_is_lost_and_the_order_stays() => Fuzz.Run(Seeds, random =>
     {
         var simulation = new Simulation(random, stops: true, reads: false);
 
@@ -15,7 +17,7 @@ public sealed class ShardSimulationTests
     });
 
     [Fact]
-    public void Where_endpoints_answer_queries_nothing_comes_twice() => Fuzz.Run(60, random =>
+    public void Where_endpoints_answer_queries_nothing_comes_twice() => Fuzz.Run(Seeds, random =>
     {
         var simulation = new Simulation(random, stops: false, reads: true);
 

@@ -9,7 +9,8 @@ namespace Weir.Routing.Tests.Delivery.Lanes;
 public sealed class DeliverySimulationTests
 {
     [Fact]
-    public void Without_faults_every_line_arrives_once_and_in_order() => Fuzz.Run(200, random =>
+    public void Without_faults_every_line_arrives_once_and_in_order() =>
+        Fuzz.Run(Fuzz.Seeds(50, longRun: 200), random =>
     {
         var simulation = new DeliverySimulation(random.Next(), faults: false);
 
@@ -29,7 +30,7 @@ public sealed class DeliverySimulationTests
 
     [Fact]
     public void Under_faults_no_line_is_lost_and_only_what_was_in_doubt_comes_twice_byte_for_byte() =>
-        Fuzz.Run(1000, random =>
+        Fuzz.Run(Fuzz.Seeds(250, longRun: 1000), random =>
     {
         var simulation = new DeliverySimulation(random.Next(), faults: true);
 
@@ -46,7 +47,7 @@ public sealed class DeliverySimulationTests
 
     [Fact]
     public void Under_faults_nothing_comes_twice_to_endpoints_that_say_what_they_have() =>
-        Fuzz.Run(500, random =>
+        Fuzz.Run(Fuzz.Seeds(125, longRun: 500), random =>
     {
         var simulation = new DeliverySimulation(random.Next(), faults: true, answers: true);
 
