@@ -8,6 +8,14 @@ public sealed class Chromium : IAsyncDisposable
     /// <summary>A busy machine draws late; what is awaited is awaited once.</summary>
     private const int PatienceMilliseconds = 60_000;
 
+    /// <summary>The popups of the address bar cost each window two renderers, more CPU time than most tests. This flag
+    /// replaces Playwright's, so it repeats the features that disturb automation or use the network.</summary>
+    private const string DisableFeatures = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,AimEnabled,"
+        + "AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync,"
+        + "BlockOriginHeaderModificationOnRedirect,DestroyProfileOnBrowserClose,DialMediaRouteProvider,"
+        + "GlobalMediaControls,HttpsUpgrades,LensOverlay,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,"
+        + "PaintHolding,ThirdPartyStoragePartitioning,Translate";
+
     private readonly IPlaywright _playwright;
     private readonly IBrowser _browser;
 
@@ -19,7 +27,8 @@ public sealed class Chromium : IAsyncDisposable
         var playwright = await Playwright.CreateAsync();
         return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
         {
-            ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox"], Timeout = PatienceMilliseconds,
+            ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox", DisableFeatures],
+            Timeout = PatienceMilliseconds,
         }));
     }
 

@@ -38,6 +38,7 @@ public sealed class RabbitMqServer : IAsyncDisposable
         _ownsMapper = first is null;
         _mapper = first?._mapper ?? new PortMapper();
         File.WriteAllText(Path.Combine(_folder, "plugins"), "[].");
+        LinkLibraries();
         // A test machine's disk may have less free than the default asks for.
         WriteCertificates();
         File.WriteAllText(Path.Combine(_folder, "rabbit.conf"), $$"""
@@ -192,9 +193,23 @@ public sealed class RabbitMqServer : IAsyncDisposable
         environment["RABBITMQ_LOG_BASE"] = Path.Combine(_folder, "log");
         environment["RABBITMQ_PID_FILE"] = Path.Combine(_folder, "pid");
         environment["RABBITMQ_ENABLED_PLUGINS_FILE"] = Path.Combine(_folder, "plugins");
+        environment["RABBITMQ_PLUGINS_DIR"] = Path.Combine(_folder, "libraries");
         environment["RABBITMQ_CONFIG_FILE"] = Path.Combine(_folder, "rabbit");
         environment["RUNNING_UNDER_SYSTEMD"] = "1"; // no shell between this process and the server
         return start;
+    }
+
+    /// <summary>Leaves out the plugins. Erlang would search them for each module, which is 40 % of a start.</summary>
+    private void LinkLibraries()
+    {
+        var links = Directory.CreateDirectory(Path.Combine(_folder, "libraries")).FullName;
+        foreach (var library in Directory.GetFileSystemEntries(Root + Path.GetFullPath("../plugins", ScriptsFolder)))
+        {
+            var name = Path.GetFileName(library);
+            var isPlugin = name.StartsWith("rabbitmq_", StringComparison.Ordinal)
+                && !name.StartsWith("rabbitmq_prelaunch", StringComparison.Ordinal);
+            if (!isPlugin) File.CreateSymbolicLink(Path.Combine(links, name), library[Root.Length..]);
+        }
     }
 
     private void WriteCertificates()
