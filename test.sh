@@ -1,53 +1,58 @@
 #!/usr/bin/env bash
 # The one command, CI's too: installs what the tests need, builds with analyzers, lints, and runs every test, fast ones first.
 #   ./test.sh        everything. A test that needs root, or a program that is not there, is skipped and named
-#   ./test.sh fast   what needs no server and no long simulation: about six minutes on two cores once built
+#   ./test.sh PART   one part of tests/parts.txt: fast, simulations, lint, servers, writers or deploy
 #   ./test.sh long   everything with more seeds and faults
 #   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method
 # Ends with one line, "N passed, N failed, N skipped". TestResults/durations.txt has the seconds of each test.
 #   WEIR_LONG=1             uses the seeds and faults of a long run
-#   WEIR_LANES=1            runs the tests with real servers one at a time, not in two lanes
+#   WEIR_LANES=N            runs at most N test classes with real processes at a time (three for each core, up to 12)
 #   WEIR_HANG_SECONDS=N     fails the running tests when none has started or ended for N seconds (600; 7200 in a long run)
 #   WEIR_SKIPS_EXPECTED=RE  a skip whose reason does not match RE counts as a failure
+# shellcheck disable=SC2317 # begin and step call functions by name
 set -uo pipefail
 cd "$(dirname "$0")" || exit
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 PATH=$PATH:/usr/sbin:/sbin
+# CPU time limits the run, and compilers, test hosts and nodes live for minutes at most. So the runtime neither profiles
+# nor write-protects generated code, neither collects in the background nor keeps the heap small, and idle threads sleep.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 \
+  DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
 which=${1:-all}
 if [[ $# -gt 1 || ! $which =~ ^[A-Za-z0-9_.]+$ ]]; then
-  echo "usage: ./test.sh [fast | long | NAME]" >&2
+  echo "usage: ./test.sh [PART | long | NAME]" >&2
   exit 2
 fi
+[ "$which" != long ] || export WEIR_LONG=1
+
+# The steps of this run, each with its project and filter. There is none if the argument is a NAME.
+declare -A project_of=() filter_of=()
+while read -r part step project filter; do
+  if [[ $which = all || $which = long || $which = "$part" ]]; then project_of[$step]=$project filter_of[$step]=$filter; fi
+done < <(grep '^[a-z]' tests/parts.txt)
 name=""
-case $which in
-  all | fast) ;;
-  long) export WEIR_LONG=1 ;;
-  *) name=$which ;;
-esac
+[ "${#project_of[@]}" -gt 0 ] || name=$which
 
 hang=${WEIR_HANG_SECONDS:-$((${WEIR_LONG:-0} == 1 ? 7200 : 600))}
+cores=$(nproc)
+lanes=${WEIR_LANES:-$((cores < 4 ? 3 * cores : 12))}
 results=$PWD/TestResults
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/weir
-program=$(mktemp -d)
+scratch=$(mktemp -d)
 rm -rf "$results"
 mkdir -p "$results" || exit
-touch "$results/outcomes"
+touch "$results/outcomes" "$scratch/begun"
 # What runs in the background ignores Ctrl-C. Each has a process group, which ends with this script.
-background=()
-trap 'kill -- "${background[@]/#/-}" 2> /dev/null; rm -rf "$program"' EXIT
+declare -A background=()
+trap 'kill -- "${background[@]/#/-}" 2> /dev/null; rm -rf "$scratch"' EXIT
+
+# shellcheck source=/dev/null
+. tests/builds.sh
 
 say() { printf '%2d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
 # note OUTCOME NAME [REASON]: for a step that is no test of xunit. tests/outcomes.awk writes the same lines.
 note() { printf '%s\t0\t%s\t%s\n' "$1" "$2" "${3:-}" >> "$results/outcomes"; }
-
-# begin COMMAND…: runs it in the background; $! is its id.
-begin() {
-  set -m
-  "$@" < /dev/null &
-  set +m
-  background+=($!)
-}
 
 finish() {
   cut -f 2,3 "$results/outcomes" | sort -rn > "$results/durations.txt"
@@ -55,12 +60,37 @@ finish() {
   exit
 }
 
-# run NAME PROJECT [FILTER] [CONFIGURATION] [-- RUN_SETTING…]
+# wants STEP…: whether this run has one of them.
+wants() {
+  local step
+  for step; do [[ ! -v project_of[$step] ]] || return 0; done
+  return 1
+}
+
+# begin JOB COMMAND…: runs it in the background, with its output in TestResults/JOB.log.
+begin() {
+  set -m
+  { say "begin $1"; "${@:2}" && say "done with $1"; } < /dev/null > "$results/$1.log" 2>&1 &
+  set +m
+  background[$1]=$!
+}
+
+# await JOB: waits for it, if it has begun, and prints its output.
+await() {
+  [[ -v background[$1] ]] || return 0
+  wait "${background[$1]}"
+  local status=$?
+  cat "$results/$1.log"
+  [ "$status" -eq 0 ] || note failed "$1" "ended with $status"
+  return "$status"
+}
+
+# run NAME PROJECT FILTER [RUN_SETTING…]
 run() {
-  local status unfinished assembly=tests/$2.Tests/bin/${4:-Release}/net10.0/Weir.$2.Tests.dll
+  local status unfinished assembly=tests/$2.Tests/bin/${configuration:-Release}/net10.0/Weir.$2.Tests.dll
   say "test $1"
   dotnet test "$assembly" --nologo ${3:+--filter "$3"} --results-directory "$results/$1.run" --logger "trx;LogFileName=$results/$1.trx" \
-    --blame-hang-timeout "${hang}s" --blame-hang-dump-type none "${@:5}" 2>&1
+    --blame-hang-timeout "${hang}s" --blame-hang-dump-type none ${4:+-- "${@:4}"} 2>&1
   status=$?
   awk -f tests/outcomes.awk "$results/$1.trx" > "$results/$1.outcomes"
   # After a hang or a crash, the sequence file lists the tests that were running.
@@ -88,141 +118,108 @@ run_script() {
   esac
 }
 
-# Builds the last release from the history of this clone, once, for the mixed-version tests.
-build_former_release() {
-  local commit former
-  [ -z "${WEIR_OLD:-}" ] || return 0
-  commit=$(cat tests/Cluster.Tests/Releases/last/commit)
-  former=$cache/release-$commit
-  if [ ! -x "$former/weir" ] && git cat-file -e "$commit" 2> /dev/null; then
-    say "build the release $commit"
-    rm -rf "$former" "$former.part"
-    mkdir "$program/former" && git archive "$commit" | tar -C "$program/former" -x \
-      && dotnet publish "$program/former/src/Node" -c Release -v q -p:RunAnalyzers=false -o "$former.part" \
-      && mv "$former.part" "$former"
-    [ -x "$former/weir" ] || note failed "the build of the release $commit"
-    rm -rf "$program/former"
-  fi
-  [ ! -x "$former/weir" ] || export WEIR_OLD=$former/weir
+# step STEP COMMAND…: runs the command if this run has the step.
+step() {
+  wants "$1" || return 0
+  echo "$1" >> "$scratch/begun"
+  "${@:2}"
 }
 
-# The native build takes minutes, so the last one is kept until one of its inputs changes.
-# shellcheck disable=SC2317 # begin calls it
-build_native() {
-  [ ! -d "$native" ] || return 0
-  rm -rf src/Node/obj/native-*
-  nice -n 19 deploy/package/publish.sh "$native.part" && mv "$native.part" "$native"
+# run_steps STEP[+STEP…] [RUN_SETTING…]: runs the tests of those that this run has, in one test host.
+run_steps() {
+  local step label="" filter="" project
+  for step in ${1//+/ }; do
+    wants "$step" || continue
+    echo "$step" >> "$scratch/begun"
+    label+=${label:+-}$step project=${project_of[$step]}
+    [ -z "${filter_of[$step]}" ] || filter+="${filter:+|}(${filter_of[$step]})"
+  done
+  [ -z "$label" ] || run "$label" "$project" "$filter" "${@:2}"
 }
 
-use_native() {
-  cp -r "$native/." "$program"
-  chmod -R a+rX "$program" # tests start it as other users too
-  export WEIR_BINARY=$program/weir
-}
+lint() { tests/lint/run.sh >> "$results/outcomes" || grep -q ^failed "$results/outcomes" || note failed lint; }
 
-# Neither depends on the clock, so they use the CPU time that the tests with real servers leave idle.
-# shellcheck disable=SC2317 # begin calls it
+# Neither depends on the clock, so they use the CPU time that the tests with real processes leave idle.
 lint_and_simulate() {
   renice -n 19 -p "$BASHPID" > /dev/null
-  tests/lint/run.sh >> "$results/outcomes"
-  hang=$((2 * hang)) # they run at the lowest priority
-  run simulations Routing 'Kind=Simulation' Debug
+  step lint lint
+  hang=$((2 * hang)) configuration=Debug run_steps simulations
 }
 
-tests/install.sh "$which"
-case $? in
-  0) ;;
-  3) rmdir "$program"; exec tests/layer.sh ./test.sh "$which" ;;
-  *) note failed tests/install.sh; finish ;;
-esac
+check_helm() {
+  if PATH=$PATH:$cache/helm/bin command -v helm > /dev/null; then run_script deploy/helm/check.sh
+  else note skipped deploy/helm/check.sh "needs helm: ./test.sh installs it where micromamba is"
+  fi
+}
+
+check_deploy() {
+  step packages run_script deploy/package/check.sh
+  step helm check_helm
+}
+
+# The build needs nothing that is installed, so both run at once. In the layer, this script starts again after them.
+if [ -n "${WEIR_BUILT_AT:-}" ]; then
+  SECONDS=$WEIR_BUILT_AT
+  unset WEIR_BUILT_AT
+else
+  say "install and build"
+  if [ -n "$name" ] || wants node servers writers packages; then begin build build_solution; fi
+  tests/install.sh "$which"
+  installed=$?
+  [[ $installed = [03] ]] || { note failed tests/install.sh; finish; }
+  await build || finish
+  if [ "$installed" = 3 ]; then
+    rm -r "$scratch"
+    WEIR_BUILT_AT=$SECONDS exec tests/layer.sh ./test.sh "$which"
+  fi
+fi
 export WEIR_KUBERNETES=${WEIR_KUBERNETES:-$cache/kubernetes/bin}
-
-# Both builds name the last commit that changed their inputs, so a commit to docs or tests rebuilds neither.
-inputs=(src deploy/package/publish.sh Directory.*.props global.json)
-export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> /dev/null)}
-
-say "build"
-export UseSharedCompilation=true # several builds follow, and the compiler's server is warm after the first
-dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"} \
-  || { note failed build; finish; }
-
-native=src/Node/obj/native-$({
-  echo "$WEIR_COMMIT"
-  dotnet --version
-  gcc --version 2> /dev/null
-  find "${inputs[@]}" \( -name bin -o -name obj \) -prune -o -type f -exec sha256sum {} + | sort
-} | sha256sum | cut -c 1-16)
+locate_binaries
 
 if [ -n "$name" ]; then
-  [ ! -d "$native" ] || [ -n "${WEIR_BINARY:-}" ] || use_native
-  build_former_release
+  [ -n "${WEIR_BINARY:-}" ] || use_binaries
+  build_last_release
+  build_release_0_3
   for project in Protocol Routing Node Cluster; do run "${project,}" "$project" "FullyQualifiedName~$name"; done
   [ -s "$results/outcomes" ] || note failed "$name" "no test name contains this text"
   finish
 fi
 
-# The program as packages have it, for the tests with real servers. It takes the time that other steps leave.
-publishing=""
-if [ "$which" != fast ]; then
-  if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then
-    begin build_native > "$results/publish.log" 2>&1
-    publishing=$!
-  else
-    note skipped "the native build" "needs the packages gcc and zlib1g-dev; the tests took the ordinary build"
+# These two builds have the lowest priority, and take the CPU time that the next steps leave.
+if wants servers writers packages; then
+  if command -v gcc > /dev/null && [ -e /usr/include/zlib.h ]; then begin native-build build_native
+  else note skipped "the native build" "needs the packages gcc and zlib1g-dev; the tests took the ordinary build"
   fi
 fi
+if wants writers; then begin precompiled-build build_precompiled; fi
 
-run protocol Protocol
-run routing Routing 'Kind!=Simulation'
-run node Node
-[ "$which" = fast ] && finish
+if wants simulations; then
+  say "build with asserts"
+  build_with_asserts || { note failed "build with asserts"; finish; }
+fi
+if wants servers writers packages; then build_last_release; fi
+if wants writers; then build_release_0_3; fi
 
-# With asserts: simulations get to states that nothing else reaches.
-say "build with asserts"
-dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q || { note failed "build with asserts"; finish; }
-build_former_release
-begin lint_and_simulate > "$results/simulations.log" 2>&1
-simulating=$!
+run_steps protocol
+run_steps routing
+# They wait more than half of the time. If no build uses the idle cores, more tests do.
+if wants servers; then run_steps node; else run_steps node "xUnit.MaxParallelThreads=$((2 * cores))"; fi
 
+if wants lint simulations; then begin lint-and-simulations lint_and_simulate; fi
 # These test the client of the broker, so they need not wait for the native build.
-in=FullyQualifiedName~Weir.Cluster.Tests
-out=FullyQualifiedName!~Weir.Cluster.Tests
-run broker Cluster "$in.Broker."
+WEIR_LANES=$lanes run_steps broker
+{ await native-build && await precompiled-build; } || finish
+use_binaries
 
-if [ -n "$publishing" ]; then
-  say "wait for the native build"
-  wait "$publishing" || { cat "$results/publish.log"; note failed "the native build"; finish; }
-  use_native
-fi
+if wants helm packages; then begin deploy check_deploy; fi
+WEIR_LANES=$lanes run_steps servers+writers
+await deploy
+await lint-and-simulations
 
-# These mostly wait, and have servers, folders and ports of their own: they get a second lane, as long as the first.
-second="$in.Fleet.|$in.Page.|$in.Prometheus."
-others="$out.Broker.&$out.Fleet.&$out.Page.&$out.Prometheus.&$out.Writers.&$out.Exporters."
-if [ "${WEIR_LANES:-2}" = 1 ]; then
-  run fleet Cluster "$second"
-  run servers Cluster "$others"
-else
-  WEIR_LANE=1 begin run fleet Cluster "$second" > "$results/fleet.log"
-  lane=$!
-  WEIR_LANE=0 run servers Cluster "$others"
-  wait "$lane"
-  cat "$results/fleet.log"
-fi
-
-say "wait for the linters and simulations"
-wait "$simulating" || note failed "the linters and simulations" "they ended with $?"
-cat "$results/simulations.log"
-
-# Each fleet has its own network namespaces. Starting writers is CPU-bound, so nothing else runs beside two fleets.
-run writers Cluster "$in.Writers." Release -- xUnit.ParallelizeTestCollections=true "xUnit.MaxParallelThreads=${WEIR_LANES:-2}"
 # Exporters compare two readings of this host, so they run alone.
-run exporters Cluster "$in.Exporters."
+WEIR_LANES=1 run_steps exporters
 
-if PATH=$PATH:$cache/helm/bin command -v helm > /dev/null; then
-  WEIR_BINARY=${WEIR_BINARY:-$PWD/src/Node/bin/Release/net10.0/weir} run_script deploy/helm/check.sh
-else
-  note skipped deploy/helm/check.sh "needs helm: ./test.sh installs it where micromamba is"
-fi
-# The packages under a real systemd, in containers.
-run_script deploy/package/check.sh
+for step in "${!project_of[@]}"; do
+  grep -qx "$step" "$scratch/begun" || note failed "$step" "tests/parts.txt has this step, but test.sh did not run it"
+done
 finish

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that the tests start, where they are absent. test.sh calls it.
-#   tests/install.sh MODE     the argument of test.sh: only fast needs fewer programs
+#   tests/install.sh MODE     the argument of test.sh: fast and simulations need fewer programs
 # Debian's packages go into a layer that only tests/layer.sh shows: the exit code is 3 then. Where there can be no layer,
 # as in a container without privileges, they go into the system. No service of them is started or stays enabled.
 # A user who may not install is told what is missing, and the tests that need it are skipped.
@@ -22,7 +22,7 @@ need_conda() {
 }
 
 need /usr/share/zoneinfo tzdata
-if [ "${1:-all}" != fast ]; then
+if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need dockerd docker.io
   need busybox busybox-static
   need curl curl
@@ -45,6 +45,7 @@ if [ "${1:-all}" != fast ]; then
   need faketime faketime
   need chromium chromium
   need npm npm
+  need javac default-jdk-headless
   need shellcheck shellcheck
   need pyflakes3 pyflakes3
   need gcc gcc

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Packs builds that already exist, and runs test.sh on the packages. The project's ./test.sh calls it.
-#   WEIR_BINARY   the native build
-#   WEIR_OLD      the last release; without it, no upgrade is tested
+#   WEIR_BINARY          the native build
+#   WEIR_WRITER_BINARY   the build for writers; by default, that in src/Node/bin
+#   WEIR_OLD             the last release; without it, no upgrade is tested
 # The writer and the last release are ordinary builds, which use this machine's .NET runtime.
 # Exits with 77 if this machine cannot run it.
 set -euo pipefail
@@ -13,7 +14,8 @@ fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-WEIR_BUILD=$(dirname "$WEIR_BINARY") WEIR_WRITER_BUILD=src/Node/bin/Release/net10.0 \
+writer=${WEIR_WRITER_BINARY:-src/Node/bin/Release/net10.0/weir}
+WEIR_BUILD=$(dirname "$WEIR_BINARY") WEIR_WRITER_BUILD=$(dirname "$writer") \
   deploy/package/build.sh --output "$work" > /dev/null
 trials="fleet sandbox settings service"
 

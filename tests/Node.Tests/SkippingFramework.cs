@@ -7,7 +7,7 @@ namespace Weir.Node.Tests;
 
 /// <summary>xunit, which skips the tests whose <see cref="NeedsAttribute"/> is not met. The project file names it.
 /// </summary>
-public sealed class SkippingFramework(IMessageSink messages) : XunitTestFramework(messages)
+public class SkippingFramework(IMessageSink messages) : XunitTestFramework(messages)
 {
     protected override ITestFrameworkDiscoverer CreateDiscoverer(IAssemblyInfo assemblyInfo) =>
         new Discoverer(assemblyInfo, SourceInformationProvider, DiagnosticMessageSink);

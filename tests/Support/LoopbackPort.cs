@@ -8,21 +8,18 @@ namespace Weir.Support;
 /// server is not there. None is given twice: its server may not listen yet.</remarks>
 public static class LoopbackPort
 {
-    private const int PortsOfLane = 6000;
-
-    // test.sh runs two lanes side by side, and each has its half of the ports.
-    private static readonly int First =
-        20_000 + (Environment.GetEnvironmentVariable("WEIR_LANE") == "1" ? PortsOfLane : 0);
+    private const int First = 20_000;
+    private const int Ports = 12_000;
 
     // Another run of tests beside this one begins elsewhere.
-    private static int _count = Random.Shared.Next(PortsOfLane);
+    private static int _count = Random.Shared.Next(Ports);
 
     /// <summary>A port that nobody listens on.</summary>
     public static int Pick()
     {
         while (true)
         {
-            var port = First + (int)((uint)Interlocked.Increment(ref _count) % PortsOfLane);
+            var port = First + (int)((uint)Interlocked.Increment(ref _count) % Ports);
             // It must not listen: a process that another thread starts has a copy of it until it runs its program.
             using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try

@@ -56,10 +56,10 @@ public sealed class AuditTests : IAsyncLifetime
     [Needs(Need.RabbitMq)]
     public async Task In_a_cluster_a_writer_answers_for_what_agents_have_read()
     {
-        await using var broker = await RabbitMqServer.StartAsync();
+        var broker = await SharedBroker.AddVirtualHostAsync();
         string Cluster(string role) => $$"""
             cluster {
-              brokers   = ["{{broker.Url}}"]
+              brokers   = ["{{broker}}"]
               roles     = ["{{role}}"]
               shards    = 4
               node_name = "{{role}}"

@@ -17,7 +17,7 @@ public sealed class ClusterHealthTests
     [Provokes("broker.shard_count_differs")]
     public async Task A_node_with_another_number_of_shards_is_refused_everywhere()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         var writer = fleet.StartWriter("w0");
         fleet.WriteLogs("h0", Tenants, Lines);
         var agent = fleet.StartAgent("h0", Tenants);
@@ -97,7 +97,7 @@ public sealed class ClusterHealthTests
     [Provokes("broker.credentials_rejected")]
     public async Task A_writer_with_a_wrong_password_is_not_healthy()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
 
         var writer = fleet.StartWriter("w0", more: "username = \"guest\"\npassword = \"wrong\"");
 

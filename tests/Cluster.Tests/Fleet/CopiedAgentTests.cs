@@ -16,7 +16,7 @@ public sealed class CopiedAgentTests
     [Fact]
     public async Task An_agent_that_is_set_back_to_a_snapshot_loses_no_line_that_it_reads_later()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         var writer = fleet.StartWriter("w0");
         var snapshot = fleet.StorageOf("snapshot");
         fleet.WriteLogs("h0", Tenants, 1);
@@ -43,7 +43,7 @@ public sealed class CopiedAgentTests
     [Provokes("node.duplicate_id")]
     public async Task Cloned_agents_lose_nothing_and_say_that_there_are_two()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         fleet.StartWriter("w0");
         fleet.WriteLogs("h0", Tenants, Lines);
         var first = fleet.StartAgent("h0", Tenants);

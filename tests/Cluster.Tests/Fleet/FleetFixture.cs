@@ -19,11 +19,13 @@ internal sealed class FleetFixture : IAsyncDisposable
 
     private readonly List<RabbitMqServer> _brokers = [];
 
+    private string[] _brokerUrls = [];
+
     private FleetFixture()
     {
     }
 
-    /// <summary>Nodes of one RabbitMQ cluster.</summary>
+    /// <summary>Nodes of one RabbitMQ cluster; none on the shared broker.</summary>
     public IReadOnlyList<RabbitMqServer> Brokers => _brokers;
 
     public IReadOnlyList<(LokiSink Sink, FleetCensus Census)> Endpoints => _endpoints;
@@ -39,11 +41,21 @@ internal sealed class FleetFixture : IAsyncDisposable
     /// <summary>The last that each process said.</summary>
     public string Logs => string.Join("\n----\n", _processes.Select(process => Last(process.Log)));
 
+    /// <summary>For a test that neither stops nor configures its broker.</summary>
+    public static async Task<FleetFixture> StartOnSharedBrokerAsync(int endpoints)
+    {
+        var url = await SharedBroker.AddVirtualHostAsync();
+        var fleet = await StartAsync(endpoints, brokers: 0);
+        fleet._brokerUrls = [url];
+        return fleet;
+    }
+
     public static async Task<FleetFixture> StartAsync(int endpoints, int brokers = 1)
     {
         var fleet = new FleetFixture();
         for (var number = 1; number <= brokers; number++)
             fleet._brokers.Add(await RabbitMqServer.StartAsync(fleet._brokers.FirstOrDefault(), number));
+        fleet._brokerUrls = [.. fleet._brokers.Select(broker => broker.Url)];
         for (var i = 0; i < endpoints; i++)
         {
             var census = new FleetCensus();
@@ -192,6 +204,7 @@ internal sealed class FleetFixture : IAsyncDisposable
             await WriteAsync($"endpoint-{i}.log", string.Join('\n', _endpoints[i].Sink.Pushes));
         foreach (var (process, name) in _processes.Zip(_names).Where(one => !one.First.HasExited))
             await WriteAsync($"metrics-{name}.txt", await AnswerOf(process.MetricsAsync()));
+        if (_brokers.Count == 0) return folder;
         await WriteAsync("queues.txt", await AnswerOf(_brokers[0].ControlAsync(
             "list_queues", "name", "messages_ready", "messages_unacknowledged", "consumers", "leader")));
         return folder;
@@ -229,7 +242,7 @@ internal sealed class FleetFixture : IAsyncDisposable
         var path = Path.Combine(_folder, $"{name}.alloy");
         File.WriteAllText(path, $$"""
             cluster {
-              brokers   = [{{string.Join(", ", _brokers.Select(broker => $"\"{broker.Url}\""))}}]
+              brokers   = [{{string.Join(", ", _brokerUrls.Select(url => $"\"{url}\""))}}]
               roles     = ["{{role}}"]
               shards    = {{shards}}
               node_name = "{{name}}"

@@ -45,7 +45,7 @@ public sealed class FleetTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_never_saw_a_writer_does_not_call_lost_what_that_one_delivered()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         var (first, agent) = (fleet.StartWriter("w0"), fleet.StartAgent(Hosts[0], Tenants));
         fleet.WriteLogs(Hosts[0], Tenants, 100);
         await fleet.DeliveredAsync(300, Patience);

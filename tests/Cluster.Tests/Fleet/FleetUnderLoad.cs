@@ -27,7 +27,7 @@ public sealed class FleetUnderLoad : IAsyncLifetime
     public async Task InitializeAsync()
     {
         if (!NeedsAttribute.Has(Need.RabbitMq)) return;
-        _fleet = await FleetFixture.StartAsync(endpoints: 1);
+        _fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         Sink.AnswersAfter = () => TimeSpan.FromMilliseconds(Random.Shared.Next(150));
         Load = new FleetLoad(_fleet, ["h0", "h1"], Tenants, new Random(1));
         Load.Start();

@@ -19,7 +19,7 @@ public sealed partial class MetricsFormatTests : IDisposable
     public async Task Promtool_finds_nothing_in_the_metrics_of_an_agent_a_writer_and_a_node_alone()
     {
         const int lines = 100;
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         var writer = fleet.StartWriter("w0");
         fleet.WriteLogs("h0", Tenants, lines);
         var agent = fleet.StartAgent("h0", Tenants);

@@ -14,7 +14,7 @@ public sealed class OperatorTests
     [Fact]
     public async Task Every_node_shows_the_same_cluster_and_steers_all_of_it()
     {
-        await using var fleet = await FleetFixture.StartAsync(endpoints: 1);
+        await using var fleet = await FleetFixture.StartOnSharedBrokerAsync(endpoints: 1);
         fleet.WriteLogs("h0", ["t0"], 100);
         fleet.Flags = ["--store.copy=3d"];
         var agent = fleet.StartAgent("h0", ["t0"]);

@@ -10,7 +10,7 @@ public sealed class OtlpFleetTests : OtlpTrial
     [Fact]
     public async Task Every_record_arrives_although_agent_and_writer_are_killed()
     {
-        await using var broker = await RabbitMqServer.StartAsync();
+        var broker = await SharedBroker.AddVirtualHostAsync();
         using var sender = new NumberedTelemetry(GrpcPort, isGrpc: true);
         var agent = StartAgent();
         var writer = StartWriter();
@@ -51,7 +51,7 @@ public sealed class OtlpFleetTests : OtlpTrial
 
         string Member(string role) => $$"""
             cluster {
-              brokers   = ["{{broker.Url}}"]
+              brokers   = ["{{broker}}"]
               roles     = ["{{role}}"]
               shards    = 4
               node_name = "{{role}}"

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Weir.Cluster.Tests.Support;
+using Weir.Cluster.Tests.Writers;
 using Weir.Support;
 
 namespace Weir.Cluster.Tests.Prometheus;
@@ -22,10 +23,10 @@ public sealed class DashboardQueryTests : IDisposable
     [Needs(Need.RabbitMq)]
     public async Task Every_query_of_our_dashboards_and_of_Alloy_s_has_an_answer()
     {
-        var starting = RabbitMqServer.StartAsync();
+        var starting = SharedBroker.AddVirtualHostAsync();
         await using var prometheus = await PrometheusServer.StartAsync();
         await using var loki = await LokiSink.StartAsync();
-        await using var broker = await starting;
+        var broker = await starting;
         var path = Path.Combine(_folder.FullName, "node.alloy");
         await File.WriteAllTextAsync(path, Configuration(broker, loki, prometheus));
         await using var weir = WeirProcess.Start(path, Path.Combine(_folder.FullName, "data"));
@@ -144,7 +145,7 @@ public sealed class DashboardQueryTests : IDisposable
             }
             """);
         return WeirProcess.RunAs(
-            Path.Combine(AppContext.BaseDirectory, "weir"), _folder.FullName,
+            FleetNode.OrdinaryBuild, _folder.FullName,
             [
                 "run", $"{kind}.alloy", $"--storage.path={kind}", "--server.http.listen-addr=127.0.0.1:0",
                 $"--cluster.token-file=tokens/{kind}/token", .. flags,
@@ -165,9 +166,9 @@ public sealed class DashboardQueryTests : IDisposable
             .Replace("$component", ".*", StringComparison.Ordinal);
 
     /// <summary>A node with a broker and every source that dashboards ask about, which scrapes itself.</summary>
-    private string Configuration(RabbitMqServer broker, LokiSink loki, PrometheusServer prometheus) => $$"""
+    private string Configuration(string broker, LokiSink loki, PrometheusServer prometheus) => $$"""
         cluster {
-          broker = "{{broker.Url}}"
+          broker = "{{broker}}"
           shards = 1
         }
 

@@ -13,19 +13,18 @@ public sealed class SampleFleetTests : IAsyncLifetime
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("weir-sample-fleet-");
     private readonly int _port = LoopbackPort.Pick();
-    private RabbitMqServer _broker = null!;
+    private string _broker = "";
     private PrometheusServer _prometheus = null!;
 
     public async Task InitializeAsync()
     {
-        _broker = await RabbitMqServer.StartAsync();
+        _broker = await SharedBroker.AddVirtualHostAsync();
         _prometheus = await PrometheusServer.StartAsync();
     }
 
     public async Task DisposeAsync()
     {
         await _prometheus.DisposeAsync();
-        await _broker.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
@@ -87,7 +86,7 @@ public sealed class SampleFleetTests : IAsyncLifetime
         var path = Path.Combine(_folder.FullName, $"{role}.alloy");
         File.WriteAllText(path, $$"""
             cluster {
-              brokers   = ["{{_broker.Url}}"]
+              brokers   = ["{{_broker}}"]
               roles     = ["{{role}}"]
               shards    = 4
               node_name = "{{role}}"

@@ -19,7 +19,7 @@ public sealed class SharedTargetsTests : IDisposable
     [Fact]
     public async Task Each_target_is_scraped_by_one_node_and_by_the_other_when_that_is_killed()
     {
-        await using var broker = await RabbitMqServer.StartAsync();
+        var broker = await SharedBroker.AddVirtualHostAsync();
         await using var first = Start("first", broker);
         await using var second = Start("second", broker);
         await UntilAsync("both have some, together all", async () =>
@@ -40,14 +40,14 @@ public sealed class SharedTargetsTests : IDisposable
         }
     }
 
-    private WeirProcess Start(string name, RabbitMqServer broker)
+    private WeirProcess Start(string name, string broker)
     {
         // Nobody listens there: who asks is what counts.
         var targets = Enumerable.Range(0, Targets).Select(i => $$"""{__address__ = "127.0.0.1:1", number = "{{i}}"}""");
         var path = Path.Combine(_folder.FullName, $"{name}.alloy");
         File.WriteAllText(path, $$"""
             cluster {
-              brokers   = ["{{broker.Url}}"]
+              brokers   = ["{{broker}}"]
               shards    = 1
               node_name = "{{name}}"
             }

@@ -46,7 +46,7 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
     public async Task An_agent_with_the_same_file_delivers_them_over_a_broker_and_a_writer()
     {
         await using var prometheus = await PrometheusServer.StartAsync();
-        await using var broker = await RabbitMqServer.StartAsync();
+        var broker = await SharedBroker.AddVirtualHostAsync();
         await WriteAsync();
         await using var writer = await StartAsync("writer", "writer.alloy", broker, prometheus);
         await using var agent = await StartAsync("agent", "host.alloy", broker, prometheus);
@@ -59,9 +59,9 @@ public sealed class HostTests(EngineFixture engine, JournaldFixture journald)
     }
 
     private async Task<WeirProcess> StartAsync(
-        string role, string setup, RabbitMqServer broker, PrometheusServer prometheus) =>
+        string role, string setup, string broker, PrometheusServer prometheus) =>
         WeirProcess.Start(await CopyAsync(setup, prometheus), Path.Combine(Folder, role),
-            $"--cluster.broker={broker.Url}", $"--cluster.roles={role}", $"--cluster.node-name={role}",
+            $"--cluster.broker={broker}", $"--cluster.roles={role}", $"--cluster.node-name={role}",
             "--cluster.shards=2");
 
     private Task<string> CopyAsync(string setup, PrometheusServer prometheus) => CopyAsync(

@@ -7,8 +7,11 @@ namespace Weir.Cluster.Tests.Writers;
 /// <summary>A host or a writer on a machine of its own, over all lives of its process.</summary>
 internal sealed class FleetNode : IAsyncDisposable
 {
-    /// <summary>The build that can be a writer.</summary>
-    public static readonly string OrdinaryBuild = Path.Combine(AppContext.BaseDirectory, "weir");
+    /// <summary>The build that can be a writer: that of WEIR_WRITER_BINARY, or else the one beside the tests.
+    /// </summary>
+    public static readonly string OrdinaryBuild =
+        Environment.GetEnvironmentVariable("WEIR_WRITER_BINARY") is { Length: > 0 } precompiled
+            ? precompiled : Path.Combine(AppContext.BaseDirectory, "weir");
 
     private readonly string _folder;
     private readonly List<WeirProcess> _lives = [];

@@ -189,7 +189,8 @@ public sealed class WriterOperatorTests(ITestOutputHelper output)
 
         (await writer.ClusterAsync("create")).Expect(1, "cannot be a writer", "install the package weir-writer");
 
-        Directory.CreateSymbolicLink(Path.Combine(fleet.Folder, "weir-writer"), AppContext.BaseDirectory);
+        Directory.CreateSymbolicLink(
+            Path.Combine(fleet.Folder, "weir-writer"), Path.GetDirectoryName(FleetNode.OrdinaryBuild)!);
         fleet.Say("the native build hands over");
     }
 

@@ -1,0 +1,75 @@
+# shellcheck shell=bash
+# The builds that the tests need. test.sh reads this file, and defines note, say, $cache and $scratch.
+# shellcheck disable=SC2154
+
+# The binary names the last commit that changed its inputs, so a commit to docs or tests rebuilds nothing.
+inputs=(src deploy/package/publish.sh Directory.*.props global.json)
+export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> /dev/null)}
+
+export UseSharedCompilation=true # the compiler's server is warm after the first of several builds
+
+build_solution() {
+  dotnet build Cluster.sln -c Release -v q -p:RunAnalyzers=true ${WEIR_COMMIT:+"-p:SourceRevisionId=${WEIR_COMMIT:0:7}"}
+}
+
+# Simulations get to states that nothing else reaches.
+build_with_asserts() { dotnet build tests/Routing.Tests -c Debug -p:Optimize=true -v q; }
+
+# build_release VARIABLE COMMIT: builds a release from the history of this clone, once, and exports the binary's path.
+build_release() {
+  local release=$cache/release-$2
+  [ -z "${!1:-}" ] || return 0
+  if [ ! -x "$release/weir" ] && git cat-file -e "$2" 2> /dev/null; then
+    say "build the release $2"
+    rm -rf "$release" "$release.part"
+    mkdir "$scratch/release" && git archive "$2" | tar -C "$scratch/release" -x \
+      && dotnet publish "$scratch/release/src/Node" -c Release -v q -p:RunAnalyzers=false -o "$release.part" \
+      && mv "$release.part" "$release"
+    [ -x "$release/weir" ] || note failed "the build of the release $2"
+    rm -rf "$scratch/release"
+  fi
+  [ ! -x "$release/weir" ] || export "$1=$release/weir"
+}
+
+build_last_release() { build_release WEIR_OLD "$(cat tests/Cluster.Tests/Releases/last/commit)"; }
+
+# The last release whose nodes send no fault codes.
+build_release_0_3() { build_release WEIR_OLD_0_3 b94b4d8; }
+
+# Sets $native and $precompiled. These builds take minutes, so they are kept until one of their inputs changes.
+locate_binaries() {
+  local key
+  key=$({
+    echo "$WEIR_COMMIT"
+    dotnet --version
+    gcc --version 2> /dev/null
+    find "${inputs[@]}" tests/precompile.sh \( -name bin -o -name obj \) -prune -o -type f -exec sha256sum {} + | sort
+  } | sha256sum | cut -c 1-16)
+  native=src/Node/obj/native-$key
+  precompiled=src/Node/obj/precompiled-$key
+}
+
+# The binary as packages have it. The threads of a server GC would spin while they wait for each other's CPU time.
+build_native() {
+  [ ! -d "$native" ] || return 0
+  rm -rf src/Node/obj/native-*
+  DOTNET_gcServer=0 DOTNET_GCgen0size=10000000 nice -n 19 deploy/package/publish.sh "$native.part" \
+    && mv "$native.part" "$native"
+}
+
+# The binary for writers. The tests start over a hundred, and most of a start would go into the JIT compiler.
+build_precompiled() {
+  [ ! -d "$precompiled" ] || return 0
+  rm -rf src/Node/obj/precompiled-*
+  nice -n 19 tests/precompile.sh src/Node/bin/Release/net10.0 "$precompiled.part" \
+    && mv "$precompiled.part" "$precompiled"
+}
+
+# Lets the tests use the binaries that are up to date.
+use_binaries() {
+  [ ! -d "$precompiled" ] || export WEIR_WRITER_BINARY=$PWD/$precompiled/weir
+  [ -d "$native" ] || return 0
+  cp -r "$native" "$scratch/native"
+  chmod -R a+rX "$scratch" # tests start it as other users too
+  export WEIR_BINARY=$scratch/native/weir
+}
