@@ -6,15 +6,19 @@ on:
   workflow_call:
     inputs:
       mode:
-        description: The argument of test.sh
+        description: all, or long for more seeds and faults
         type: string
         default: all
 permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [fast, simulations, lint, servers, writers, deploy] # those of tests/parts.txt
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.mode == 'long' && 360 || 90 }}
+    timeout-minutes: ${{ inputs.mode == 'long' && 360 || 60 }}
     container:
       # The tests install Debian's packages, create namespaces and start a Docker engine in /tmp.
       image: buildpack-deps:bookworm
@@ -39,13 +43,14 @@ jobs:
           echo WEIR_LOKI=/opt/loki/loki-linux-amd64 >> "$GITHUB_ENV"
         env:
           LOKI_VERSION: 3.7.2
-      - run: .ci/run "$MODE"
+      - run: .ci/run "$PART"
         env:
-          MODE: ${{ inputs.mode || 'all' }}
+          PART: ${{ matrix.part }}
+          WEIR_LONG: ${{ inputs.mode == 'long' && 1 || 0 }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: test-results
+          name: test-results-${{ matrix.part }}
           path: TestResults
   audit:
     runs-on: ubuntu-24.04
