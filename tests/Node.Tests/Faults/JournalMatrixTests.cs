@@ -66,7 +66,7 @@ public sealed class JournalMatrixTests : TailMatrixTrial
     {
         await StartHealthyAsync();
 
-        File.Delete($"{Journal}/a.journal");
+        await ReplaceJournalAsync();
 
         await ExpectRecoveryAsync();
     }
@@ -126,7 +126,7 @@ public sealed class JournalMatrixTests : TailMatrixTrial
     /// <summary>The new file has other sequence numbers, as a volatile journal has after a reboot.</summary>
     private Task ReplaceJournalAsync()
     {
-        File.Delete($"{Journal}/a.journal");
+        foreach (var file in Directory.GetFiles(Journal)) File.Delete(file);
         return WriteAsync(1);
     }
 }

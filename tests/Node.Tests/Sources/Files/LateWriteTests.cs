@@ -40,14 +40,16 @@ public sealed class LateWriteTests
     public async Task A_file_that_is_written_over_is_let_go()
     {
         await using var files = await RotateAsync("a.log.1", isRecreated: true);
+        files.Write("a.log", "two\n");
+        await files.Receiver.UntilLineAsync("two");
         var examined = files.FileSystem.NamesExamined;
 
         files.Rewrite("a.log.1", "shredded\n");
         await Signals.PollAsync("the search", () => files.FileSystem.NamesExamined > examined);
-        files.Write("a.log", "two\n");
-        await files.Receiver.UntilLineAsync("two");
+        files.Write("a.log", "three\n");
+        await files.Receiver.UntilLineAsync("three");
 
-        Assert.Equal(["one", "two"], files.Receiver.Texts);
+        Assert.Equal(["one", "two", "three"], files.Receiver.Texts);
         Assert.Empty(files.ReadProgress().Faults);
     }
 

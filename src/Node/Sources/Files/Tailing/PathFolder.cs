@@ -67,6 +67,15 @@ internal sealed class PathFolder(TailedPath path, TailWatch watch, Generations f
         }
     }
 
+    /// <summary>Looks below the log for a file that was replaced and is not in a listing. Its descriptor keeps it
+    /// readable, but files that were rotated after it may be there too.</summary>
+    /// <inheritdoc cref="TryFindOldFolder" path="/returns"/>
+    public bool TryFollowRename(List<Sibling> siblings, ReadPart read) =>
+        siblings.Exists(file => file.Path == path.Name)
+        && !siblings.Exists(file => read.IsFrom(file.Facts)
+            || (file.Kinship == Kinship.Rotated && IsWrittenSince(file, read.Place.Modified)))
+        && TryFindOldFolder(read);
+
     /// <summary>Whether a rotated file may hold what a file had before it was truncated unread.</summary>
     /// <param name="size">Of the file before the truncation, as is <paramref name="modified"/>.</param>
     public bool HasLikelyCopy(FileIdentity file, long size, long modified) => List().Exists(other =>

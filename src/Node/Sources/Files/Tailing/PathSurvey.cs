@@ -26,6 +26,8 @@ internal sealed class PathSurvey(TailedPath path, Generations files, PathFolder 
         (emptied, _doubt) = (null, null);
         folder.BeginSearch();
         var siblings = folder.List();
+        if (files.Newest is { IsGone: false } last && folder.TryFollowRename(siblings, last.Read))
+            siblings = folder.List();
         if (folder.Failure is not null) return null;
         if (!files.HasHistory) start.BeginHistory(siblings);
         foreach (var file in files)
