@@ -100,7 +100,7 @@ public sealed class OnCallTests : AlertTrial
         await WriteLineAsync("hello");
         await UntilAsync("the message", () => slack.Calls.Count > 0);
 
-        Assert.Matches(
-            @"\nLogs are not being delivered: \d+ bytes waiting.*503", $"{slack.Calls[0].Call.Json["text"]}");
+        var text = $"{slack.Calls[0].Call.Json["text"]}";
+        Assert.Matches(@"\nLogs are not being delivered: \d+ bytes waiting.* Cause: \S", text);
     }
 }
