@@ -37,7 +37,7 @@ internal sealed class StoreIndex(LogStore store, SummaryFile file, LabelSets lab
 
     private PushSummary Summarize(StoredPush push, ReadOnlySpan<byte> request)
     {
-        var summary = PushSummary.Of(request, push.Bytes, text =>
+        var summary = PushSummary.Of(request, push.Bytes, labelSets, text =>
             PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), labelSets) is { } labels
             && store.FindStream(push.Tenant, labels) is { } stream ? (stream.Id, stream.Labels) : null);
         file.Write(push.Id, summary.Write(SealOf(push)));

@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Store.Indexing;
+using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Routing.Expressions.Entries;
@@ -151,7 +152,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
         LineFilter[] leading = [.. query.Lines.LeadingFilters];
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
-        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+        var entries = query.DetectsLevel ? new PushEntries(labelSets) : null;
+        for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             cancel.ThrowIfCancellationRequested();
             if (token == PushToken.Stream)
@@ -164,8 +166,12 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
             if (stream is null || time < query.From || time >= query.To || selection?.Wants(time) == false
                 || !AreMatch(leading, reader.Line)) continue;
             var metadata = MetadataOf(reader.Metadata);
-            if (query.DetectsLevel && !metadata.Exists(label => label.Name == DetectedLevel.Name))
-                metadata.Add(new Label(DetectedLevel.Name, DetectedLevel.Of(stream, metadata, reader.Line)));
+            if (entries is not null && !metadata.Exists(label => label.Name == DetectedLevel.Name))
+            {
+                var level = entries.GetLevel(request, index, DetectedLevel.FindStated(stream, metadata), reader);
+                metadata.Add(new Label(DetectedLevel.Name, LineLevels.NameOf(level)));
+            }
+
             if (!pipeline.Run(stream, metadata, reader.Line)) continue;
             var labels = pipeline.Labels.ToDictionary(StringComparer.Ordinal);
             found(new FoundEntry(labels, time, Encoding.UTF8.GetString(pipeline.LineOf(reader.Line)))

@@ -12,12 +12,9 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
 
     public void Find(LineQuery query, NearestLines lines, CancellationToken cancel)
     {
-        var (streams, pushes) = List(query);
-        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
+        var (wanted, required) = query.Neighbours is { } neighbours
+            ? (ListNear(neighbours, lines), RequiredTexts.Of(null)) : ListMatching(query, lines, cancel);
         var scan = new PushScan(query, labelSets, cancel);
-        var wanted = (lines.IsForward ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
-            .TakeWhile(push => lines.Wants(push.Oldest, push.Newest))
-            .Where(push => !IsRuledOut(push, query, required, cancel));
         foreach (var (push, request) in store.Decode(wanted, required))
         {
             var origin = new LineOrigin(push.Tenant == StoreRoutes.DefaultTenant ? "" : push.Tenant, push.Id);
@@ -61,13 +58,49 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         foreach (var (_, request) in store.Decode(wanted, required)) scan.Walk(request.Bytes, default, null, null);
     }
 
+    private (IEnumerable<StoredPush> Pushes, RequiredTexts Required) ListMatching(
+        LineQuery query, NearestLines lines, CancellationToken cancel)
+    {
+        var (streams, pushes) = List(query);
+        var required = RequiredTexts.Of(query.Filter, streams.Values.Select(stream => stream.Labels));
+        var wanted = (lines.IsForward ? pushes.OrderBy(one => one.Oldest) : pushes.OrderByDescending(one => one.Newest))
+            .TakeWhile(push => lines.Wants(push.Oldest, push.Newest))
+            .Where(push => !IsRuledOut(push, query, required, cancel));
+        return (wanted, required);
+    }
+
+    /// <summary>The pushes that hold the given lines come first. They narrow the windows, which spares most others.
+    /// </summary>
+    private IEnumerable<StoredPush> ListNear(Neighbours neighbours, NearestLines lines)
+    {
+        var near = new List<(StoredPush Push, EntryWindows Windows)>();
+        foreach (var ofTenant in neighbours.Sources.GroupBy(source => source.Tenant, StringComparer.Ordinal))
+        {
+            var tenant = ofTenant.Key.Length > 0 ? ofTenant.Key : StoreRoutes.DefaultTenant;
+            var streams = store.Streams(tenant).ToLookup(stream => EntrySource.GetKey(stream.Labels));
+            foreach (var (_, key, windows, _) in ofTenant)
+            {
+                near.AddRange(store.List(tenant, [.. streams[key]], windows.From, windows.To)
+                    .Where(push => windows.Overlaps(push.Oldest, push.Newest)).Select(push => (push, windows)));
+            }
+        }
+
+        return near.GroupBy(one => one.Push, one => one.Windows)
+            .OrderBy(push => push.Min(windows => windows.GetDistance(push.Key.Oldest, push.Key.Newest)))
+            .ThenBy(push => lines.IsForward ? push.Key.Oldest : -push.Key.Newest)
+            .Where(push => lines.Wants(push.Key.Oldest, push.Key.Newest)
+                && push.Any(windows => windows.Overlaps(push.Key.Oldest, push.Key.Newest)))
+            .Select(push => push.Key);
+    }
+
     private bool IsRuledOut(StoredPush push, LineQuery query, RequiredTexts required, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
         return (required.HasWords || query.Filter.Levels != LogFilter.AllLevels)
             && store.Index.Find(push) is { } summary
             && (!required.MayBeIn(summary)
-                || (summary.Groups.Length > 0 && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
+                || (summary.Groups.Length > 0 && !query.UsesEntryLevels
+                    && !summary.Groups.Any(group => query.Filter.Wants(group.Level))));
     }
 
     private (Dictionary<long, StreamRow> Streams, List<StoredPush> Pushes) List(LineQuery query)

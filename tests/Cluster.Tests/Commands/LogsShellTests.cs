@@ -10,7 +10,7 @@ public sealed class LogsShellTests : SinkTrial
     [Fact]
     public async Task Only_a_terminal_gets_hints_and_follow_ends_with_its_pipe()
     {
-        await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), ["may fail", "has failed"]);
+        await File.WriteAllLinesAsync(Path.Combine(Folder, "app.log"), ["may fail", "  indented", "has failed"]);
         await using var weir = Start(ConfigureFiles("", Sink), "--store.copy", "1d");
         var address = (await weir.AddressAsync()).Authority;
         var logs = $"'{WeirProcess.Binary}' logs fail --since 2024-01-01 --addr {address}";
@@ -21,7 +21,8 @@ public sealed class LogsShellTests : SinkTrial
         var followed = await Machine.RunAsync("bash", "-o", "pipefail", "-c", $"timeout 60 {logs} -f | head -1");
 
         Assert.Empty(piped.Errors);
-        terminal.Expect(0, "app.log", "--contains finds 1 more", "2024-01-01 is read as UTC");
+        Assert.DoesNotContain("indented", piped.Output);
+        terminal.Expect(0, "app.log", "indented", "--contains finds 1 more", "2024-01-01 is read as UTC");
         followed.Expect(0, "may fail");
         foreach (var (term, hint) in new[] { ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value") })
         {

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Weir.Node.Platform.Http.Server;
 using Weir.Node.Spool;
@@ -5,6 +7,7 @@ using Weir.Node.Store;
 using Weir.Node.Store.Indexing;
 using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
@@ -120,6 +123,54 @@ public sealed class StoreIndexTests : IDisposable
 
         Assert.Equal(1, Compare(word, 0, End, isForward: false));
         Assert.Equal(whole, ReadIndex(index));
+    }
+
+    [Fact]
+    public void A_summary_with_the_levels_of_an_older_rule_hides_no_line()
+    {
+        Fill(new Random(8));
+        var pushes = _store.List("t", _store.Streams("t"), 0, End).ConvertAll(push => (push, _store.Index.Find(push)!));
+        _store.Dispose();
+        using (var file = new SummaryFile($"{StorePath}-index", 0))
+        {
+            foreach (var (push, summary) in pushes)
+            {
+                var seal = Crc32C.Of(MemoryMarshal.AsBytes<long>([push.Id, push.Oldest, push.Newest, push.Bytes]));
+                LineGroup[] groups = [.. summary.Groups.Select(group => group with { Level = LineLevel.Info })];
+                var older = (summary with { Groups = groups }).Write(seal);
+                older[4] = 2; // the version of 0.4.0
+                BinaryPrimitives.WriteUInt32LittleEndian(older, Crc32C.Append(seal, older.AsSpan(4)));
+                file.Write(push.Id, older);
+            }
+        }
+
+        _store = new LogStore(StorePath, _labels);
+
+        Assert.Equal(20, Compare("level=error", 0, End, isForward: false));
+    }
+
+    [Fact]
+    public void A_summary_counts_an_entry_once_and_a_trace_under_a_warning_as_no_error()
+    {
+        var random = new Random(9);
+        var values = Enumerable.Range(0, 600).Select(i => new[]
+        {
+            $"{i + 1}",
+            (i % 3) switch
+            {
+                0 => $"12:00:00 {(i % 2 == 0 ? "WARN" : "ERROR")} {random.GetHexString(64)}",
+                1 => "java.io.IOException: busy",
+                _ => "\tat a.B.c(B.java:1)",
+            },
+        });
+        var streams = new[] { new { stream = new { app = "a" }, values } };
+        _store.Add("t", new PushDecoder(_labels).DecodeJson(JsonSerializer.SerializeToUtf8Bytes(new { streams })));
+
+        var summary = _store.Index.Find(_store.List("t", _store.Streams("t"), 0, End)[0])!;
+
+        Assert.Equal(
+            [(LineLevel.Unknown, 400), (LineLevel.Warn, 100), (LineLevel.Error, 100)],
+            summary.Groups.Select(group => (group.Level, group.Lines)).Order());
     }
 
     [Fact]

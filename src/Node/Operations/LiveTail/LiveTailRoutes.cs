@@ -56,6 +56,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         {
             if (await cluster.Tails.TailAsync(
                 query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
+                readsEntries: context.Request.Query["entries"] is ["true" or "1"],
                 (feed, cancel) => SendAsync(context, feed, cancel), context.RequestAborted)) return;
             await AdminServer.TextAsync(context, StatusCodes.Status503ServiceUnavailable,
                 $"{TailLimits.FeedsMax} tails are open on this node: close one, or use another node");
@@ -77,6 +78,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
         var names = cluster.Members.Names;
+        var older = feed.ReadsEntries ? new OlderNodeEntries(LogFilter.Parse(feed.Query)) : null;
         buffer.Write(": lines follow\n\n"u8);
         while (true)
         {
@@ -86,13 +88,14 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
-                Write(buffer, piece, names.Of(piece.Node));
+                Write(buffer, piece, names.Of(piece.Node), older);
         }
     }
 
-    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName)
+    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, OlderNodeEntries? older)
     {
-        foreach (var line in piece.Lines) Add("line", json => Write(json, line));
+        foreach (var line in piece.Lines) Add("line", json => Write(json, piece.Node, line, older));
+        if (piece.Lost > 0) older?.Reset();
         if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
         if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
 
@@ -104,7 +107,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         });
     }
 
-    private void Write(Utf8JsonWriter json, TailLine line)
+    /// <param name="older">Null unless the reader wants entries.</param>
+    private void Write(Utf8JsonWriter json, string node, TailLine line, OlderNodeEntries? older)
     {
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
@@ -123,6 +127,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         // Not the bytes themselves: a line may be no UTF-8.
         json.WriteString("line", Encoding.UTF8.GetString(line.Line.Span));
         if (line.Cut > 0) json.WriteNumber("cut_bytes", line.Cut);
+        if (older is null) return;
+        json.WriteString("entry", EntrySource.FormatId(line.Entry != 0 ? line.Entry : older.Add(node, line, stream)));
+        if (line.IsContext) json.WriteBoolean("is_context", true);
     }
 
     private static void WriteEvent(ArrayBufferWriter<byte> buffer, string name, Action<Utf8JsonWriter> write)

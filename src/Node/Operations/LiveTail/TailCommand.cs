@@ -19,7 +19,8 @@ internal static class TailCommand
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
             if (filter.FindOptionMistake(parsed) is { } mistake) throw new AdminRefusalException(mistake);
-            await using var tail = await TailEvents.OpenAsync(client, filter.TextOf(parsed), token);
+            await using var tail = await TailEvents.OpenAsync(
+                client, filter.TextOf(parsed), readsEntries: false, token);
             using var stop = OutputPipe.CancelWhenClosed(client.Output, token);
             try
             {

@@ -9,8 +9,9 @@ namespace Weir.Node.Operations.LiveTail;
 internal static class TailEvents
 {
     /// <exception cref="AdminRefusalException">The node refused.</exception>
-    public static Task<Stream> OpenAsync(AdminClient client, string filter, CancellationToken cancel) =>
-        client.OpenAsync($"/api/v1/tail?selector={Uri.EscapeDataString(filter)}", cancel);
+    public static Task<Stream> OpenAsync(
+        AdminClient client, string filter, bool readsEntries, CancellationToken cancel) => client.OpenAsync(
+        $"/api/v1/tail?selector={Uri.EscapeDataString(filter)}{(readsEntries ? "&entries=true" : "")}", cancel);
 
     /// <summary>Reads until the node ends it. What is not shown, it says in lines of errors.</summary>
     /// <param name="take">Given each line, and the name of its node.</param>

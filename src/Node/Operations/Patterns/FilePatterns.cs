@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Node.Operations.Search;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.Grouping;
 
@@ -25,9 +26,9 @@ internal sealed class FilePatterns(LogInput input, LogFilter filter, Cancellatio
 
     public PatternReport Group()
     {
-        ReadLines(line =>
+        ReadLines((level, line) =>
         {
-            if (IsSelected(line)) _counter.Add(_stream, 0, [], line);
+            if (IsSelected(level, line)) _counter.Add(_stream, 0, level, line);
         });
         return new PatternReport(_counter.Table, Basis);
     }
@@ -36,9 +37,9 @@ internal sealed class FilePatterns(LogInput input, LogFilter filter, Cancellatio
     public void PrintIds(TextWriter output)
     {
         var ids = new StringBuilder();
-        ReadLines(line =>
+        ReadLines((level, line) =>
         {
-            ids.Append(IsSelected(line) ? _counter.Find(line)?.Id ?? "other" : "-").Append('\n');
+            ids.Append(IsSelected(level, line) ? _counter.Find(line)?.Id ?? "other" : "-").Append('\n');
             if (ids.Length < ChunkBytes) return;
             output.Write(ids);
             ids.Clear();
@@ -50,18 +51,23 @@ internal sealed class FilePatterns(LogInput input, LogFilter filter, Cancellatio
     {
         var matches = new PatternCounter();
         using var measurement = new StageMeasurement(stage, filter, matches, TimeProvider.System);
-        ReadLines(line => measurement.Add(_stream, 0, [], line));
+        ReadLines((level, line) => measurement.Add(_stream, 0, level, [], line));
         return new PatternReport(matches.Table, Basis).DescribeStage(stage, measurement.Complete());
     }
 
-    private bool IsSelected(ReadOnlySpan<byte> line) => _matcher.IsMatch(_stream, [], line);
+    private bool IsSelected(LineLevel level, ReadOnlySpan<byte> line)
+    {
+        _matcher.Level = level;
+        return _matcher.IsMatch(_stream, [], line);
+    }
 
-    private void ReadLines(Action<ReadOnlySpan<byte>> take)
+    private void ReadLines(Action<LineLevel, ReadOnlySpan<byte>> take)
     {
         if (!filter.Selects(_stream))
             throw new IOException("a file has no labels; remove service= or the selector from the filter");
         var buffer = GC.AllocateUninitializedArray<byte>(LineBytesMax);
         var (held, isTruncated) = (0, false);
+        var entries = default(EntryReader);
         _truncated = 0;
         foreach (var chunk in input.ReadText())
         {
@@ -89,7 +95,8 @@ internal sealed class FilePatterns(LogInput input, LogFilter filter, Cancellatio
         {
             if (isTruncated) _truncated++;
             (held, isTruncated) = (0, false);
-            take(line is [.., (byte)'\r'] ? line[..^1] : line);
+            if (line is [.., (byte)'\r']) line = line[..^1];
+            take(entries.Read(0, null, [], line), line);
         }
     }
 }

@@ -6,7 +6,7 @@ using Weir.Protocol.Batches;
 
 namespace Weir.Node.Operations.Search;
 
-/// <summary>Prints lines with those around them, as <c>grep -C</c> does: each line once.</summary>
+/// <summary>Prints lines or entries with those around them, as <c>grep -C</c> does: each once.</summary>
 internal sealed class ContextPrinter(AdminClient client, LinePrinter printer, int around)
 {
     /// <summary>A node takes 200 requests at once, and then 50 a second.</summary>
@@ -14,32 +14,36 @@ internal sealed class ContextPrinter(AdminClient client, LinePrinter printer, in
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(25);
 
-    /// <param name="matches">Newest first.</param>
+    /// <param name="matches">Oldest first; each is a line, or the lines of an entry.</param>
     /// <returns>What was not searched.</returns>
-    public async Task<List<string>> PrintAsync(IReadOnlyList<LineAnswer> matches, CancellationToken cancel)
+    public async Task<List<string>> PrintAsync(List<List<LineAnswer>> matches, CancellationToken cancel)
     {
         var (missing, printed) = (new List<string>(), new HashSet<(string, string, string, string)>());
-        var byKey = matches.Select(KeyOf).ToHashSet();
-        foreach (var (index, match) in matches.Reverse().Index())
+        var byKey = matches.ToLookup(KeyOf);
+        foreach (var (index, match) in matches.Index())
         {
             if (index >= UnpacedMax) await Task.Delay(Pace, TimeProvider.System, cancel);
-            var answer = await client.GetAsync<LinesAnswer>(PathOf(match), cancel);
+            var answer = await client.GetAsync<LinesAnswer>(PathOf(match[0]), cancel);
             missing.AddRange(answer.Searched.Missing);
-            var lines = answer.Lines.ToList();
-            var at = lines.FindIndex(line => KeyOf(line) == KeyOf(match));
+            var entries = answer.GroupEntries();
+            var at = entries.FindIndex(entry => KeyOf(entry) == KeyOf(match));
             // A stage has changed its text, or it has left the node meanwhile.
-            if (at < 0) lines.Insert(at = lines.Count(line => line.ReadTime() < match.ReadTime()), match);
-            var group = lines[Math.Max(0, at - around)..Math.Min(lines.Count, at + around + 1)];
+            if (at < 0) entries.Insert(at = entries.Count(entry => entry[0].ReadTime() < match[0].ReadTime()), match);
+            var group = entries[Math.Max(0, at - around)..Math.Min(entries.Count, at + around + 1)];
             if (printed.Count > 0 && !printed.Contains(KeyOf(group[0]))) printer.PrintGap();
-            foreach (var line in group.Where(line => printed.Add(KeyOf(line))))
-                printer.Print(line with { IsContext = !byKey.Contains(KeyOf(line)) });
+            foreach (var entry in group.Where(entry => printed.Add(KeyOf(entry))))
+            {
+                var matched = byKey[KeyOf(entry)].FirstOrDefault();
+                var shown = printer.ReadsEntries ? matched ?? entry : entry;
+                foreach (var line in shown) printer.Print(line, isNearby: matched is null);
+            }
         }
 
         return missing;
     }
 
-    private static (string, string, string, string) KeyOf(LineAnswer line) =>
-        (line.Timestamp, line.Node, line.Service, line.Line);
+    private static (string, string, string, string) KeyOf(List<LineAnswer> entry) =>
+        (entry[0].Timestamp, entry[0].Node, entry[0].Service, entry[0].Line);
 
     private string PathOf(LineAnswer line)
     {
@@ -49,6 +53,7 @@ internal sealed class ContextPrinter(AdminClient client, LinePrinter printer, in
         {
             ["stream"] = Encoding.UTF8.GetString(stream.WrittenSpan), ["at"] = line.Timestamp.PadLeft(19, '0'),
             ["node"] = line.Node, ["tenant"] = line.Tenant, ["lines"] = Readable.Count(around),
-        });
+            ["entries"] = printer.ReadsEntries ? "true" : null,
+        }.Where(parameter => parameter.Value is not null));
     }
 }

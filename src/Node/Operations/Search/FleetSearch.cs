@@ -23,23 +23,49 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     private readonly NodeNames _names = cluster.Members.Names;
     private readonly NodeAttribution _attribution = new(cluster.Members.All, nodes);
 
+    /// <summary>The nodes that have answered a search for lines, by id.</summary>
+    public Dictionary<string, (Member Node, bool HasStore, bool HasEntries)> Answered { get; } = [];
+
+    public string GetName(string node) => _names.Of(node);
+
     public async Task<LinesAnswer> FindAsync(SearchLines order, CancellationToken cancel)
     {
-        var (lines, labelSets) = (new NearestLines(order.Limit, order.IsForward), new LabelSets());
-        var reach = await AskAllAsync(order, (node, part) =>
-        {
-            // A writer's store may be the endpoint of the hosts.
-            var origin = new LineOrigin("", 0) { Node = node.Id, IsSecondHand = node.IsWriter };
-            var found = (part.Lines ?? [])
-                .Select((line, i) => line?.TryRead(origin, order.IsForward ? i : -i, labelSets)).ToList();
-            if (found.Contains(null)) return false;
-            foreach (var line in found) lines.Add(_attribution.Attribute(line!, node));
-            if (part.HasMore && found.Count > 0) lines.EndAt(found[^1]!.Timestamp);
-            return true;
-        }, cancel);
+        if (order.ReadsEntries) return await new EntrySearch(this, order, time).FindAsync(cancel);
+        var (lines, reach) = await FindLinesAsync(order, new LabelSets(), cancel);
         return new LinesAnswer(
             [.. lines.Lines.Select(line => LineAnswer.Of(line, _names.Of(line.Origin.Node)))], lines.IsFull, reach);
     }
+
+    public async Task<(NearestLines Lines, SearchReach Reach)> FindLinesAsync(
+        SearchLines order, LabelSets labelSets, CancellationToken cancel)
+    {
+        var lines = new NearestLines(order.Limit, order.IsForward);
+        var reach = await AskAllAsync(order, (node, part) =>
+        {
+            if (TryReadLines(node, part, order.IsForward, labelSets) is not { } found) return false;
+            Answered[node.Id] = (node, part.HasStore, part.HasEntries);
+            foreach (var line in found) lines.Add(line);
+            if (part.HasMore && found.Count > 0) lines.EndAt(found[^1].Timestamp);
+            return true;
+        }, cancel);
+        return (lines, reach);
+    }
+
+    /// <summary>For one thread at a time.</summary>
+    /// <returns>Null when a line is malformed.</returns>
+    public List<FoundLine>? TryReadLines(Member node, SearchPart part, bool isForward, LabelSets labelSets)
+    {
+        // A writer's store may be the endpoint of the hosts.
+        var origin = new LineOrigin("", 0) { Node = node.Id, IsSecondHand = node.IsWriter };
+        var found = (part.Lines ?? [])
+            .Select((line, i) => line?.TryRead(origin, isForward ? i : -i, labelSets)).ToList();
+        return found.Contains(null) ? null : found.ConvertAll(line => _attribution.Attribute(line!, node));
+    }
+
+    /// <summary>For one thread at a time.</summary>
+    /// <returns>The id of the node to which such a line would belong in the store of another node.</returns>
+    public string FindOrigin(FoundLine line, Member holder) =>
+        _attribution.FindOrigin(StreamOrigin.GetHost(line.Stream), holder).Id;
 
     public async Task<CountsAnswer> CountAsync(SearchLines order, CancellationToken cancel)
     {
@@ -120,7 +146,7 @@ internal sealed class FleetSearch(Participation cluster, IReadOnlyList<Member> n
     }
 
     /// <returns>Its part; and what to say when there is none, or it is malformed.</returns>
-    private async Task<(SearchPart? Part, string Error)> AskAsync(
+    public async Task<(SearchPart? Part, string Error)> AskAsync(
         Member node, SearchLines wanted, CancellationToken late)
     {
         var (name, order) = (_names.Of(node.Id), _attribution.CreateRequest(wanted, node));

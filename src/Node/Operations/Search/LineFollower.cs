@@ -29,14 +29,14 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
         cancel = stop.Token;
         try
         {
-            await using var tail = await TailEvents.OpenAsync(client, filter, cancel);
+            await using var tail = await TailEvents.OpenAsync(client, filter, printer.ReadsEntries, cancel);
             var last = await client.GetAsync<LinesAnswer>(search, cancel);
-            printer.PrintNotes(last, isFollowed: true);
+            printer.PrintNotes(last.Searched);
             if (!SkipsStored)
             {
-                foreach (var line in last.Lines.Reverse()) Print(line);
+                Print(last);
                 await Task.Delay(StoredAfter, TimeProvider.System, cancel);
-                foreach (var line in (await client.GetAsync<LinesAnswer>(search, cancel)).Lines.Reverse()) Print(line);
+                Print(await client.GetAsync<LinesAnswer>(search, cancel));
             }
 
             await TailEvents.ReadAsync(client, tail, Take, cancel);
@@ -53,6 +53,11 @@ internal sealed class LineFollower(AdminClient client, LinePrinter printer, stri
         var line = data.Deserialize(JsonText.TypeOf<LineAnswer>())! with { NodeName = nodeName };
         if ((tenant ?? line.Tenant) == line.Tenant
             && (node is null || node == line.Node || node == nodeName || node == nodeName.Split('@')[0])) Print(line);
+    }
+
+    private void Print(LinesAnswer newestFirst)
+    {
+        foreach (var line in Enumerable.Reverse(newestFirst.GroupEntries()).SelectMany(entry => entry)) Print(line);
     }
 
     /// <summary>By its beginning: a tail cuts a long line sooner than a search does.</summary>

@@ -15,23 +15,44 @@ namespace Weir.Node.Operations.Search;
 /// <param name="zone">Null: UTC.</param>
 internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo? zone)
 {
-    public void Print(LineAnswer line)
+    private const string Indent = "    ";
+
+    private LineAnswer? _last;
+
+    /// <summary>The later lines of an entry are printed below its first, indented and without time and origin.
+    /// </summary>
+    public bool ReadsEntries { get; init; }
+
+    /// <param name="isNearby">It is printed only because of <c>--context</c>.</param>
+    public void Print(LineAnswer line, bool isNearby = false)
     {
         if (isJson)
         {
             var buffer = new ArrayBufferWriter<byte>();
             using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = JsonText.Encoder }))
-                JsonText.Write(json, line);
+                JsonText.Write(json, isNearby ? line with { IsContext = true } : line);
             client.Output.WriteLine(Encoding.UTF8.GetString(buffer.WrittenSpan));
             return;
         }
 
         var screen = client.Screen;
+        var isTerminal = screen.Width is not null;
+        var text = isTerminal ? StripColours(line.Line) : line.Line;
+        text = ReadsEntries
+            ? string.Join($"\n{Indent}", text.TrimEnd('\n').Split('\n').Select(Readable.Line)) : Readable.Line(text);
+        if (line.CutBytes > 0) text += $" [{line.CutBytes} more bytes]";
+        var continues = line.SharesEntryWith(_last);
+        _last = line;
+        if (continues)
+        {
+            client.Output.WriteLine(Indent + text);
+            return;
+        }
+
         var time = TimeZoneInfo.ConvertTime(UnixNanoseconds.ToTime(line.ReadTime()), zone ?? TimeZoneInfo.Utc)
             .ToString($"yyyy-MM-dd'T'HH:mm:ss.fff{(zone is null ? "'Z'" : "zzz")}", CultureInfo.InvariantCulture);
-        var isTerminal = screen.Width is not null;
         var source = isTerminal && line.Source is [_, ..] && line.Source != line.Service ? $" {line.Source}" : "";
-        var tone = line.IsContext ? Tone.Plain : line.Level switch
+        var tone = isNearby ? Tone.Plain : line.Level switch
         {
             "error" or "critical" or "fatal" => Tone.Bad,
             "warn" => Tone.Warning,
@@ -40,8 +61,7 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         client.Output.WriteLine(
             screen.Paint(Readable.Line($"{time} {line.NodeName} {line.Service}{source}"), tone)
             + (line.State is "waiting" or "refused" ? screen.Paint($" [{line.State}]", Tone.Warning) : "")
-            + $"{(line.IsContext ? '-' : ':')} {Readable.Line(isTerminal ? StripColours(line.Line) : line.Line)}"
-            + (line.CutBytes > 0 ? $" [{line.CutBytes} more bytes]" : ""));
+            + $"{(isNearby ? '-' : ':')} {text}");
     }
 
     /// <summary>Between two groups of lines, as grep has it.</summary>
@@ -50,16 +70,25 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         if (!isJson) client.Output.WriteLine("--");
     }
 
-    /// <summary>Says what the lines do not show.</summary>
-    /// <param name="isFollowed">More lines come.</param>
-    public void PrintNotes(LinesAnswer answer, bool isFollowed = false)
+    /// <summary>Says which nodes were not searched.</summary>
+    public void PrintNotes(SearchReach reach)
     {
-        var reach = answer.Searched;
         foreach (var missing in reach.Missing) Say($"the result is partial: {missing}");
         if (reach.IsHostAlone)
             Say("only this host was searched: for the fleet, use a token from `weir cluster token --operator`");
-        if (isFollowed) return;
-        if (answer.HasMore) Say($"these are the newest {answer.Lines.Count} lines: --limit and --until show more");
+    }
+
+    /// <summary>Says why other lines may match too.</summary>
+    public void PrintLimits(LinesAnswer answer, bool isForward)
+    {
+        var reach = answer.Searched;
+        if (answer.HasMore)
+        {
+            var (end, option) = isForward ? ("oldest", "--since") : ("newest", "--until");
+            var unit = ReadsEntries ? "entries" : "lines";
+            Say($"these are the {end} {answer.GroupEntries().Count} {unit}: --limit and {option} show more");
+        }
+
         if (answer.Lines.Count == 0 && reach.Stores < reach.Nodes)
         {
             Say($"{reach.Nodes - reach.Stores} of {reach.Nodes} nodes keep no copy of delivered lines. "

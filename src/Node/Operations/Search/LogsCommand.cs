@@ -53,6 +53,18 @@ internal sealed class LogsCommand
         Description = "Keep printing new lines until Ctrl-C.",
     };
 
+    private readonly Option<bool> _oldest = new("--oldest")
+    {
+        Description = "Select the oldest matches instead of the newest.", Arity = ArgumentArity.Zero,
+    };
+
+    private readonly Option<bool> _entries = new("--entries")
+    {
+        Description = "Print the whole entry of each match, such as its stack trace. --limit and --context then count "
+            + "entries. This is the default in a terminal, except with --json.",
+        Arity = ArgumentArity.Zero,
+    };
+
     private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object per line." };
 
     public static Command Create() => new LogsCommand().Build();
@@ -63,7 +75,7 @@ internal sealed class LogsCommand
             "logs", "Search logs on all nodes, including undelivered lines. Exits with 1 if nothing matches, or 2 if "
                 + "the search is incomplete.")
         {
-            _since, _until, _timezone, _node, _tenant, _limit, _context, _follow, _json,
+            _since, _until, _timezone, _node, _tenant, _limit, _oldest, _context, _entries, _follow, _json,
         };
         _filter.AddTo(command);
         _asking.AddTo(command);
@@ -86,6 +98,7 @@ internal sealed class LogsCommand
             ? $"--context must be a number from 0 to {SearchLimits.ContextMax}"
         : parsed.GetValue(_follow) && (parsed.GetValue(_until) is not null || parsed.GetValue(_context) > 0)
             ? "--follow cannot be combined with --until or --context"
+        : parsed.GetValue(_follow) && parsed.GetValue(_oldest) ? "--follow cannot be combined with --oldest"
         : parsed.GetValue(_timezone) is { } zone && SearchTime.FindZone(zone) is null
             ? Readable.Line($"--timezone {zone} is unknown: expected local, a name such as Europe/Berlin, or +02:00")
         : null);
@@ -96,12 +109,15 @@ internal sealed class LogsCommand
         var zone = parsed.GetValue(_timezone) is { } name ? SearchTime.FindZone(name) : null;
         var (since, until) = (parsed.GetValue(_since), parsed.GetValue(_until));
         var skipsStored = parsed.GetValue(_follow) && parsed.GetValue(_limit) == 0;
+        var isForward = parsed.GetValue(_oldest);
+        var readsEntries = parsed.GetValue(_entries) || (client.Screen.Width is not null && !parsed.GetValue(_json));
         string PathOf(string text) => SearchRoutes.Path + QueryString.Create(new Dictionary<string, string?>
         {
             ["filter"] = text, ["since"] = Resolve(since, zone), ["until"] = Resolve(until, zone),
             ["node"] = node, ["tenant"] = tenant, ["limit"] = Readable.Count(skipsStored ? 1 : parsed.GetValue(_limit)),
+            ["direction"] = isForward ? "forward" : null, ["entries"] = readsEntries ? "true" : null,
         }.Where(parameter => parameter.Value is not null));
-        var printer = new LinePrinter(client, parsed.GetValue(_json), zone);
+        var printer = new LinePrinter(client, parsed.GetValue(_json), zone) { ReadsEntries = readsEntries };
         foreach (var note in (parsed.GetValue(_filter) ?? []).Select(ExplainExclusion).OfType<string>())
             printer.Say(note);
         var showsHints = client.Errors == Console.Error && !Console.IsErrorRedirected;
@@ -116,10 +132,13 @@ internal sealed class LogsCommand
 
         var answer = await client.GetAsync<LinesAnswer>(PathOf(filter), cancel);
         var missing = answer.Searched.Missing.ToList();
+        var entries = answer.GroupEntries();
+        if (!isForward) entries.Reverse();
         if (parsed.GetValue(_context) is > 0 and var around)
-            missing.AddRange(await new ContextPrinter(client, printer, around).PrintAsync(answer.Lines, cancel));
-        else foreach (var line in answer.Lines.Reverse()) printer.Print(line);
-        printer.PrintNotes(answer with { Searched = answer.Searched with { Missing = [.. missing.Distinct()] } });
+            missing.AddRange(await new ContextPrinter(client, printer, around).PrintAsync(entries, cancel));
+        else foreach (var line in entries.SelectMany(entry => entry)) printer.Print(line);
+        printer.PrintNotes(answer.Searched with { Missing = [.. missing.Distinct()] });
+        printer.PrintLimits(answer, isForward);
         if (node is not null && answer is { Lines: [], Searched.Nodes: > 1 })
             printer.Say("a writer's stored lines belong to a node only if their label host has the node's name.");
         if (showsHints && FindGrepHint(filter, isEmpty: answer.Lines is []) is { } habit) printer.Say(habit);
@@ -167,7 +186,8 @@ internal sealed class LogsCommand
         try
         {
             var wider = await client.GetAsync<LinesAnswer>(path, timeout.Token);
-            var more = wider.Lines.ExceptBy(shown.Lines.Select(KeyOf), KeyOf).Count();
+            var more = wider.GroupEntries().Select(entry => entry[0])
+                .ExceptBy(shown.Lines.Select(KeyOf), KeyOf).Count();
             return more == 0 ? wider.HasMore ? WholeWords : null
                 : $"only whole words were matched. --contains finds {(wider.HasMore ? "at least " : "")}{more} more.";
         }

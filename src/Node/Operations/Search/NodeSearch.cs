@@ -33,10 +33,12 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
                 var scan = new PushScan(query, labelSets, cancel);
                 return new SpoolSearch(
                     spool, delivery, labelSets, query.Tenant,
-                    (oldest, newest) => query.Overlaps(oldest, newest) && lines.Wants(oldest, newest),
+                    (oldest, newest) => query.Overlaps(oldest, newest) && lines.Wants(oldest, newest)
+                        && query.Neighbours?.Overlaps(oldest, newest) != false,
                     (body, origin) => scan.Find(body.Span, origin, lines)).ReadAsync(order.IsForward, cancel);
             },
             () => store!.Find(query, lines, late), late);
+        query.Neighbours?.Flush(lines);
         return new SearchPart(
             true, store is not null, problem, [.. lines.Lines.Select(line => LineAnswer.Of(line))], lines.IsFull);
     }

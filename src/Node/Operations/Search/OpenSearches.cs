@@ -44,7 +44,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         if (!open.Result.IsCompleted) return new NodeAnswer("", JsonText.ToBytes(new SearchPart(IsDone: false)));
         lock (_gate) _open.Remove(order.Search);
         open.Unasked.Cancel();
-        return new NodeAnswer("", JsonText.ToBytes((await open.Result) with { HasOperators = true }));
+        var part = await open.Result;
+        return new NodeAnswer("", JsonText.ToBytes(part with { HasOperators = true, HasEntries = true }));
     }
 
     /// <summary>Ends them all: they read the spool and the store, which close next.</summary>
@@ -63,7 +64,8 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
         var isKnown = order.Group is not null ? PatternScan.IsValid(order.Group)
             : order.Buckets > 0
             ? order is { Buckets: <= SearchLimits.BucketsMax + 1, Step: > 0, BucketsFrom: >= 0 }
-            : order.Limit is > 0 and <= SearchLimits.LinesMax;
+            : order.Limit is > 0 and <= SearchLimits.LinesMax
+                && order.NeighboursOf.Sum(source => source.Timestamps.Count) <= SearchLimits.LinesMax;
         return !isKnown || order.From < 0 ? "does not support this search"
             : _open.Count >= SearchLimits.OpenMax ? $"already has {SearchLimits.OpenMax} searches: try again" : null;
     }
@@ -75,7 +77,12 @@ internal sealed class OpenSearches(NodeSearch search, MetricRegistry metrics, Ti
             AcceptsHost = order.Hosts.Count == 0 ? null
                 : host => order.Hosts.Any(name => StreamOrigin.IsSameHost(name, host)) != order.ExcludesHosts,
         };
-        var query = new LineQuery(filter, order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null);
+        var query = new LineQuery(filter, order.From, order.To, order.Tenant.Length > 0 ? order.Tenant : null)
+        {
+            ReadsEntries = order.ReadsEntries,
+            Neighbours = order is { NeighboursOf.Count: > 0, Buckets: <= 0, Group: null }
+                ? new Neighbours(order.NeighboursOf) : null,
+        };
         var unasked = new CancellationTokenSource(SearchLimits.UnaskedMax, time);
         var open = new Open(Task.Run(() => RunAsync(query, order, unasked.Token)), unasked);
         unasked.Token.Register(() => _ = ForgetAsync(order.Search, open));

@@ -43,7 +43,7 @@ internal sealed class PatternScan : IDisposable
         _counter = new PatternCounter(
             query.From, period / TrendBuckets + 1, request.SampleSeconds > 0 ? 0 : TrendBuckets);
         Query = query with { From = Math.Max(0, query.From - period) };
-        Visit = _counter.Add;
+        Visit = (stream, timestamp, level, _, line) => _counter.Add(stream, timestamp, level, line);
     }
 
     public LineQuery Query { get; }

@@ -14,11 +14,15 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Fields">Structured metadata, and what stages have extracted.</param>
 /// <param name="Source">Its container, file or systemd unit; "" when no label names one.</param>
 /// <param name="IsContext">It is shown because it stands near a line that matches.</param>
+/// <param name="Entry">If entries were requested: the same for all lines of an entry.</param>
+/// <param name="Exception">On an entry's first line: the line that names its exception.</param>
 internal sealed record LineAnswer(
     string Timestamp, string Line, IReadOnlyDictionary<string, string> Labels, string Node, string NodeName = "",
     string Tenant = "", string State = "read", string Level = "", string Service = "",
     IReadOnlyDictionary<string, string>? Fields = null, int CutBytes = 0, string Source = "",
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsContext = false)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsContext = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Entry = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Exception = null)
 {
     private static readonly string[] States = ["delivered", "waiting", "refused"];
 
@@ -26,6 +30,9 @@ internal sealed record LineAnswer(
         line.Timestamp.ToString(CultureInfo.InvariantCulture), line.Text, MapOf(line.Stream.Labels), line.Origin.Node,
         nodeName, line.Origin.Tenant, States[(int)line.Origin.State], LineLevels.NameOf(line.Level),
         ServiceName.Of(line.Stream), MapOf([.. line.Fields]), line.CutBytes, StreamOrigin.GetSource(line.Stream));
+
+    public bool SharesEntryWith(LineAnswer? other) =>
+        Entry is not null && Entry == other?.Entry && Node == other.Node && Tenant == other.Tenant;
 
     /// <returns>-1 when it is no time.</returns>
     public long ReadTime() =>
@@ -77,10 +84,12 @@ internal sealed record LabelCount(string Name, string Value, long Lines, long Er
 /// <param name="Hosts">Lines by the host that their labels name.</param>
 /// <param name="HasOperators">False from an older node, which knows neither <see cref="LogFilter.HasOperators"/> nor
 /// the hosts of a request.</param>
+/// <param name="HasEntries">False from an older node, which cannot find the neighbours of lines.</param>
 internal sealed record SearchPart(
     bool IsDone, bool HasStore = false, string Problem = "", IReadOnlyList<LineAnswer>? Lines = null,
     bool HasMore = false, IReadOnlyList<long[]>? Levels = null, IReadOnlyList<LabelCount>? Labels = null,
-    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null);
+    IReadOnlyList<NodeCount>? Hosts = null, bool HasOperators = false, PatternPart? Patterns = null,
+    bool HasEntries = false);
 
 /// <summary>How much of the fleet an answer is about.</summary>
 /// <param name="Nodes">Those that answered.</param>
@@ -93,7 +102,24 @@ internal sealed record SearchReach(int Nodes, int Stores, bool IsHostAlone, IRea
 }
 
 /// <param name="HasMore">There may be lines beyond the last one.</param>
-internal sealed record LinesAnswer(IReadOnlyList<LineAnswer> Lines, bool HasMore, SearchReach Searched);
+/// <param name="LastMatch">If entries were requested: the timestamp at which the next page begins.</param>
+internal sealed record LinesAnswer(
+    IReadOnlyList<LineAnswer> Lines, bool HasMore, SearchReach Searched,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? LastMatch = null)
+{
+    /// <summary>Groups consecutive lines by their entry. Without entries, each line is a group.</summary>
+    public List<List<LineAnswer>> GroupEntries()
+    {
+        var entries = new List<List<LineAnswer>>();
+        foreach (var line in Lines)
+        {
+            if (entries.Count == 0 || !line.SharesEntryWith(entries[^1][0])) entries.Add([]);
+            entries[^1].Add(line);
+        }
+
+        return entries;
+    }
+}
 
 internal sealed record NodeCount(string Id, string Name, long Lines);
 

@@ -25,7 +25,7 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
         };
         try
         {
-            if (ReadContains()) order.Filter = LogFilter.ToContains(order.Filter);
+            if (ReadFlag("contains")) order.Filter = LogFilter.ToContains(order.Filter);
             _ = LogFilter.Parse(order.Filter);
         }
         catch (LogQlException malformed)
@@ -42,11 +42,11 @@ internal sealed class SearchParameters(IQueryCollection query, DateTimeOffset no
             ?? throw new InvalidDataException($"{name}={text} {SearchTime.Expected}")
         : null;
 
-    private bool ReadContains() => this["contains"] switch
+    public bool ReadFlag(string name) => this[name] switch
     {
         "" or "false" or "0" => false,
         "true" or "1" => true,
-        var text => throw new InvalidDataException($"contains={text}: expected true or false"),
+        var text => throw new InvalidDataException($"{name}={text}: expected true or false"),
     };
 
     public int ReadNumber(string name, int standard, int most) => this[name] switch

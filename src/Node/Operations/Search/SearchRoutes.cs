@@ -1,11 +1,9 @@
-using System.Buffers;
 using System.Text;
 using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
 using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
-using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.LogQl;
 
 namespace Weir.Node.Operations.Search;
@@ -52,6 +50,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         var order = asked.ReadOrder();
         order.Limit = asked.ReadNumber("limit", SearchLimits.LinesDefault, SearchLimits.LinesMax);
         order.IsForward = asked.ReadIsForward();
+        order.ReadsEntries = asked.ReadFlag("entries");
         return fleet.FindAsync(order, cancel);
     }
 
@@ -81,22 +80,34 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             * (seconds <= Steps[^1] ? Steps.First(step => step >= seconds) : (seconds + day - 1) / day * day);
     }
 
-    /// <summary>Oldest first: lines before an instant, those of the instant, and lines behind it.</summary>
+    /// <summary>Oldest first: lines before an instant, those of the instant, and lines behind it. With
+    /// <c>entries</c>, the same for entries.</summary>
     private static async Task<LinesAnswer> FindAroundAsync(
         SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
         var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: pass the timestamp of a line");
         var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5, SearchLimits.ContextMax));
+        var readsEntries = asked.ReadFlag("entries");
+        if (readsEntries) lines++; // the entry of the instant may have lines on both sides
         Task<LinesAnswer> ReadAsync(long from, long to, int limit) => fleet.FindAsync(new SearchLines
         {
             Filter = filter, Tenant = asked["tenant"], From = from, To = to, Limit = limit, IsForward = from >= at,
+            ReadsEntries = readsEntries,
         }, cancel);
         var before = await ReadAsync(0, at, lines);
         var same = await ReadAsync(at, at + 1, SearchLimits.LinesMax);
         var after = await ReadAsync(at + 1, long.MaxValue, lines);
         string[] missing = [.. before.Searched.Missing.Union(same.Searched.Missing).Union(after.Searched.Missing)];
+        var entries = Enumerable.Reverse(before.GroupEntries())
+            .Concat(same.GroupEntries()).Concat(after.GroupEntries());
+        if (readsEntries)
+        {
+            entries = entries.DistinctBy(entry => (entry[0].Node, entry[0].Tenant, entry[0].Entry))
+                .OrderBy(entry => entry[0].ReadTime());
+        }
+
         return new LinesAnswer(
-            [.. before.Lines.Reverse(), .. same.Lines, .. after.Lines], before.HasMore || after.HasMore,
+            [.. entries.SelectMany(entry => entry)], before.HasMore || after.HasMore,
             same.Searched with { Missing = missing });
     }
 
@@ -106,9 +117,6 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         var labels = new List<Label>();
         if (!LabelText.TryParse(Encoding.UTF8.GetBytes(stream), labels, out var fault))
             throw new InvalidDataException($"stream: {fault}: specify the labels of a line, {{service=\"api\"}}");
-        labels.RemoveAll(label => LineLevels.IsField(label.Name) || label is ("stream", "stdout" or "stderr"));
-        var text = new ArrayBufferWriter<byte>();
-        LabelText.Write([.. labels], text);
-        return Encoding.UTF8.GetString(text.WrittenSpan);
+        return SourceSelector.Create(labels.Where(label => label is not ("stream", "stdout" or "stderr")));
     }
 }

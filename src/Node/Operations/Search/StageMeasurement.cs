@@ -38,7 +38,7 @@ internal sealed class StageMeasurement : IDisposable
     private readonly FilterMatcher _matcher;
     private readonly PatternCounter _matches;
     private LogBatch _batch = new();
-    private (LabelSet? Labels, LineLevel? Level, bool IsSelected) _stream;
+    private (LabelSet? Labels, bool IsSelected) _stream;
     private long _lines, _bytes, _keptLines, _keptBytes, _errors, _outside;
 
     /// <param name="filter">The user's. The stage ignores it, so it has to see the other lines too.</param>
@@ -51,17 +51,18 @@ internal sealed class StageMeasurement : IDisposable
         (_filter, _matcher, _matches) = (filter, new FilterMatcher(filter), matches);
     }
 
-    public void Add(LabelSet stream, long timestamp, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    public void Add(
+        LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
     {
         if (_batch.Count == BatchLinesMax || _batch.BytesUsed + line.Length > LogBatch.ArenaDefault) RunBatch();
         _batch.Add(timestamp, stream, line, 0);
         (_lines, _bytes) = (_lines + 1, _bytes + line.Length);
         if (!_expression.IsMatch(line)) return;
-        if (!ReferenceEquals(stream, _stream.Labels))
-            _stream = (stream, LineLevels.OfStream(stream), _filter.Selects(stream));
-        _matches.Add(stream, timestamp, metadata, line);
+        if (!ReferenceEquals(stream, _stream.Labels)) _stream = (stream, _filter.Selects(stream));
+        _matches.Add(stream, timestamp, level, line);
         _matcher.Timestamp = timestamp;
-        if (LineLevels.Of(_stream.Level, metadata, line) >= LineLevel.Error) _errors++;
+        _matcher.Level = level;
+        if (level >= LineLevel.Error) _errors++;
         if (!_stream.IsSelected || !_matcher.IsMatch(stream, metadata, line)) _outside++;
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using Weir.Node.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Loki;
@@ -20,7 +21,7 @@ internal readonly record struct LineGroup(long Stream, LineLevel Level, int Line
 internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool HasMetadata, bool HasEscapes)
 {
     /// <summary>Another layout, hash or rule for levels gets another one, and summaries are made again.</summary>
-    private const byte Version = 2;
+    private const byte Version = 3;
 
     private const int MetadataFlag = 1;
     private const int EscapesFlag = 2;
@@ -36,14 +37,16 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
     /// <param name="storedBytes">Of the request, compressed.</param>
     /// <param name="find">Gives a stream by its text; null when the store has none.</param>
     public static PushSummary Of(
-        ReadOnlySpan<byte> request, int storedBytes, Func<ReadOnlySpan<byte>, (long Id, LabelSet Labels)?> find)
+        ReadOnlySpan<byte> request, int storedBytes, LabelSets labelSets,
+        Func<ReadOnlySpan<byte>, (long Id, LabelSet Labels)?> find)
     {
         var words = WordFilter.Create((int)(storedBytes * WordsShareMax));
         var counts = new Dictionary<(long Stream, LineLevel Level), (int Lines, int Bytes)>();
         var (stream, streamLevel, hasMetadata, isKnown) = (0L, (LineLevel?)null, false, true);
         var hasEscapes = false;
         var reader = new PushRequestReader(request);
-        for (var token = reader.Read(); token is PushToken.Stream or PushToken.Entry; token = reader.Read())
+        var entries = new PushEntries(labelSets);
+        for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             if (token == PushToken.Stream)
             {
@@ -55,7 +58,7 @@ internal sealed record PushSummary(WordFilter Words, LineGroup[] Groups, bool Ha
             words.Add(reader.Line);
             if (PlainText.MayDiffer(reader.Line)) hasEscapes |= TryAddPlainText(words, reader.Line);
             for (var metadata = reader.Metadata; metadata.Read(); hasMetadata = true) words.Add(metadata.Value);
-            var level = LineLevels.Of(streamLevel, reader.EntryContent, reader.Line);
+            var level = entries.GetLevel(request, index, streamLevel, reader);
             ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(counts, (stream, level), out _);
             count = (count.Lines + 1, count.Bytes + reader.Line.Length);
         }

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;
@@ -9,12 +10,23 @@ namespace Weir.Node.Store.Search;
 /// <param name="Tenant">Null: all.</param>
 internal sealed record LineQuery(LogFilter Filter, long From, long To, string? Tenant = null)
 {
+    /// <summary>The asker joins entries.</summary>
+    public bool ReadsEntries { get; init; }
+
+    /// <summary>Not null: finds these lines instead of matches.</summary>
+    public Neighbours? Neighbours { get; init; }
+
+    /// <summary>A line with the filter's words also matches with the level of its entry, so that
+    /// <c>level=error</c> and a word from a stack trace find each other.</summary>
+    public bool UsesEntryLevels =>
+        ReadsEntries && Filter.Levels != LogFilter.AllLevels && Filter.Texts.Any(text => text.AnyOf.Count > 0);
+
     public bool Overlaps(long oldest, long newest) => newest >= From && oldest < To;
 }
 
 /// <summary>Gets a line as it was sent. The spans are valid only during the call.</summary>
 internal delegate void LineVisitor(
-    LabelSet stream, long timestamp, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line);
+    LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line);
 
 /// <summary>The store as a search reads it. Any thread; calls block.</summary>
 /// <remarks>A search that is cancelled shows what it has by then, so results go to the caller as they are found. The

@@ -28,6 +28,9 @@ internal sealed class NearestLines(int limit, bool isForward)
     /// <summary>There may be more lines beyond the last one.</summary>
     public bool IsFull => _edge != long.MaxValue;
 
+    /// <summary>While <see cref="IsFull"/>: the time at which the lines end.</summary>
+    public long Edge => _sign * _edge;
+
     /// <summary>The nearest first.</summary>
     public IEnumerable<FoundLine> Lines => _kept.Select(kept => kept.Line);
 
@@ -70,7 +73,8 @@ internal sealed class NearestLines(int limit, bool isForward)
 
     private static int Weigh(in LineOrigin origin) => 2 * (int)origin.State + (origin.IsSecondHand ? 0 : 1);
 
-    private static int CostOf(FoundLine line)
+    /// <summary>Its bytes in an answer, at worst.</summary>
+    public static int CostOf(FoundLine line)
     {
         var bytes = LineCost + CostOf(line.Text);
         foreach (var (name, value) in line.Stream.Labels) bytes += LabelCost + CostOf(name) + CostOf(value);

@@ -4,6 +4,7 @@ using Weir.Node.Platform.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Store.Search;
@@ -17,7 +18,9 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     /// <summary>Metadata and extracted labels that are shown with a line.</summary>
     private const int FieldsMax = 200;
 
-    private readonly FilterMatcher _matcher = new(query.Filter);
+    private readonly FilterMatcher _matcher = new(query.Filter) { IgnoresLevel = true };
+    private readonly PushEntries _entries = new(labelSets);
+    private readonly bool _usesEntryLevels = query.UsesEntryLevels;
     private readonly Dictionary<string, LabelSet?> _known = new(StringComparer.Ordinal);
 
     /// <summary>Says of each line that matches whether it is counted; null: all are.</summary>
@@ -54,33 +57,68 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     /// <summary>The same for a request that is decoded.</summary>
     public void Walk(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
     {
+        _entries.Reset();
+        if (query.Neighbours is { } neighbours) FindNeighbours(request, origin, neighbours, lines!);
+        else FindMatches(request, origin, lines, counts);
+    }
+
+    private void FindMatches(ReadOnlySpan<byte> request, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
+    {
         var reader = new PushRequestReader(request);
         LabelSet? stream = null;
+        LineLevel? ofStream = null;
         for (var index = 0; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
         {
             cancel.ThrowIfCancellationRequested();
             if (token == PushToken.Stream)
             {
                 stream = Select(reader.Labels);
+                ofStream = stream is null ? null : LineLevels.OfStream(stream);
                 continue;
             }
 
             var time = _matcher.Timestamp = reader.Timestamp;
-            if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false
-                || !_matcher.IsMatch(stream, reader.EntryContent, reader.Line)
+            if (stream is null || !query.Overlaps(time, time) || lines?.Wants(time, time) == false) continue;
+            _matcher.Level = query.Filter.DetectsLevel ? _entries.GetLevel(request, index, ofStream, reader) : null;
+            if (!_matcher.IsMatch(stream, reader.EntryContent, reader.Line)) continue;
+            var level = _matcher.Level ?? _entries.GetLevel(request, index, ofStream, reader);
+            if (!(query.Filter.Wants(level) || (_usesEntryLevels && MayHaveWantedLevel(request, index, reader.Line)))
                 || IsCounted?.Invoke(stream, time, reader.Line) == false) continue;
-            Visit?.Invoke(stream, time, reader.EntryContent, reader.Line);
-            if (lines is null && counts is null) continue;
-            var level = _matcher.LevelOf(reader.EntryContent, reader.Line);
+            Visit?.Invoke(stream, time, level, reader.EntryContent, reader.Line);
             counts?.Add(stream, level, time);
-            if (lines is null) continue;
-            var text = _matcher.TextOf(reader.Line);
-            var kept = text[..Math.Min(text.Length, NearestLines.LineBytesMax)];
-            lines.Add(new FoundLine(time, stream, Encoding.UTF8.GetString(kept), level, origin, index)
-            {
-                Fields = FieldsOf(stream, reader.Metadata), CutBytes = text.Length - kept.Length,
-            });
+            lines?.Add(CreateLine(time, stream, _matcher.TextOf(reader.Line), level, origin, index, reader.Metadata));
         }
+    }
+
+    /// <summary>A push may lack the message before a trace: it was sent earlier, or in the stream of another level.
+    /// The asker decides then.</summary>
+    private bool MayHaveWantedLevel(ReadOnlySpan<byte> request, int index, ReadOnlySpan<byte> text)
+    {
+        if (EntryReader.IsWholeEntry(text)) return false;
+        var line = _entries.GetLine(request, index);
+        return query.Filter.Wants(line.EntryLevel) || EntryReader.MayContinueError(request[line.FirstText]);
+    }
+
+    private void FindNeighbours(ReadOnlySpan<byte> request, LineOrigin origin, Neighbours wanted, NearestLines lines)
+    {
+        cancel.ThrowIfCancellationRequested();
+        wanted.Read(request, _entries.GetLines(request), origin.Tenant, Create, lines);
+
+        FoundLine? Create(ReadOnlySpan<byte> bytes, PushLine line) => !query.Filter.Selects(line.Stream) ? null
+            : CreateLine(
+                line.Timestamp, ServiceName.AddTo(line.Stream, labelSets), bytes[line.Text], line.Level, origin,
+                line.Index, new MetadataReader(bytes[line.Content]));
+    }
+
+    private FoundLine CreateLine(
+        long time, LabelSet stream, ReadOnlySpan<byte> text, LineLevel level, in LineOrigin origin, int index,
+        MetadataReader metadata)
+    {
+        var kept = text[..Math.Min(text.Length, NearestLines.LineBytesMax)];
+        return new FoundLine(time, stream, Encoding.UTF8.GetString(kept), level, origin, index)
+        {
+            Fields = FieldsOf(stream, metadata), CutBytes = text.Length - kept.Length,
+        };
     }
 
     /// <returns>Null when no line of it matches.</returns>

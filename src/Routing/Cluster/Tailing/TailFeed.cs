@@ -29,6 +29,9 @@ public sealed class TailFeed(ulong id, string query, int linesPerSecond)
     /// <summary>The reader sees only these; null: all.</summary>
     internal IReadOnlySet<string>? Tenants { get; init; }
 
+    /// <summary>The reader wants the whole entry of each matching line.</summary>
+    internal bool ReadsEntries { get; init; }
+
     /// <summary>Takes what a node sends; never waits.</summary>
     /// <param name="bytes">Of the message.</param>
     public void Offer(string node, TailLines lines, int bytes)

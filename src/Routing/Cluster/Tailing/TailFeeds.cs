@@ -19,19 +19,19 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
     /// <returns>False when too many tail already.</returns>
     public Task<bool> TailAsync(
         string query, int linesPerSecond, Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel) =>
-        TailAsync(query, linesPerSecond, tenants: null, read, cancel);
+        TailAsync(query, linesPerSecond, tenants: null, readsEntries: false, read, cancel);
 
     /// <param name="tenants">Only their lines; null: all.</param>
     internal async Task<bool> TailAsync(
-        string query, int linesPerSecond, IReadOnlySet<string>? tenants, Func<TailFeed, CancellationToken, Task> read,
-        CancellationToken cancel)
+        string query, int linesPerSecond, IReadOnlySet<string>? tenants, bool readsEntries,
+        Func<TailFeed, CancellationToken, Task> read, CancellationToken cancel)
     {
         try
         {
             if (Interlocked.Increment(ref _count) > TailLimits.FeedsMax) return false;
             var feed = new TailFeed((ulong)Interlocked.Increment(ref _lastId), query, linesPerSecond)
             {
-                Tenants = tenants,
+                Tenants = tenants, ReadsEntries = readsEntries,
             };
             await TailAsync(feed, read, cancel);
             return true;
@@ -96,6 +96,7 @@ public sealed class TailFeeds(NodeLink link, NodeEvents events, TimeProvider tim
                     Query = feed.Query,
                     Tenants = { feed.Tenants ?? Enumerable.Empty<string>() },
                     LinesPerSecond = feed.LinesPerSecond,
+                    ReadsEntries = feed.ReadsEntries,
                     ExpiresAfterMs = (long)TailLimits.OrderLife.TotalMilliseconds,
                 },
             }, cancel);

@@ -9,25 +9,30 @@ namespace Weir.Routing.Delivery.Tailing;
 
 /// <summary>One order for lines on the node where they are born: what matches is copied, as far as there is room. Never
 /// waits.</summary>
-/// <param name="linesPerSecond">What the asker can use; 0: as many as there is room for.</param>
-internal sealed class LineTap(string asker, ulong id, LogFilter filter, int linesPerSecond)
+/// <param name="linesPerSecond">What the asker can use on average; 0: as many as there is room for.</param>
+/// <param name="readsEntries">Send the whole entry of each matching line.</param>
+internal sealed class LineTap(string asker, ulong id, LogFilter filter, int linesPerSecond, bool readsEntries = false)
 {
     // Beside its bytes a line costs its object and the fields of the message.
     private const int LineCost = 64;
 
-    // Remembered answers of the selector.
+    // Remembered answers of the selector, and sources.
     private const int KnownMax = 10_000;
 
-    /// <summary>At each sending.</summary>
-    private readonly int _linesMax = linesPerSecond <= 0
-        ? int.MaxValue : Math.Max(1, (int)(linesPerSecond * TailLimits.SendEvery.TotalSeconds));
+    /// <summary>A source without lines is forgotten after 30 s.</summary>
+    private const int IdleSendingsMax = 150;
 
     private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<LabelSet, bool> _known = new();
+    private readonly ConcurrentDictionary<LabelSet, TappedStream> _known = new();
+    private readonly ConcurrentDictionary<(string Destination, string Tenant, ulong Key), TappedSource> _sources = [];
     private List<TailLine> _pending = [];
     private int _pendingBytes;
     private long _lost;
     private long _parsed; // or asked to be, since the last sending
+    private long _sendings;
+
+    // A token bucket, in lines. A reader of entries starts with a full one; a sample is spread from its start.
+    private long _allowance = CountLines(linesPerSecond, readsEntries ? TailLimits.BurstMax : TailLimits.SendEvery);
 
     public string Asker => asker;
 
@@ -39,43 +44,32 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
     /// <summary>Null: all.</summary>
     public HashSet<string>? Tenants { get; init; }
 
-    /// <summary>Whether the selector takes the stream; asked once a stream, mostly.</summary>
-    public bool Selects(LabelSet stream)
-    {
-        if (_known.TryGetValue(stream, out var isSelected)) return isSelected;
-        if (_known.Count >= KnownMax) _known.Clear();
-        return _known[stream] = filter.Selects(stream);
-    }
-
     /// <summary>One for each batch: sources show theirs at the same time.</summary>
-    public FilterMatcher CreateMatcher() =>
-        new(filter) { MayRunStages = () => Interlocked.Increment(ref _parsed) <= TailLimits.ParsedLinesMax };
-
-    /// <summary>The line that the matcher has just taken.</summary>
-    public void Offer(string destination, string tenant, LogBatch batch, in Entry entry, FilterMatcher matcher)
+    public FilterMatcher CreateMatcher() => new(filter)
     {
-        var line = matcher.TextOf(batch.Line(entry));
-        var kept = line[..Math.Min(line.Length, TailLimits.LineBytesMax)];
-        var cost = kept.Length + entry.Labels.Stream.Length + LineCost;
-        lock (_gate)
-        {
-            if (_pending.Count >= _linesMax || _pendingBytes + cost > TailLimits.PendingBytesMax)
-            {
-                _lost++;
-                return;
-            }
+        MayRunStages = () => Interlocked.Increment(ref _parsed) <= TailLimits.ParsedLinesMax,
+        IgnoresLevel = readsEntries,
+    };
 
-            _pendingBytes += cost;
-            _pending.Add(new TailLine
-            {
-                Timestamp = entry.Timestamp,
-                Stream = UnsafeByteOperations.UnsafeWrap(entry.Labels.StreamMemory),
-                Line = ByteString.CopyFrom(kept),
-                Cut = line.Length - kept.Length,
-                Destination = destination,
-                Tenant = tenant,
-                Level = LineLevels.NameOf(matcher.LevelOf(batch.Metadata(entry), batch.Line(entry))),
-            });
+    /// <summary>Takes consecutive lines of a batch that have the same labels and source.</summary>
+    /// <param name="matcher">Created on first use, and kept by the caller for the rest of the batch.</param>
+    public void Show(
+        string destination, string tenant, LogBatch batch, ReadOnlySpan<Entry> run, ref FilterMatcher? matcher)
+    {
+        var stream = Describe(run[0].Labels);
+        var key = (destination, tenant, Source: stream.Key + EntrySource.GetKey(batch.Metadata(run[0])));
+        // A stream that the filter does not select may continue an entry of another level's stream.
+        if (!_sources.TryGetValue(key, out var source))
+        {
+            if (!stream.IsSelected) return;
+            source = _sources.GetOrAdd(key, new TappedSource(destination, tenant, key.Source));
+        }
+
+        matcher ??= CreateMatcher();
+        lock (source.Gate)
+        {
+            source.SeenAt = Volatile.Read(ref _sendings);
+            foreach (ref readonly var entry in run) Read(source, stream, batch, entry, matcher);
         }
     }
 
@@ -85,11 +79,16 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         lock (_gate) _lost += lines;
     }
 
+    /// <summary>Called once for each sending.</summary>
     /// <returns>What waits, or null when nothing does.</returns>
     public TailLines? Take()
     {
+        ForgetSources(Interlocked.Increment(ref _sendings));
         lock (_gate)
         {
+            _allowance = Math.Min(
+                _allowance + CountLines(linesPerSecond, TailLimits.SendEvery),
+                CountLines(linesPerSecond, TailLimits.BurstMax));
             _lost += Math.Max(0, Interlocked.Exchange(ref _parsed, 0) - TailLimits.ParsedLinesMax);
             if (_pending.Count == 0 && _lost == 0) return null;
             var taken = new TailLines
@@ -102,4 +101,102 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
             return taken;
         }
     }
+
+    private static long CountLines(int linesPerSecond, TimeSpan period) =>
+        linesPerSecond <= 0 ? int.MaxValue : Math.Max(1, (long)(linesPerSecond * period.TotalSeconds));
+
+    private TappedStream Describe(LabelSet labels)
+    {
+        if (_known.TryGetValue(labels, out var known)) return known;
+        if (_known.Count >= KnownMax) _known.Clear();
+        return _known[labels] = new(filter.Selects(labels), LineLevels.OfStream(labels), EntrySource.GetKey(labels));
+    }
+
+    private void Read(TappedSource source, TappedStream stream, LogBatch batch, in Entry entry, FilterMatcher matcher)
+    {
+        var text = batch.Line(entry);
+        var level = source.Read(entry.Timestamp, stream.Level, batch.Metadata(entry), text);
+        if (readsEntries && !source.Continues && matcher.Excludes(text)) source.State = TappedEntry.Excluded;
+        if (source.State == TappedEntry.Excluded) return;
+
+        matcher.Level = level;
+        matcher.Timestamp = entry.Timestamp;
+        var isMatch = stream.IsSelected && matcher.IsMatch(entry.Labels, batch.Metadata(entry), text);
+        if (isMatch) text = matcher.TextOf(text);
+        source.HasMatch |= isMatch;
+        var line = new TappedLine(entry.Labels, entry.Timestamp, level, isMatch && filter.Wants(level));
+        var isWanted = !readsEntries ? isMatch
+            : source.State != TappedEntry.Undecided || (source.HasMatch && filter.Wants(source.EntryLevel));
+        if (isWanted) Offer(source, line, text);
+        else if (readsEntries && source.IsOpen) source.Hold(line, text);
+    }
+
+    /// <summary>The limits decide at an entry's first line, so that an entry is sent whole or not at all.</summary>
+    private void Offer(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
+    {
+        lock (_gate)
+        {
+            if (source.State == TappedEntry.Undecided)
+            {
+                var fits = _allowance > 0 && _pendingBytes + CostOf(line, text) <= TailLimits.PendingBytesMax;
+                source.State = fits ? TappedEntry.Sent : TappedEntry.Lost;
+                for (var i = 0; i < source.HeldCount; i++)
+                {
+                    var held = source.GetHeld(i, out var heldText);
+                    Add(source, held, heldText);
+                }
+
+                source.ClearHeld();
+            }
+
+            Add(source, line, text);
+        }
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void Add(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
+    {
+        var cost = CostOf(line, text);
+        if (source.State == TappedEntry.Lost || _pendingBytes + cost > TailLimits.PendingEntryBytesMax)
+        {
+            _lost++;
+            return;
+        }
+
+        if (readsEntries && source.EntryId == 0)
+            source.EntryId = EntrySource.GetEntryId(source.Key, line.Timestamp, text);
+        var kept = text[..Math.Min(text.Length, TailLimits.LineBytesMax)];
+        _allowance--;
+        _pendingBytes += cost;
+        _pending.Add(new TailLine
+        {
+            Timestamp = line.Timestamp,
+            Stream = UnsafeByteOperations.UnsafeWrap(line.Stream.StreamMemory),
+            Line = ByteString.CopyFrom(kept),
+            Cut = text.Length - kept.Length,
+            Destination = source.Destination,
+            Tenant = source.Tenant,
+            Level = LineLevels.NameOf(line.Level),
+            Entry = source.EntryId,
+            IsContext = !line.IsMatch,
+        });
+    }
+
+    private static int CostOf(in TappedLine line, ReadOnlySpan<byte> text) =>
+        Math.Min(text.Length, TailLimits.LineBytesMax) + line.Stream.Stream.Length + LineCost;
+
+    /// <summary>A forgotten source's next line begins an entry.</summary>
+    private void ForgetSources(long sending)
+    {
+        var (count, bytes) = (0, 0L);
+        foreach (var (key, source) in _sources)
+        {
+            var isKept = sending - source.SeenAt <= IdleSendingsMax && count < KnownMax
+                && bytes + source.HeldBytes <= TailLimits.HeldBytesMax;
+            if (isKept) (count, bytes) = (count + 1, bytes + source.HeldBytes);
+            else _sources.TryRemove(key, out _);
+        }
+    }
+
+    private sealed record TappedStream(bool IsSelected, LineLevel? Level, ulong Key);
 }

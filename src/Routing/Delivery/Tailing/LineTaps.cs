@@ -81,25 +81,26 @@ public sealed class LineTaps(TimeProvider time)
     {
         foreach (var tap in taps)
         {
-            LabelSet? last = null;
             FilterMatcher? matcher = null;
-            var isSelected = false;
-            for (var i = 0; i < batch.Count; i++)
+            for (int start = 0, end; start < batch.Count; start = end)
             {
-                if (targetOf[i] < 0) continue;
-                ref var entry = ref batch[i];
-                if (!ReferenceEquals(entry.Labels, last))
-                {
-                    last = entry.Labels;
-                    isSelected = tap.Selects(last);
-                }
-
-                if (!isSelected || tap.Tenants?.Contains(tenants(targetOf[i])) == false) continue;
-                matcher ??= tap.CreateMatcher();
-                if (matcher.IsMatch(entry.Labels, batch.Metadata(entry), batch.Line(entry)))
-                    tap.Offer(destination, tenants(targetOf[i]), batch, entry, matcher);
+                end = FindEndOfRun(batch, targetOf, start);
+                if (targetOf[start] < 0) continue;
+                var tenant = tenants(targetOf[start]);
+                if (tap.Tenants?.Contains(tenant) != false)
+                    tap.Show(destination, tenant, batch, batch.Entries[start..end], ref matcher);
             }
         }
+    }
+
+    /// <returns>The index of the next line with other labels, another target or another source.</returns>
+    private static int FindEndOfRun(LogBatch batch, ReadOnlySpan<int> targetOf, int start)
+    {
+        var source = EntrySource.GetKey(batch.Metadata(batch[start]));
+        var end = start + 1;
+        while (end < batch.Count && ReferenceEquals(batch[end].Labels, batch[start].Labels)
+            && targetOf[end] == targetOf[start] && EntrySource.GetKey(batch.Metadata(batch[end])) == source) end++;
+        return end;
     }
 
     private async ValueTask RefuseAsync(SendTailLines send, CancellationToken cancel)
@@ -126,7 +127,7 @@ public sealed class LineTaps(TimeProvider time)
         try
         {
             var parsed = LogFilter.Parse(order.Query);
-            var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond)
+            var tap = new LineTap(asker, order.Id, parsed, order.LinesPerSecond, order.ReadsEntries)
             {
                 ExpiresAt = expiresAt, Tenants = order.Tenants.Count > 0 ? [.. order.Tenants] : null,
             };

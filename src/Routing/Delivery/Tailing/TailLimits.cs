@@ -22,6 +22,15 @@ public static class TailLimits
     /// order. What is beyond is lost to the tail, and counted.</summary>
     public const int PendingBytesMax = 256 << 10;
 
+    /// <summary>The same with the rest of entries that have begun: 1,000 lines with their labels.</summary>
+    internal const int PendingEntryBytesMax = 3 * PendingBytesMax;
+
+    /// <summary>A reader's unused lines per second are saved for so long, and let a burst through.</summary>
+    internal static readonly TimeSpan BurstMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>Bytes of unfinished entries that an order keeps, in case a later line matches.</summary>
+    internal const int HeldBytesMax = 4 << 20;
+
     /// <summary>Lines that the parsers of a filter read for one sending: they run on the loops of the sources. What is
     /// beyond is lost to the tail, and counted.</summary>
     internal const int ParsedLinesMax = 2000;

@@ -35,6 +35,13 @@ internal sealed class FilterMatcher(LogFilter filter)
     /// <inheritdoc cref="LogPipeline.Timestamp"/>
     public long Timestamp { get; set; }
 
+    /// <summary>The level of the next line, from a caller that follows entries; null: judged by the line alone.
+    /// </summary>
+    public LineLevel? Level { get; set; }
+
+    /// <summary>The caller applies the filter's levels itself.</summary>
+    public bool IgnoresLevel { get; init; }
+
     /// <param name="stream">One that the filter selects.</param>
     /// <param name="metadata">What <see cref="MetadataReader"/> reads.</param>
     public bool IsMatch(LabelSet stream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
@@ -46,7 +53,8 @@ internal sealed class FilterMatcher(LogFilter filter)
             if (!leading.IsMatch(line)) return false;
         foreach (var field in _undecided)
             if (!field.IsMatch(metadata, line)) return false;
-        if (filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line))) return false;
+        if (!IgnoresLevel && filter.Levels != LogFilter.AllLevels && !filter.Wants(LevelOf(metadata, line)))
+            return false;
         _pipeline?.Timestamp = Timestamp;
         return _pipeline is null
             || (MayRunStages?.Invoke() != false && _pipeline.Run(stream, Collect(stream, metadata, line), line));
@@ -54,7 +62,15 @@ internal sealed class FilterMatcher(LogFilter filter)
 
     /// <summary>Of a line of the stream that was tried last.</summary>
     public LineLevel LevelOf(ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line) =>
-        LineLevels.Of(_streamLevel, metadata, line);
+        Level ?? LineLevels.Of(_streamLevel, metadata, line);
+
+    /// <summary>Whether a line has an excluded word or phrase. In a first line, it excludes the whole entry.</summary>
+    public bool Excludes(ReadOnlySpan<byte> line)
+    {
+        foreach (var text in _texts)
+            if (text.AnyOf.Count == 0 && !text.IsMatch(line)) return true;
+        return false;
+    }
 
     /// <summary>The line that matched, as the stages have left it.</summary>
     public ReadOnlySpan<byte> TextOf(ReadOnlySpan<byte> line) => _pipeline is null ? line : _pipeline.LineOf(line);

@@ -36,9 +36,6 @@ internal sealed class Pattern
 
     internal string Id => Grouping.Template.FormatId(Key);
 
-    /// <summary>The level that the text names. Levels are keywords, so one line decides for all.</summary>
-    internal LineLevel? TextLevel { get; set; }
-
     /// <summary>Approximate bytes in both periods. The lightest patterns are evicted first.</summary>
     internal long Weight => Bytes + PreviousLines * Template.Length;
 

@@ -12,12 +12,11 @@ internal sealed class PatternCounter(long from = 0, long step = 1, int buckets =
 {
     private readonly LineMasker _masker = new();
     private LabelSet? _stream;
-    private LineLevel? _streamLevel;
     private string? _service;
 
     public PatternTable Table { get; } = new();
 
-    public void Add(LabelSet stream, long timestamp, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    public void Add(LabelSet stream, long timestamp, LineLevel level, ReadOnlySpan<byte> line)
     {
         var pattern = Table.Add(_masker.Mask(line));
         if (buckets > 0)
@@ -32,9 +31,7 @@ internal sealed class PatternCounter(long from = 0, long step = 1, int buckets =
             pattern.Trend[Math.Min((timestamp - from) / step, buckets - 1)]++;
         }
 
-        if (!ReferenceEquals(stream, _stream))
-            (_stream, _streamLevel, _service) = (stream, LineLevels.OfStream(stream), ServiceName.Find(stream)?.Value);
-        var level = LineLevels.Of(_streamLevel ?? (pattern.TextLevel ??= LineLevels.OfText(line)), metadata, line);
+        if (!ReferenceEquals(stream, _stream)) (_stream, _service) = (stream, ServiceName.Find(stream)?.Value);
         if (pattern.Lines++ == 0) pattern.Example = line[..Math.Min(line.Length, Pattern.ExampleBytesMax)].ToArray();
         pattern.Bytes += line.Length;
         if (level >= LineLevel.Error) pattern.Errors++;

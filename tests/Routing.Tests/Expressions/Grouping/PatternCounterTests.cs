@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Grouping;
 using Weir.Routing.Expressions.LogQl;
 using Weir.Routing.Expressions.Patterns;
@@ -110,8 +111,8 @@ public sealed class PatternCounterTests
     [Fact]
     public void A_line_of_a_known_pattern_allocates_nothing() => Allocations.AssertNone(() =>
     {
-        _counter.Add(_stream, 0, [], """{"msg":"done in 3 ms","user":"ann"}"""u8);
-        _counter.Add(_stream, 0, [], """{"msg":"done in 4 ms","user":"bob"}"""u8);
+        _counter.Add(_stream, 0, LineLevel.Info, """{"msg":"done in 3 ms","user":"ann"}"""u8);
+        _counter.Add(_stream, 0, LineLevel.Info, """{"msg":"done in 4 ms","user":"bob"}"""u8);
     });
 
     [Theory]
@@ -134,7 +135,7 @@ public sealed class PatternCounterTests
             var (counter, parts) = (new PatternCounter(), random.GetItems(pieces, random.Next(14)));
             var lines = Enumerable.Range(0, 12).Select(_ => parts
                 .SelectMany(part => random.Next(6) > 0 ? part : pieces[random.Next(pieces.Length)]).ToArray()).ToList();
-            foreach (var line in lines) counter.Add(_stream, 0, [], line);
+            foreach (var line in lines) counter.Add(_stream, 0, LineLevel.Info, line);
             Assert.All(counter.Table.Complete(), pattern => Assert.True(pattern.IsValid(buckets: 0)));
 
             foreach (var line in lines)
@@ -151,7 +152,8 @@ public sealed class PatternCounterTests
 
     private List<string> Group(IEnumerable<string> lines)
     {
-        foreach (var line in lines) _counter.Add(_stream, 0, [], Encoding.UTF8.GetBytes(line));
+        foreach (var line in lines.Select(Encoding.UTF8.GetBytes))
+            _counter.Add(_stream, 0, LineLevels.OfText(line), line);
         return _counter.Table.Complete().ConvertAll(pattern => TemplateText.ToDisplay(pattern.Template));
     }
 }

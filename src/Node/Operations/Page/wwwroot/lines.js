@@ -1,6 +1,7 @@
 // Log lines as they come from the live tail, and what can be read off them.
 import { showControls } from './ansi.js';
 import { follow } from './api.js';
+import { createJoiner } from './entries.js';
 import { useEffect, useRef, useState } from './preact.js';
 
 export { Message } from './message.js';
@@ -28,7 +29,7 @@ export function prepend(lines, fresh, most) {
   for (const line of fresh) {
     const same = known.get(keyOf(line));
     if (same) same.destinations.add(line.destination);
-    else {
+    else if (!line.destinations) { // an entry that has grown is listed already
       line.destinations = new Set([line.destination]);
       known.set(keyOf(line), line);
       all.unshift(line);
@@ -56,10 +57,11 @@ export const tailOf = (selector, perSecond) =>
  * Follows a selector while `isOn` and somebody looks.
  * @param perSecond lines of each node at most
  * @param got takes all lines since the last call, oldest first
- * @param contains words also match inside longer words
+ * @param {{ contains?: boolean, entries?: boolean }} options `contains`: words also match inside longer words.
+ *   `entries`: `got` takes whole entries, and takes an entry again when it has grown
  * @returns { lost, refused, failure }
  */
-export function useTail(selector, perSecond, isOn, got, contains = false) {
+export function useTail(selector, perSecond, isOn, got, { contains = false, entries = false } = {}) {
   const [state, setState] = useState({ lost: 0, refused: [], failure: null });
   const take = useRef();
   const isVisible = useVisible();
@@ -68,15 +70,16 @@ export function useTail(selector, perSecond, isOn, got, contains = false) {
     if (!isOn || !isVisible) return undefined;
     setState({ lost: 0, refused: [], failure: null });
     const stop = new AbortController();
+    const join = entries ? createJoiner() : lines => lines;
     let waiting = [];
     let lost = 0;
     const timer = setInterval(() => {
-      if (waiting.length > 0) take.current(waiting);
+      if (waiting.length > 0) take.current(join(waiting));
       waiting = [];
       if (lost > 0) setState(before => ({ ...before, lost: before.lost + lost }));
       lost = 0;
     }, refreshEvery);
-    follow(`${tailOf(selector, perSecond)}${contains ? '&contains=true' : ''}`, (name, data) => {
+    follow(`${tailOf(selector, perSecond)}&contains=${contains}&entries=${entries}`, (name, data) => {
       if (name === 'line') waiting.push(data);
       else if (name === 'lost') lost += data.lines;
       else if (name === 'refused') setState(before => ({ ...before, refused: [...before.refused, data.reason] }));
@@ -87,6 +90,6 @@ export function useTail(selector, perSecond, isOn, got, contains = false) {
       stop.abort();
       clearInterval(timer);
     };
-  }, [selector, isOn, isVisible, contains]);
+  }, [selector, isOn, isVisible, contains, entries]);
   return state;
 }

@@ -65,18 +65,23 @@ function paint(runs, marks, [start, end]) {
 }
 
 /**
- * The start of the first line, and the text around the first match if that comes later.
+ * The start of the first line, and the text around the first match if that comes later, or else the exception.
  * @param {string} text
  * @param {RegExp | null} marks
  * @param {Room} room
+ * @param {string} [exception]
  * @returns {Span[]}
  */
-function excerpt(text, marks, { lead, length }) {
+function excerpt(text, marks, { lead, length }, exception) {
   /** @type {(from: number, most: number) => number} */
   const lineEnd = (from, most) => Math.min(`${text}\n`.indexOf('\n', from), from + most);
   const first = Math.max(0, text.search(/[^\n]/));
   const match = marks ? text.search(marks) : -1;
-  if (match < lineEnd(first, 2.4 * lead)) return [[first, lineEnd(first, length)]];
+  if (match < lineEnd(first, 2.4 * lead)) {
+    const end = lineEnd(first, length);
+    const cause = exception ? text.indexOf(exception, end) : -1;
+    return cause < 0 ? [[first, end]] : [[first, end], [cause, lineEnd(cause, length / 2)]];
+  }
   const start = Math.max(text.lastIndexOf('\n', match) + 1, match - lead);
   return [[first, lineEnd(first, lead)], [start, lineEnd(start, length - lead)]];
 }
@@ -88,15 +93,15 @@ function excerpt(text, marks, { lead, length }) {
 export const marked = (text, marks) => paint(runsOf(text), marks, [0, Infinity]);
 
 /**
- * @param {{ line: { line: string }, frames?: { line: string }[], marks?: RegExp | null, room?: Room,
- *   isExpanded?: boolean, toggle?: () => void }} props `frames` are the following lines of a stack trace
+ * @param {{ line: { line: string, exception?: string }, frames?: { line: string }[], marks?: RegExp | null,
+ *   room?: Room, isExpanded?: boolean, toggle?: () => void }} props `frames` are the following lines of the entry
  */
 export function Message({ line, frames = [], marks = null, room = singleRow, isExpanded = false, toggle }) {
   const runs = useMemo(
     () => [...readableRuns(line, marks), ...frames.flatMap(frame => runsOf(`\n${frame.line}`))],
     [line, frames.length, `${marks}`]);
   const text = joinRuns(runs).trimEnd();
-  const spans = excerpt(toggle ? text : text.replaceAll('\n', ' '), marks, room);
+  const spans = excerpt(toggle ? text : text.replaceAll('\n', ' '), marks, room, line.exception);
   const hidden = spans.reduce((left, [start, end]) => left - (end - start), text.length);
   const lines = text.split('\n').length;
   /** @param {MouseEvent} event */

@@ -1,12 +1,13 @@
-// One line: its labels, its text as it was written, and the lines before and after it.
+// One entry: its labels, its text as it was written, and the entries before and after it.
 import { showControls } from '../ansi.js';
 import { useAnswer } from '../api.js';
+import { countCutBytes, createJoiner, linesOf, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { hasLabel, toggleLabel } from '../filter.js';
 import { count, exactly, nanoseconds } from '../format.js';
 import { marked } from '../message.js';
 import { Failure, Waiting } from '../parts.js';
-import { html, useEffect, useRef } from '../preact.js';
+import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { Cells } from './logs-list.js';
 import { indexOf, parametersOf } from './logs-model.js';
 
@@ -35,22 +36,26 @@ export const placeOf = line => ({
 
 /**
  * @param {{ query: URLSearchParams, listed: Line | undefined, marks: RegExp | null,
- *   go: (change: Record<string, string>) => void, close: () => void,
+ *   go: (change: Record<string, string>) => void, close: () => void, isOldestFirst: boolean,
  *   columns: import('./logs-columns.js').Columns }} props
  */
-export function OpenLine({ query, listed, marks, go, close, columns }) {
+export function OpenLine({ query, listed, marks, go, close, isOldestFirst, columns }) {
   const [id, filter] = [query.get('line'), query.get('filter') ?? ''];
   const around = Math.min(Number(query.get('around')) || aroundAtFirst, aroundMax);
   const at = id.split('-')[0].padStart(19, '0');
   const { data, failure } = useAnswer(`/api/v1/logs/context?${
-    parametersOf({ stream: query.get('stream'), at, node: query.get('on'), lines: around })}`, day);
+    parametersOf({ stream: query.get('stream'), at, node: query.get('on'), lines: around, entries: 'true' })}`, day);
   /** @type {Line[]} */
-  const near = data?.lines ?? [];
-  const exact = indexOf(near, id);
+  const near = useMemo(() => createJoiner()(data?.lines ?? []), [data]);
+  const exact = near.findIndex(entry => indexOf(linesOf(entry), id) >= 0);
   // A stage may have changed its text.
   const index = exact >= 0 ? exact : near.findIndex(line => line.timestamp.padStart(19, '0') === at);
   const line = near[exact] ?? listed ?? near[index];
-  const shown = index < 0 ? [] : near.slice(Math.max(0, index - around), index + around + 1).reverse();
+  const shown = index < 0 ? [] : near.slice(Math.max(0, index - around), index + around + 1);
+  if (!isOldestFirst) shown.reverse();
+  const [expanded, setExpanded] = useState(/** @type {Line | null} */ (null));
+  const whole = line && textOfEntry(line);
+  const cutBytes = line ? countCutBytes(line) : 0;
   const list = useRef();
   useEffect(() => {
     const own = list.current?.querySelector('.active');
@@ -60,7 +65,7 @@ export function OpenLine({ query, listed, marks, go, close, columns }) {
   useEffect(() => {
     const match = text.current?.querySelector('mark');
     if (match) text.current.scrollTop = match.offsetTop - text.current.clientHeight / 2;
-  }, [line?.line]);
+  }, [whole]);
   const fields = { ...listed?.fields, ...line?.fields };
   return html`
     <section class="opened" aria-label="The line">
@@ -74,8 +79,8 @@ export function OpenLine({ query, listed, marks, go, close, columns }) {
         <button type="button" onClick=${close}>Close</button>
       </header>
       ${line && html`
-        <pre ref=${text} tabindex="0">${marked(line.line, marks)}</pre>
-        ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
+        <pre ref=${text} class=${whole.includes('\n') ? 'entry' : ''} tabindex="0">${marked(whole, marks)}</pre>
+        ${cutBytes > 0 && html`<p class="why">${count(cutBytes)} more bytes are not shown.</p>`}
         <${FieldTable} line=${{ ...line, fields }} filter=${filter} setFilter=${text => go({ filter: text })}
           tenant=${query.get('tenant') ?? ''} marks=${marks} columns=${columns} />
         <p class="labels">${Object.entries(line.labels).map(([name, value]) => html`
@@ -86,9 +91,10 @@ export function OpenLine({ query, listed, marks, go, close, columns }) {
         : html`<${Waiting} failure=${failure} />`}
       ${data && index < 0 && html`<p class="why">No context: this line is not stored on its node.</p>`}
       ${shown.length > 0 && html`
-        <ol class="around" ref=${list} tabindex="0" aria-label="Lines after and before it">
+        <ol class="around" ref=${list} tabindex="0" aria-label="Lines around it">
           ${shown.map((one, row) => html`
-            <li key=${row} class=${one === near[index] ? 'row active' : 'row'}>
-              <${Cells} line=${one} columns=${columns.names} marks=${marks} /></li>`)}</ol>`}
+            <li key=${row} class=${one === near[index] ? 'row active' : 'row'} data-expanded=${one === expanded}>
+              <${Cells} line=${one} columns=${columns.names} marks=${marks} isExpanded=${one === expanded}
+                toggle=${() => setExpanded(one === expanded ? null : one)} /></li>`)}</ol>`}
     </section>`;
 }

@@ -3,15 +3,15 @@ import { showControls } from '../ansi.js';
 import { nanoseconds } from '../format.js';
 import { moodOfLevel, nameOf } from '../lines.js';
 import { Message, singleRow } from '../message.js';
-import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
+import { html, useEffect, useRef, useState } from '../preact.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
 import { idOf, indexOf } from './logs-model.js';
-import { groupTraces, useWindow } from './logs-rows.js';
+import { useWindow } from './logs-rows.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
 const rowsPerPage = 10; // for Page Up and Page Down
-const rowsBeforeEnd = 100; // then older lines are asked for
+const rowsBeforeEnd = 100; // then further lines are asked for
 
 const clock = new Intl.DateTimeFormat(
   'en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 });
@@ -37,22 +37,20 @@ export function Cells({ line, showsNode, columns = [], ...message }) {
       <b>${name}</b>${details.map(detail => html`<span>${showControls(detail)}</span>`)}</span>
     <span class=${`level ${moodOfLevel(line.level)}`}>${line.level !== 'unknown' && line.level}</span>
     <${ColumnCells} line=${line} names=${columns} />
-    <${Message} line=${line} ...${message} />
+    <${Message} line=${line} frames=${line.rest} ...${message} />
     ${['waiting', 'refused'].includes(line.state) && html`<em class=${line.state}>${line.state}</em>`}`;
 }
 
 /**
  * @param {{ lines: Line[], marks: RegExp | null, opened: string, open: (line: Line | null) => void,
- *   older: () => void, wraps: boolean, showsNode: boolean, columns: import('./logs-columns.js').Columns }} props
- *   `opened` is the id of the line shown below
+ *   loadMore: () => void, wraps: boolean, showsNode: boolean, isOldestFirst: boolean,
+ *   columns: import('./logs-columns.js').Columns }} props `opened` is the id of the line shown below
  */
-export function LineList({ lines: all, marks, opened, open, older, wraps, showsNode, columns }) {
+export function LineList({ lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, columns }) {
   const box = useRef();
-  const rows = useMemo(() => groupTraces(all, marks), [all]);
-  const lines = useMemo(() => rows.map(row => row.line), [rows]);
   const [moved, setMoved] = useState(''); // the id of the row that the keys are on
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
-  const { first, end, padding, show, onScroll } = useWindow(box, rows, Boolean(opened));
+  const { first, end, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
   const active = indexOf(lines, moved || opened);
   const activeNow = useRef();
   activeNow.current = active;
@@ -65,8 +63,8 @@ export function LineList({ lines: all, marks, opened, open, older, wraps, showsN
     return () => sizes.disconnect();
   }, [moved, opened]);
   useEffect(() => {
-    if (end + rowsBeforeEnd >= lines.length) older();
-  }, [end, all.length]);
+    if (end + rowsBeforeEnd >= lines.length) loadMore();
+  }, [end, lines.length]);
   /** @param {KeyboardEvent} event */
   const onKey = event => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -89,15 +87,16 @@ export function LineList({ lines: all, marks, opened, open, older, wraps, showsN
   };
   return html`
     <${ColumnHeads} columns=${columns} time=${timeOf(lines[0])} />
-    <div class="found" ref=${box} role="listbox" tabindex="0" aria-label="Lines, newest first" onKeyDown=${onKey}
+    <div class="found" ref=${box} role="listbox" tabindex="0" onKeyDown=${onKey}
+      aria-label=${`Lines, ${isOldestFirst ? 'oldest' : 'newest'} first`}
       aria-activedescendant=${active >= first && active < end ? `row-${active}` : undefined}
       onScroll=${onScroll}>
       <div class=${wraps ? 'wrapped' : ''} style=${{ padding }}>
-        ${rows.slice(first, end).map(({ line, frames }, offset) => html`
+        ${lines.slice(first, end).map((line, offset) => html`
           <div key=${first + offset} id=${`row-${first + offset}`} role="option" onClick=${() => press(line)}
             class=${first + offset === active ? 'row active' : 'row'} aria-selected=${indexOf([line], opened) === 0}
             aria-posinset=${first + offset + 1} aria-setsize=${lines.length} data-expanded=${expanded.includes(line)}>
-            <${Cells} line=${line} frames=${frames} marks=${marks} showsNode=${showsNode} columns=${columns.names}
+            <${Cells} line=${line} marks=${marks} showsNode=${showsNode} columns=${columns.names}
               room=${wraps ? wrappedRoom() : singleRow} isExpanded=${expanded.includes(line)}
               toggle=${() => expand(line, !expanded.includes(line))} />
           </div>`)}

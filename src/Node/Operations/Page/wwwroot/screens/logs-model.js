@@ -1,23 +1,27 @@
 // What the Logs screen asks the node, and how it holds the lines.
 import { get } from '../api.js';
+import { createJoiner, linesOf } from '../entries.js';
 import { useTail } from '../lines.js';
 import { useEffect, useRef, useState } from '../preact.js';
 
 /**
  * @typedef {{ timestamp: string, line: string, labels: Record<string, string>, fields?: Record<string, string>,
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
- *   cut_bytes?: number, source?: string }} Line
+ *   cut_bytes?: number, source?: string, entry?: string, is_context?: boolean, exception?: string,
+ *   rest?: Line[] }} Line
  * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[] }} Reach
- * @typedef {{ lines: Line[], has_more: boolean, searched: Reach }} Lines
+ * @typedef {{ lines: Line[], has_more: boolean, searched: Reach, last_match?: string }} Lines
  * @typedef {{ from_ms: number, step_ms: number, buckets: number, lines: number, levels: Record<string, number[]>,
  *   labels: { name: string, value: string, lines: number, errors: number }[],
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
- * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean }} Held
+ * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,
+ *   lastMatch?: string, wasPageEmpty?: boolean }} Held `lines` are entries, newest first
  */
 
 export const linesMax = 10_000;
 
+const storedLinesMax = 100_000; // in all entries; no further page is loaded then
 const linesPerPage = 1000;
 const linesPerSecond = 300; // more than anybody reads
 const storedAfter = 1500; // milliseconds until a line that the tail has missed can be found
@@ -71,37 +75,43 @@ export function indexOf(lines, id) {
  * @param {Line[]} held
  * @param {Line[]} fresh
  * @param {boolean} areNewer they go before those of the same instant
- * @returns {Line[]} newest first, each once
+ * @returns {Line[]} newest first, each entry once and as complete as it is known
  */
 export function merge(held, fresh, areNewer, most = linesMax) {
-  const times = new Set(fresh.map(line => line.timestamp));
-  const known = new Set(held.filter(line => times.has(line.timestamp)).map(keyOf));
-  const added = fresh.filter(line => !known.has(keyOf(line)) && known.add(keyOf(line)));
-  return (areNewer ? [...added, ...held] : [...held, ...added])
+  const times = new Set(fresh.flatMap(linesOf).map(line => line.timestamp));
+  const known = new Map(held.filter(line => times.has(line.timestamp)).map(line => [keyOf(line), line]));
+  const added = fresh.filter(line => {
+    const same = known.get(keyOf(line));
+    if (!same) known.set(keyOf(line), line);
+    else if (line.rest?.length > same.rest?.length) Object.assign(same, { rest: line.rest, level: line.level });
+    return !same;
+  });
+  // A tail that starts in the middle of an entry takes its remainder for an entry.
+  const parts = new Set(fresh.flatMap(line => line.rest ?? []).map(line => known.get(keyOf(line))));
+  return (areNewer ? [...added, ...held] : [...held, ...added]).filter(line => !parts.has(line))
     .sort(({ timestamp: one }, { timestamp: other }) =>
       other.length - one.length || Number(one < other) - Number(one > other))
     .slice(0, most);
 }
 
 /**
- * The newest lines that match, older ones on request, and new ones while they are followed.
+ * The newest or oldest entries that match, further ones on request, and new ones while they are followed.
  * @param {Wanted} wanted
- * @param {boolean} isFollowing
- * @param {number} turn another one searches again
- * @returns {Held & { older: () => Promise<void>, lost: number, refused: string[] }}
+ * @param {{ isFollowing: boolean, isOldestFirst: boolean, turn: number }} how another `turn` searches again
+ * @returns {Held & { loadMore: () => Promise<void>, lost: number, refused: string[] }}
  */
-export function useLines(wanted, isFollowing, turn) {
+export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   const [held, setHeld] = useState(nothing);
   const stop = useRef(new AbortController());
   /**
    * @param {Record<string, string | number>} more
-   * @param {(before: Held, answer: Lines) => Partial<Held>} take
+   * @param {(before: Held, page: Held) => Partial<Held>} take
    */
   const load = async (more, take) => {
     const { signal } = stop.current;
     try {
-      const answer = await get(`/api/v1/logs?${parametersOf({ ...wanted, limit: linesPerPage, ...more })}`, { signal });
-      if (!signal.aborted) setHeld(before => ({ ...before, searched: answer.searched, ...take(before, answer) }));
+      const { searched, ...page } = await readPage({ ...wanted, ...more }, isOldestFirst, signal);
+      if (!signal.aborted) setHeld(before => ({ ...before, searched, ...take(before, page) }));
     } catch (failure) {
       if (!signal.aborted) setHeld(before => ({ ...before, failure, isBusy: false }));
     }
@@ -109,34 +119,66 @@ export function useLines(wanted, isFollowing, turn) {
   useEffect(() => {
     stop.current = new AbortController();
     setHeld(nothing);
-    load({}, (before, answer) => ({
-      // What a search says of a line is more than what a tail says.
-      lines: merge(answer.lines, before.lines, true), hasMore: answer.has_more, isBusy: false,
-    }));
+    // What a search says of a line is more than what a tail says.
+    load({}, (before, page) =>
+      ({ ...page, lines: merge(page.lines, before.lines, true), wasPageEmpty: page.lines.length === 0 }));
     const timer = isFollowing && setTimeout(
-      () => load({}, (before, answer) => ({ lines: merge(before.lines, answer.lines, true) })), storedAfter);
+      () => load({}, (before, page) => ({ lines: merge(before.lines, page.lines, true) })), storedAfter);
     return () => {
       stop.current.abort();
       clearTimeout(timer);
     };
-  }, [`${parametersOf(wanted)}`, isFollowing, turn]);
+  }, [`${parametersOf(wanted)}`, isFollowing, isOldestFirst, turn]);
   const { lost, refused } = useTail(wanted.filter || '{}', linesPerSecond, isFollowing, fresh => {
     const mine = fresh.filter(line =>
       (!wanted.node || line.node === wanted.node) && (!wanted.tenant || line.tenant === wanted.tenant));
     setHeld(before => ({ ...before, lines: merge(before.lines, mine.reverse(), true) }));
-  }, Boolean(wanted.contains));
-  const older = async () => {
-    if (held.isBusy || held.failure || !held.hasMore || held.lines.length >= linesMax) return;
-    // The last instant may have more lines, so it is asked for again.
-    const { timestamp } = held.lines.at(-1);
-    const again = held.lines.filter(line => line.timestamp === timestamp).length;
+  }, { contains: Boolean(wanted.contains), entries: true });
+  const loadMore = async () => {
+    if (held.isBusy || held.failure || !held.hasMore || !held.lastMatch || isFull(held.lines)) return;
     setHeld(before => ({ ...before, isBusy: true }));
-    await load(
-      { until: `${BigInt(timestamp) + 1n}`.padStart(19, '0'), limit: Math.min(linesPerPage + again, linesMax) },
-      (before, answer) => {
-        const lines = merge(before.lines, answer.lines, false);
-        return { lines, hasMore: answer.has_more && lines.length > before.lines.length, isBusy: false };
-      });
+    await load(describeNextPage(held, isOldestFirst), (before, page) => {
+      const lines = merge(before.lines, page.lines, isOldestFirst, Infinity);
+      const wasPageEmpty = lines.length <= before.lines.length;
+      const isStuck = wasPageEmpty && page.lastMatch === before.lastMatch;
+      return { ...page, lines, wasPageEmpty, hasMore: page.hasMore && !isStuck };
+    });
   };
-  return { ...held, older, lost: isFollowing ? lost : 0, refused: isFollowing ? refused : [] };
+  useEffect(() => {
+    if (held.wasPageEmpty) loadMore(); // the list has not changed, so it does not ask
+  }, [held.lastMatch]);
+  return { ...held, loadMore, lost: isFollowing ? lost : 0, refused: isFollowing ? refused : [] };
+}
+
+/**
+ * @param {Record<string, string | number>} parameters
+ * @param {boolean} isOldestFirst
+ * @param {AbortSignal} signal
+ * @returns {Promise<Held>}
+ */
+async function readPage(parameters, isOldestFirst, signal) {
+  const direction = isOldestFirst ? 'forward' : '';
+  /** @type {Lines} */
+  const answer = await get(
+    `/api/v1/logs?${parametersOf({ limit: linesPerPage, entries: 'true', direction, ...parameters })}`, { signal });
+  const entries = createJoiner()(answer.lines);
+  return {
+    lines: isOldestFirst ? entries.reverse() : entries, hasMore: answer.has_more, lastMatch: answer.last_match,
+    searched: answer.searched, failure: null, isBusy: false,
+  };
+}
+
+/** @param {Line[]} entries */
+const isFull = entries => entries.length >= linesMax
+  || entries.reduce((lines, entry) => lines + entry.rest.length + 1, 0) >= storedLinesMax;
+
+/**
+ * The last instant may have more matches, so it is asked for again.
+ * @param {Held} held
+ * @param {boolean} isOldestFirst
+ */
+function describeNextPage({ lines, lastMatch }, isOldestFirst) {
+  const again = lines.filter(entry => [entry, ...entry.rest].some(line => line.timestamp === lastMatch)).length;
+  const time = `${BigInt(lastMatch) + (isOldestFirst ? 0n : 1n)}`.padStart(19, '0');
+  return { [isOldestFirst ? 'since' : 'until']: time, limit: Math.min(linesPerPage + again, linesMax) };
 }

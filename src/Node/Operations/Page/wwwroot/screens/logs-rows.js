@@ -1,49 +1,16 @@
-// The rows of the list: stack traces are grouped, and only rows near the viewport are drawn.
-import { stripAnsi } from '../ansi.js';
+// The rows of the list: only those near the viewport are drawn.
 import { useLayoutEffect, useRef, useState } from '../preact.js';
 
-/**
- * @typedef {import('./logs-model.js').Line} Line
- * @typedef {{ line: Line, frames: Line[] }} Row `frames` are oldest first
- */
+/** @typedef {import('./logs-model.js').Line} Line */
 
 const heightMin = 26; // pixels, as in page.css; also the estimate for a row that was never drawn
 const rowsBeside = 15; // drawn above and below the visible ones
-const traceGapMax = 1e9; // nanoseconds between two lines of a stack trace
-
-const firstFrame = /^(\s+at \S|\s+File "|\s+from \S+:\d|\t\S+\.go:\d|#\d+ \S)/;
-const laterFrame = /^(\s+\S|Caused by: |#\d+ \S|[\w./*()-]+\(.*\)$)/;
-
-/**
- * Attaches stack frames that were collected as separate lines to the line before them in their stream. A frame that
- * matches the search keeps its own row.
- * @param {Line[]} lines newest first, as is the result
- * @param {RegExp | null} marks
- * @returns {Row[]}
- */
-export function groupTraces(lines, marks) {
-  /** @type {Map<string, Row>} */
-  const lastOf = new Map();
-  const rows = [];
-  for (const line of lines.toReversed()) {
-    const stream = `${line.node} ${line.tenant} ${Object.values(line.labels)}`;
-    const last = lastOf.get(stream);
-    const isFrame = last && (last.frames.length > 0 ? laterFrame : firstFrame).test(stripAnsi(line.line.slice(0, 300)))
-      && Number(line.timestamp) - Number((last.frames.at(-1) ?? last.line).timestamp) <= traceGapMax;
-    if (isFrame && !marks?.test(line.line)) last.frames.push(line);
-    else {
-      rows.push({ line, frames: [] });
-      lastOf.set(stream, rows.at(-1));
-    }
-  }
-  return rows.reverse();
-}
 
 /**
  * Virtual scrolling for rows of any height. The top visible row is the anchor: it stays in place when rows above it
  * are added or measured.
  * @param {{ current: HTMLElement }} box scrolls; its only child holds the drawn rows
- * @param {Row[]} rows
+ * @param {Line[]} rows
  * @param {boolean} isPinned keep the anchor even at the very top
  */
 export function useWindow(box, rows, isPinned) {
@@ -51,15 +18,15 @@ export function useWindow(box, rows, isPinned) {
   const state = useRef({ heights: new WeakMap(), offsets: [0], anchor: null, anchorTop: 0, wanted: -1 }).current;
   const sumHeights = () => {
     state.offsets = [0];
-    for (const { line } of rows) state.offsets.push(state.offsets.at(-1) + (state.heights.get(line) ?? heightMin));
+    for (const line of rows) state.offsets.push(state.offsets.at(-1) + (state.heights.get(line) ?? heightMin));
   };
   const findAnchor = () => {
     const index = Math.max(0, state.offsets.findIndex(offset => offset > box.current.scrollTop) - 1);
-    const hasMoved = rows[index].line !== state.anchor;
-    [state.anchor, state.anchorTop] = [rows[index].line, state.offsets[index]];
+    const hasMoved = rows[index] !== state.anchor;
+    [state.anchor, state.anchorTop] = [rows[index], state.offsets[index]];
     if (hasMoved) redraw({});
   };
-  const anchor = isPinned || box.current?.scrollTop > 0 ? rows.findIndex(row => row.line === state.anchor) : -1;
+  const anchor = isPinned || box.current?.scrollTop > 0 ? rows.indexOf(state.anchor) : -1;
   const centre = Math.max(0, state.wanted >= 0 ? state.wanted : anchor);
   const first = Math.max(0, centre - rowsBeside);
   const end = Math.min(rows.length, centre + Math.ceil(innerHeight / heightMin) + rowsBeside);
@@ -67,7 +34,7 @@ export function useWindow(box, rows, isPinned) {
   useLayoutEffect(() => {
     const list = box.current;
     [...list.firstElementChild.children].forEach((row, at) =>
-      state.heights.set(rows[first + at].line, row.getBoundingClientRect().height));
+      state.heights.set(rows[first + at], row.getBoundingClientRect().height));
     sumHeights();
     const { offsets, wanted } = state;
     if (anchor >= 0 && offsets[anchor] !== state.anchorTop) list.scrollTop += offsets[anchor] - state.anchorTop;

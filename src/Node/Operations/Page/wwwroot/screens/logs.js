@@ -1,9 +1,10 @@
 // Finds lines on all nodes. All that is shown follows from the address, so it can be reloaded and sent to others.
 import { useAnswer } from '../api.js';
+import { linesOf } from '../entries.js';
 import { examples, marksOf } from '../filter.js';
 import { count, many } from '../format.js';
 import { Empty, Failure, href } from '../parts.js';
-import { html, useEffect, useRef, useState } from '../preact.js';
+import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
 import { AlertRule } from './logs-alert.js';
 import { readColumns } from './logs-columns.js';
 import { Downloads } from './logs-download.js';
@@ -56,7 +57,7 @@ export function Ask({ wanted: { filter, since, until, contains }, isFollowing, g
       ${select}
       <button class="primary">Search</button>
       ${isFollowing !== undefined && html`<button type="button" aria-pressed=${isFollowing}
-        onClick=${() => go({ follow: isFollowing ? '' : 'on', until: '' })}>Follow</button>`}
+        onClick=${() => go({ follow: isFollowing ? '' : 'on', until: '', order: '' })}>Follow</button>`}
       ${inputs}
     </form>`;
 }
@@ -69,6 +70,16 @@ const NoLines = ({ searched: { nodes, stores }, wanted }) => html`
       ${nodes === 1 ? 'This node keeps' : `${nodes - stores} of ${nodes} nodes keep`} a line only until it is
       ${' '}delivered. With <code>--store.copy 3d</code> a node keeps it for three days.`}<//>`;
 
+/**
+ * @param {import('./logs-model.js').Held} found
+ * @param {boolean} isOldestFirst
+ */
+function describeListed({ lines, hasMore }, isOldestFirst) {
+  const part = hasMore || lines.length === linesMax ? `The ${isOldestFirst ? 'oldest' : 'newest'} ` : '';
+  const hasTraces = lines.some(entry => entry.rest.length > 0);
+  return part + (hasTraces ? many(lines.length, 'entry', 'entries') : many(lines.length, 'line'));
+}
+
 /** @param {{ query: URLSearchParams }} props */
 export function Logs({ query }) {
   const wanted = wantedOf(query);
@@ -76,8 +87,9 @@ export function Logs({ query }) {
   const opened = query.get('line') ?? '';
   const wraps = !query.has('nowrap');
   const isFollowing = query.has('follow') && !until;
+  const isOldestFirst = query.get('order') === 'oldest' && !isFollowing;
   const [turn, setTurn] = useState(0);
-  const found = useLines(wanted, isFollowing, turn);
+  const found = useLines(wanted, { isFollowing, isOldestFirst, turn });
   const { data: counts, failure } = useAnswer(
     `/api/v1/logs/counts?${parametersOf({ ...wanted, turn })}`, isFollowing ? countFollowedEvery : day);
   /** @param {Record<string, string>} change */
@@ -91,7 +103,10 @@ export function Logs({ query }) {
     /** @type {HTMLElement} */ (document.querySelector('.found'))?.focus();
   };
   const { lines, searched } = found;
-  const listed = useMarkers(lines, wanted, isFollowing, turn);
+  const marked = useMarkers(lines, wanted, isFollowing, turn);
+  const listed = useMemo(() => (isOldestFirst ? marked.toReversed() : marked), [marked, isOldestFirst]);
+  const matches = useMemo(
+    () => lines.flatMap(entry => linesOf(entry).reverse()).filter(line => !line.is_context), [lines]);
   const columns = readColumns(query, go);
   const marks = marksOf(filter, Boolean(wanted.contains));
   const missing = [...new Set([...searched?.missing ?? [], ...counts?.searched.missing ?? [], ...found.refused])];
@@ -107,31 +122,33 @@ export function Logs({ query }) {
         go({ since: new Date(start).toISOString(), until: new Date(end).toISOString(), follow: '' })} />`
         : !counts && !failure && html`<p class="histogram waiting">Counting …</p>`}
       <div class="results">
-        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${lines} go=${go} />`
+        ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${matches} go=${go} />`
           : !counts && !failure && html`<div class="facets"></div>`}
         <div class="listed">
           <div class="summary">
             <p aria-live=${isFollowing ? 'off' : 'polite'} aria-busy=${found.isBusy || undefined}>
               ${found.isBusy && lines.length === 0 ? 'Searching …' : lines.length > 0
-                && `${found.hasMore || lines.length === linesMax ? 'The newest ' : ''}${many(lines.length, 'line')}`}
+                && describeListed(found, isOldestFirst)}
               ${found.lost > 0 && `; ${count(found.lost)} more came too fast to be shown`}</p>
             ${node && html`<button type="button" class="link" onClick=${() => go({ node: '' })}>All nodes</button>`}
             ${tenant && html`
               <button type="button" class="link" onClick=${() => go({ tenant: '' })}>All tenants</button>`}
             ${lines.length > 0 && html`
+              <label><input type="checkbox" checked=${isOldestFirst}
+                onChange=${() => go({ order: isOldestFirst ? '' : 'oldest', follow: '' })} /> Oldest first</label>
               <label><input type="checkbox" checked=${wraps} onChange=${() => go({ nowrap: wraps ? 'on' : '' })} />
                 Wrap</label>
               <${Downloads} wanted=${wanted}
-                followed=${isFollowing && !searched?.stores && !found.hasMore ? lines : null} />`}
+                followed=${isFollowing && !searched?.stores && !found.hasMore ? matches : null} />`}
             ${filter && !found.failure && html`<${AlertRule} wanted=${wanted} />`}
           </div>
           ${lines.length > 0
-            ? html`<${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} older=${found.older}
-              columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} />`
-            : searched && html`<${NoLines} searched=${searched} wanted=${wanted} />`}
+            ? html`<${LineList} lines=${listed} marks=${marks} opened=${opened} open=${open} loadMore=${found.loadMore}
+              columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} isOldestFirst=${isOldestFirst} />`
+            : searched && !found.isBusy && html`<${NoLines} searched=${searched} wanted=${wanted} />`}
           ${opened && html`
             <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
-              columns=${columns} close=${close} />`}
+              columns=${columns} isOldestFirst=${isOldestFirst} close=${close} />`}
         </div>
       </div>
     </div>`;

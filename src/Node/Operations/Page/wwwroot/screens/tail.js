@@ -1,4 +1,5 @@
 // Lines of all nodes as they are read.
+import { countCutBytes, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
@@ -19,18 +20,20 @@ const whyOf = ({ destination, labels: { filename } }) =>
 function Line({ line, cluster, ...filtering }) {
   const [isOpen, setOpen] = useState(false);
   const level = line.level === 'unknown' ? '' : line.level;
+  const cutBytes = isOpen ? countCutBytes(line) : 0;
   return html`
     <details class=${`line ${moodOfLevel(level)}`} onToggle=${event => setOpen(event.target.open)}>
       <summary>
         <time>${moment(nanoseconds(line.timestamp))}</time><b>${nameOf(line)}</b>
         <span class="level">${level}</span><${Message} line=${line} />
+        ${line.rest.length > 0 && html`<span class="fold">${many(line.rest.length + 1, 'line')}</span>`}
       </summary>
       ${isOpen && html`
         <div class="inside">
-          <pre>${marked(line.line, null)}</pre>
+          <pre>${marked(textOfEntry(line), null)}</pre>
           <${FieldTable} line=${line} ...${filtering} />
           <${Labels} labels=${line.labels} />
-          ${line.cut_bytes > 0 && html`<p class="why">${count(line.cut_bytes)} more bytes are not shown.</p>`}
+          ${cutBytes > 0 && html`<p class="why">${count(cutBytes)} more bytes are not shown.</p>`}
           <p class="why">
             Read by ${line.node_name ?? line.node}, goes to
             ${' '}${[...line.destinations].join(' and ')}${line.tenant && `, tenant ${line.tenant}`}.
@@ -47,9 +50,9 @@ export function Tail({ query, cluster }) {
   const [isFrozen, setFrozen] = useState(false);
   const [lines, setLines] = useState([]);
   const { lost, refused, failure } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
-    for (const line of fresh) line.id = ++lastId;
+    for (const line of fresh) line.id ??= ++lastId;
     setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
-  });
+  }, { entries: true });
   const setFilter = filter => {
     setLines([]);
     setFrozen(false);

@@ -1,0 +1,37 @@
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Operations.LiveTail;
+
+/// <summary>Joins the lines of nodes of 0.4.0 and older, for one tail. Such a node sends only matching lines, so they
+/// are joined only if the filter passes all lines of their stream.</summary>
+internal sealed class OlderNodeEntries(LogFilter filter)
+{
+    private const int SourcesMax = 10_000;
+
+    private readonly Dictionary<(string Node, string Destination, string Tenant, ulong Key), Source> _sources = [];
+
+    /// <returns>The id of the line's entry.</returns>
+    public ulong Add(string node, TailLine line, LabelSet stream)
+    {
+        var key = (node, line.Destination, line.Tenant, Key: EntrySource.GetKey(stream));
+        if (_sources.Count >= SourcesMax) _sources.Clear();
+        var source = _sources.GetValueOrDefault(key);
+        source.Reader.Read(line.Timestamp, null, [], line.Line.Span);
+        if (!source.Reader.Continues || filter.Levels != LogFilter.AllLevels || !filter.IsDecidedByLevel(stream))
+            source.EntryId = EntrySource.GetEntryId(key.Key, line.Timestamp, line.Line.Span);
+        _sources[key] = source;
+        return source.EntryId;
+    }
+
+    /// <summary>The lines after a loss must not continue an entry from before it.</summary>
+    public void Reset() => _sources.Clear();
+
+    private struct Source
+    {
+        public EntryReader Reader;
+        public ulong EntryId;
+    }
+}

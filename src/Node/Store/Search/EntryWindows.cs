@@ -1,0 +1,101 @@
+using System.Text;
+using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Entries;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>Recognizes lines that surely begin an entry, although the lines were not read from their start.</summary>
+internal struct EntryBoundaries
+{
+    /// <summary>No stack trace has so many lines in a row that look like first lines.</summary>
+    private const int FirstLinesMin = 8;
+
+    private EntryJoiner _joiner;
+    private int _firstLines;
+    private long? _timestamp;
+
+    /// <summary>Takes the next line of one source.</summary>
+    /// <returns>True if no entry has both a line before this timestamp and a line at or after it.</returns>
+    public bool Add(long timestamp, ReadOnlySpan<byte> line)
+    {
+        var isNewInstant = timestamp != _timestamp;
+        _timestamp = timestamp;
+        if (_joiner.Add(line, timestamp))
+        {
+            _firstLines = 0;
+            return false;
+        }
+
+        if (!line.IsEmpty) _firstLines++;
+        return isNewInstant && (EntryJoiner.BeginsEntry(line) || (!line.IsEmpty && _firstLines >= FirstLinesMin));
+    }
+}
+
+/// <summary>The time ranges of one source that may hold the entries of some of its lines. Each boundary between
+/// entries narrows them, in whichever order the blocks are read. Not thread-safe.</summary>
+internal sealed class EntryWindows
+{
+    /// <summary>How far an entry may extend on each side of a line, ns.</summary>
+    public const long ReachMax = 30 * UnixNanoseconds.PerSecond;
+
+    private readonly long[] _times;
+
+    // Inclusive. A window ends at the boundary's own line, which shows the asker that the entry is complete.
+    private readonly long[] _starts;
+    private readonly long[] _ends;
+
+    /// <param name="timestamps">At least one.</param>
+    public EntryWindows(IEnumerable<long> timestamps)
+    {
+        _times = [.. timestamps.Select(time => Math.Clamp(time, 0, long.MaxValue - ReachMax - 1)).Distinct().Order()];
+        _starts = [.. _times.Select(time => Math.Max(0, time - ReachMax))];
+        _ends = [.. _times.Select(time => time + ReachMax)];
+    }
+
+    /// <summary>Inclusive.</summary>
+    public long From => _starts[0];
+
+    /// <summary>Exclusive.</summary>
+    public long To => _ends[^1] + 1;
+
+    public bool Overlaps(long oldest, long newest)
+    {
+        var next = FindNext(oldest);
+        return (next < _times.Length && _starts[next] <= newest) || (next > 0 && _ends[next - 1] >= oldest);
+    }
+
+    /// <returns>The time between a block and the nearest line; 0 if the block spans one.</returns>
+    public long GetDistance(long oldest, long newest)
+    {
+        var next = FindNext(oldest);
+        return Math.Min(
+            next < _times.Length ? Math.Max(0, _times[next] - newest) : long.MaxValue,
+            next > 0 ? oldest - _times[next - 1] : long.MaxValue);
+    }
+
+    /// <param name="boundary">A timestamp that <see cref="EntryBoundaries"/> has accepted.</param>
+    public void Narrow(long boundary)
+    {
+        var next = FindNext(boundary);
+        if (next < _times.Length) _starts[next] = Math.Max(_starts[next], boundary);
+        if (next > 0) _ends[next - 1] = Math.Min(_ends[next - 1], boundary);
+    }
+
+    /// <param name="lines">Consecutive lines of the source, oldest first.</param>
+    /// <returns>The boundaries among them.</returns>
+    public List<long> Narrow(IEnumerable<FoundLine> lines)
+    {
+        var (boundaries, found) = (default(EntryBoundaries), new List<long>());
+        foreach (var line in lines)
+            if (boundaries.Add(line.Timestamp, Encoding.UTF8.GetBytes(line.Text))) found.Add(line.Timestamp);
+        foreach (var boundary in found) Narrow(boundary);
+        return found;
+    }
+
+    /// <returns>The index of the first line at or after a time.</returns>
+    private int FindNext(long time)
+    {
+        var index = Array.BinarySearch(_times, time);
+        return index < 0 ? ~index : index;
+    }
+}

@@ -1,0 +1,77 @@
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Cluster;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>Collects the lines that may share an entry with given lines, for one search. Not thread-safe.</summary>
+internal sealed class Neighbours
+{
+    /// <summary>Characters that are collected before they go to the answer, which has limits of its own.</summary>
+    private const int HeldLengthMax = 8 << 20;
+
+    private const int LineCost = 100;
+
+    private readonly Dictionary<(string Tenant, ulong Key), Source> _sources = [];
+    private int _heldLength;
+
+    public Neighbours(IEnumerable<SourceLines> requested)
+    {
+        var labelSets = new LabelSets();
+        foreach (var one in requested)
+        {
+            if (one.Timestamps.Count == 0 || PushDecoder.ParseLabels(one.Stream, labelSets) is not { } stream) continue;
+            _sources[(one.Tenant, EntrySource.GetKey(stream, one.MetadataValues))] =
+                new Source(one.Tenant, EntrySource.GetKey(stream), new EntryWindows(one.Timestamps), []);
+        }
+    }
+
+    public IEnumerable<Source> Sources => _sources.Values;
+
+    public bool Overlaps(long oldest, long newest) => Sources.Any(source => source.Windows.Overlaps(oldest, newest));
+
+    /// <param name="lines">Of one push, as <see cref="PushEntries"/> orders them.</param>
+    /// <param name="create">Makes the result for a line.</param>
+    public void Read(
+        ReadOnlySpan<byte> request, ReadOnlySpan<PushLine> lines, string tenant,
+        Func<ReadOnlySpan<byte>, PushLine, FoundLine?> create, NearestLines answer)
+    {
+        for (var count = 0; !lines.IsEmpty; lines = lines[count..])
+        {
+            count = 1;
+            while (count < lines.Length && lines[count].Source == lines[0].Source) count++;
+            if (!_sources.TryGetValue((tenant, lines[0].Source), out var source)) continue;
+            var boundaries = default(EntryBoundaries);
+            foreach (var line in lines[..count])
+                if (boundaries.Add(line.Timestamp, request[line.Text])) source.Windows.Narrow(line.Timestamp);
+            foreach (var line in lines[..count])
+            {
+                var time = line.Timestamp;
+                if (!source.Windows.Overlaps(time, time) || !answer.Wants(time, time)
+                    || create(request, line) is not { } found) continue;
+                source.Held.Add(found);
+                _heldLength += found.Text.Length + LineCost;
+                if (_heldLength > HeldLengthMax) Flush(answer);
+            }
+        }
+    }
+
+    /// <summary>Narrows the windows across blocks, and passes on the lines that remain in them.</summary>
+    public void Flush(NearestLines answer)
+    {
+        foreach (var (_, _, windows, held) in Sources)
+        {
+            windows.Narrow(held.OrderBy(line => (line.Timestamp, line.Origin.Block, line.Index))
+                .DistinctBy(line => (line.Timestamp, line.Text)));
+            foreach (var line in held)
+                if (windows.Overlaps(line.Timestamp, line.Timestamp)) answer.Add(line);
+            held.Clear();
+        }
+
+        _heldLength = 0;
+    }
+
+    /// <param name="StreamKey">The <see cref="EntrySource"/> key of its labels alone.</param>
+    internal sealed record Source(string Tenant, ulong StreamKey, EntryWindows Windows, List<FoundLine> Held);
+}

@@ -1,0 +1,131 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Weir.Node.Platform.Http.Server;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Routing.Expressions.Entries;
+using Weir.Routing.Expressions.Filters;
+
+namespace Weir.Node.Store.Search;
+
+/// <summary>A line of a push, and its place in an entry.</summary>
+/// <param name="Source">Its <see cref="EntrySource"/> key.</param>
+/// <param name="Index">Counts the streams and lines of the push, in wire order.</param>
+/// <param name="Text">Its place in the request.</param>
+/// <param name="Content">The place of its metadata in the request.</param>
+internal record struct PushLine(
+    ulong Source, long Timestamp, int Index, LabelSet Stream, LineLevel? StreamLevel, Range Text, Range Content)
+{
+    public LineLevel Level { get; set; }
+
+    /// <summary>The level of its entry, as far as that is in the push.</summary>
+    public LineLevel EntryLevel { get; set; }
+
+    /// <summary>The place of that entry's first line in the request.</summary>
+    public Range FirstText { get; set; }
+}
+
+/// <summary>Finds the entries within one push at a time. It reads the push only when a line's level depends on the
+/// lines before it, so most searches never do. Not thread-safe.</summary>
+internal sealed class PushEntries(LabelSets labelSets)
+{
+    private readonly List<PushLine> _lines = [];
+
+    // By a line's index, its place in _lines.
+    private readonly List<int> _places = [];
+    private bool _isJoined;
+
+    /// <summary>Call it before each push.</summary>
+    public void Reset() => _isJoined = false;
+
+    /// <summary>The level of the reader's line. Unlike <see cref="LineLevels.Of"/>, it counts an entry once.</summary>
+    /// <param name="index">See <see cref="PushLine.Index"/>.</param>
+    public LineLevel GetLevel(ReadOnlySpan<byte> request, int index, LineLevel? ofStream, in PushRequestReader reader)
+    {
+        if ((LineLevels.OfMetadata(reader.EntryContent) ?? ofStream) is { } stated) return stated;
+        var line = reader.Line;
+        var level = LineLevels.OfText(line);
+        // A line of a trace that has a level of its own is an error, or is indented. That spares most lines a parse.
+        var mayContinue = level >= LineLevel.Error || (level != LineLevel.Unknown && line[0] <= (byte)' ');
+        return mayContinue && !EntryJoiner.BeginsEntry(line) ? GetLine(request, index).Level : level;
+    }
+
+    /// <param name="index">See <see cref="PushLine.Index"/>.</param>
+    public PushLine GetLine(ReadOnlySpan<byte> request, int index) => GetLines(request)[_places[index]];
+
+    /// <returns>By source, and oldest first within a source.</returns>
+    public ReadOnlySpan<PushLine> GetLines(ReadOnlySpan<byte> request)
+    {
+        if (!_isJoined)
+        {
+            List(request);
+            Join(request, CollectionsMarshal.AsSpan(_lines));
+            _isJoined = true;
+        }
+
+        return CollectionsMarshal.AsSpan(_lines);
+    }
+
+    private void List(ReadOnlySpan<byte> request)
+    {
+        _lines.Clear();
+        var (stream, key, level, isSorted) = (labelSets.Empty, 0UL, (LineLevel?)null, true);
+        var reader = new PushRequestReader(request);
+        var index = 0;
+        for (; reader.Read() is (PushToken.Stream or PushToken.Entry) and var token; index++)
+        {
+            if (token == PushToken.Stream)
+            {
+                stream = PushDecoder.ParseLabels(Encoding.UTF8.GetString(reader.Labels), labelSets) ?? labelSets.Empty;
+                key = EntrySource.GetKey(stream);
+                level = LineLevels.OfStream(stream);
+                continue;
+            }
+
+            var line = new PushLine(
+                key + EntrySource.GetKey(reader.EntryContent), reader.Timestamp, index, stream, level,
+                Locate(request, reader.Line), Locate(request, reader.EntryContent));
+            isSorted = isSorted && (_lines.Count == 0 || Compare(_lines[^1], line) < 0);
+            _lines.Add(line);
+        }
+
+        if (!isSorted) _lines.Sort(Compare);
+        CollectionsMarshal.SetCount(_places, index);
+        for (var place = 0; place < _lines.Count; place++) _places[_lines[place].Index] = place;
+    }
+
+    private static void Join(ReadOnlySpan<byte> request, Span<PushLine> lines)
+    {
+        var reader = default(EntryReader);
+        var start = 0;
+        for (var i = 0; i < lines.Length; i++)
+        {
+            ref var line = ref lines[i];
+            var entryLevel = reader.EntryLevel;
+            if (i == 0 || lines[i - 1].Source != line.Source) reader = default;
+            line.Level = reader.Read(line.Timestamp, line.StreamLevel, request[line.Content], request[line.Text]);
+            if (reader.Continues) continue;
+            Describe(lines[start..i], entryLevel);
+            start = i;
+        }
+
+        Describe(lines[start..], reader.EntryLevel);
+    }
+
+    private static void Describe(Span<PushLine> entry, LineLevel level)
+    {
+        foreach (ref var line in entry)
+        {
+            line.EntryLevel = level;
+            line.FirstText = entry[0].Text;
+        }
+    }
+
+    private static int Compare(PushLine one, PushLine other) =>
+        one.Source != other.Source ? one.Source.CompareTo(other.Source)
+        : one.Timestamp != other.Timestamp ? one.Timestamp.CompareTo(other.Timestamp)
+        : one.Index.CompareTo(other.Index);
+
+    private static Range Locate(ReadOnlySpan<byte> request, ReadOnlySpan<byte> part) =>
+        request.Overlaps(part, out var start) ? start..(start + part.Length) : default;
+}

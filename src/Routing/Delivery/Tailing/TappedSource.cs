@@ -1,0 +1,103 @@
+using System.Buffers;
+using Weir.Protocol.Batches;
+using Weir.Routing.Expressions.Entries;
+
+namespace Weir.Routing.Delivery.Tailing;
+
+/// <summary>What a tail has decided about an entry.</summary>
+internal enum TappedEntry : byte
+{
+    /// <summary>No line has matched yet.</summary>
+    Undecided,
+
+    /// <summary>The filter excludes its first line.</summary>
+    Excluded,
+
+    Sent,
+
+    /// <summary>It matched while the tail was over its limit.</summary>
+    Lost,
+}
+
+/// <summary>A line that a tail may send.</summary>
+internal readonly record struct TappedLine(LabelSet Stream, long Timestamp, LineLevel Level, bool IsMatch);
+
+/// <summary>The current entry of one source in a tail. Callers hold <see cref="Gate"/>.</summary>
+internal sealed class TappedSource(string destination, string tenant, ulong key)
+{
+    /// <summary>A larger buffer is released after its entry.</summary>
+    private const int KeptBytesMax = 2048;
+
+    private List<(TappedLine Line, int End)> _held = [];
+    private ArrayBufferWriter<byte> _texts = new();
+    private EntryReader _reader;
+
+    public Lock Gate { get; } = new();
+
+    public string Destination => destination;
+
+    public string Tenant => tenant;
+
+    public ulong Key => key;
+
+    public TappedEntry State { get; set; }
+
+    /// <summary>0 until the entry is sent.</summary>
+    public ulong EntryId { get; set; }
+
+    /// <summary>A line of the entry has passed the filter, apart from its level.</summary>
+    public bool HasMatch { get; set; }
+
+    /// <summary>The number of the sending in which it last had a line.</summary>
+    public long SeenAt { get; set; }
+
+    /// <inheritdoc cref="EntryReader.Continues"/>
+    public bool Continues => _reader.Continues;
+
+    /// <inheritdoc cref="EntryReader.IsOpen"/>
+    public bool IsOpen => _reader.IsOpen;
+
+    /// <inheritdoc cref="EntryReader.EntryLevel"/>
+    public LineLevel EntryLevel => _reader.EntryLevel;
+
+    public int HeldCount => _held.Count;
+
+    public int HeldBytes => _texts.WrittenCount;
+
+    /// <inheritdoc cref="EntryReader.Read"/>
+    public LineLevel Read(long timestamp, LineLevel? ofStream, ReadOnlySpan<byte> metadata, ReadOnlySpan<byte> line)
+    {
+        var level = _reader.Read(timestamp, ofStream, metadata, line);
+        if (_reader.Continues) return level;
+        State = TappedEntry.Undecided;
+        EntryId = 0;
+        HasMatch = false;
+        ClearHeld();
+        return level;
+    }
+
+    /// <summary>Keeps a copy, because a later line of the entry may match.</summary>
+    public void Hold(in TappedLine line, ReadOnlySpan<byte> text)
+    {
+        _texts.Write(text);
+        _held.Add((line, _texts.WrittenCount));
+    }
+
+    public TappedLine GetHeld(int index, out ReadOnlySpan<byte> text)
+    {
+        text = _texts.WrittenSpan[(index > 0 ? _held[index - 1].End : 0).._held[index].End];
+        return _held[index].Line;
+    }
+
+    public void ClearHeld()
+    {
+        if (_texts.Capacity > KeptBytesMax)
+        {
+            _texts = new();
+            _held = [];
+        }
+
+        _texts.ResetWrittenCount();
+        _held.Clear();
+    }
+}
