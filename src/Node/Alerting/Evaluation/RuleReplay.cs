@@ -46,7 +46,7 @@ internal sealed class RuleReplay
         if (_counting is null || batch.Count == 0) return;
         if (tenant.Length == 0) tenant = StoreRoutes.DefaultTenant;
         _seenTenants.Add(tenant);
-        var tallies = _counting.Count(batch, new int[batch.Count], [tenant]);
+        var tallies = _counting.Count(batch, "", new int[batch.Count], [tenant]);
         foreach (var tally in tallies.OrderBy(tally => (tally.Bucket - 1) * tally.Counter.BucketMs))
         {
             var counter = tally.Counter;

@@ -42,7 +42,8 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 
 /// <summary>Matches the lines of a batch against all counters. For one thread at a time.</summary>
 /// <remarks>A line allocates only if it reaches a parser of LogQL, or is grouped by its metadata.</remarks>
-internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords, KeywordIndex index)
+internal sealed class BatchCounter(
+    LineCounter[] counters, Keywords?[] keywords, KeywordIndex index, StreamLevels levels)
 {
     /// <summary>Remembered pairs of a stream and a counter.</summary>
     private const int SelectionsMax = 200_000;
@@ -55,6 +56,7 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
     private readonly Dictionary<(int Counter, string Tenant, string Group, long Bucket), BucketTally> _tallies = [];
     private readonly LabelSetCache<StreamPlan> _plans = new(Math.Clamp(SelectionsMax / counters.Length, 100, 10_000));
     private readonly List<int> _found = [];
+    private readonly ExampleLines _examples = new();
 
     /// <summary>When a counter has to test a line of a stream.</summary>
     private enum Trigger : byte { Never, Always, Keyword, KeywordOrEscape }
@@ -66,7 +68,8 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
     /// <param name="targetOf">The target of each entry; -1 if the entry is dropped.</param>
     /// <param name="tenants">The tenant of each target.</param>
     /// <returns>Valid until the next call.</returns>
-    public IReadOnlyCollection<BucketTally> Count(LogBatch batch, ReadOnlySpan<int> targetOf, string[] tenants)
+    public IReadOnlyCollection<BucketTally> Count(
+        LogBatch batch, string destination, ReadOnlySpan<int> targetOf, string[] tenants)
     {
         _tallies.Clear();
         Array.Clear(_latest);
@@ -77,8 +80,14 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
             ref var entry = ref batch[i];
             var plan = _plans.Find(entry.Labels) ?? _plans.Add(entry.Labels, CreatePlan(entry.Labels));
             var tenant = tenants[targetOf[i]];
+            if (plan.NeedsLevels)
+            {
+                plan.Follower = levels.Find(plan.Follower, destination, tenant, entry.Labels);
+                plan.Level = plan.Follower.Next(batch, entry);
+            }
+
             foreach (var counter in hasLookalikes ? plan.Selected : plan.Always)
-                Test(counter, plan, batch, entry, tenant);
+                Test(counter, plan, batch, i, targetOf, tenant);
             if (hasLookalikes || plan.Always.Length == plan.Selected.Length) continue;
 
             _found.Clear();
@@ -86,19 +95,21 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
             index.Find(batch.Line(entry), _found);
             if (plan.OnEscape.Length > 0) index.Find(batch.Metadata(entry), _found);
             foreach (var counter in _found)
-                if (plan.Triggers[counter] >= Trigger.Keyword) Test(counter, plan, batch, entry, tenant);
+                if (plan.Triggers[counter] >= Trigger.Keyword) Test(counter, plan, batch, i, targetOf, tenant);
         }
 
         return _tallies.Values;
     }
 
-    private void Test(int number, StreamPlan plan, LogBatch batch, in Entry entry, string tenant)
+    private void Test(int number, StreamPlan plan, LogBatch batch, int at, ReadOnlySpan<int> targetOf, string tenant)
     {
+        ref var entry = ref batch[at];
         var (counter, matcher) = (counters[number], _matchers[number]);
         // On a host, the writers decide the tenant of a line that has none.
         if (counter.Spec.Tenants.Count > 0 && tenant.Length > 0 && !counter.Spec.Tenants.Contains(tenant)) return;
         var line = batch.Line(entry);
         matcher.Timestamp = entry.Timestamp;
+        matcher.Level = plan.Level;
         if (!matcher.IsMatch(entry.Labels, batch.Metadata(entry), line)) return;
         var value = counter.IsUnwrapped ? matcher.Number : counter.CountsBytes ? matcher.TextOf(line).Length : 1;
         if (!double.IsFinite(value)) return;
@@ -110,7 +121,7 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
         if ((tally?.Bucket != bucket || tally.Group != group || tally.Tenant != tenant)
             && !_tallies.TryGetValue((number, tenant, group, bucket), out tally))
         {
-            var example = counter.Spec.KeepsExample ? CreateExample(matcher.TextOf(line)) : "";
+            var example = counter.Spec.KeepsExample ? _examples.Create(batch, at, targetOf, matcher.TextOf(line)) : "";
             _tallies[(number, tenant, group, bucket)] = tally = new(counter, tenant, group, bucket, example);
         }
 
@@ -162,20 +173,27 @@ internal sealed class BatchCounter(LineCounter[] counters, Keywords?[] keywords,
         return labels;
     }
 
-    private static string CreateExample(ReadOnlySpan<byte> line)
+    private StreamPlan CreatePlan(LabelSet stream)
     {
-        using var plain = PlainText.StripColours(line[..Math.Min(line.Length, CountLimits.ExampleBytesMax)]);
-        return Encoding.UTF8.GetString(plain.Bytes);
+        Trigger[] triggers = [.. counters.Select((counter, number) =>
+            !counter.Filter.Selects(stream) ? Trigger.Never
+            : keywords[number] is not { } words || !words.AppliesTo(stream) ? Trigger.Always
+            : words.MayBeEscaped ? Trigger.KeywordOrEscape : Trigger.Keyword)];
+        // The level of a stream's labels wins over that of any text.
+        var needsLevels = LineLevels.OfStream(stream) is null && counters.Where((counter, number) =>
+            triggers[number] != Trigger.Never
+            && (counter.Filter.DetectsLevel || counter.Filter.Levels != LogFilter.AllLevels)).Any();
+        return new StreamPlan(triggers, needsLevels);
     }
 
-    private StreamPlan CreatePlan(LabelSet stream) => new([.. counters.Select((counter, number) =>
-        !counter.Filter.Selects(stream) ? Trigger.Never
-        : keywords[number] is not { } words || !words.AppliesTo(stream) ? Trigger.Always
-        : words.MayBeEscaped ? Trigger.KeywordOrEscape : Trigger.Keyword)]);
-
     /// <summary>The results that depend only on a stream's labels.</summary>
-    private sealed record StreamPlan(Trigger[] Triggers)
+    private sealed record StreamPlan(Trigger[] Triggers, bool NeedsLevels)
     {
+        public StreamLevels.Follower? Follower { get; set; }
+
+        /// <summary>Of the stream's current line; null unless <see cref="NeedsLevels"/>.</summary>
+        public LineLevel? Level { get; set; }
+
         public int[] Selected { get; } = List(Triggers, trigger => trigger != Trigger.Never);
 
         public int[] Always { get; } = List(Triggers, trigger => trigger == Trigger.Always);

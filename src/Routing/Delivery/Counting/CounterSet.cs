@@ -8,6 +8,7 @@ internal sealed class CounterSet
     private readonly LineCounter[] _counters;
     private readonly Keywords?[] _keywords;
     private readonly KeywordIndex _index;
+    private readonly StreamLevels _levels = new();
 
     /// <summary>At most one for each thread that has counted at the same time.</summary>
     private readonly ConcurrentQueue<BatchCounter> _idle = new();
@@ -27,7 +28,7 @@ internal sealed class CounterSet
     public bool IsReplay { get; init; }
 
     public BatchCounter Rent() =>
-        _idle.TryDequeue(out var idle) ? idle : new(_counters, _keywords, _index) { IsReplay = IsReplay };
+        _idle.TryDequeue(out var idle) ? idle : new(_counters, _keywords, _index, _levels) { IsReplay = IsReplay };
 
     public void Return(BatchCounter counter) => _idle.Enqueue(counter);
 }

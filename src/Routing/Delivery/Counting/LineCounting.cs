@@ -182,7 +182,8 @@ internal sealed class LineCounting(TimeProvider time)
     {
         if (_set is not { } set) return;
         var counter = set.Rent();
-        if (counter.Count(batch, targetOf, tenants) is { Count: > 0 } tallies) Add(source, destination, tallies, age);
+        var tallies = counter.Count(batch, destination, targetOf, tenants);
+        if (tallies.Count > 0) Add(source, destination, tallies, age);
         set.Return(counter);
     }
 
