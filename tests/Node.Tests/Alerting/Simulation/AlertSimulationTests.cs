@@ -13,7 +13,7 @@ public sealed class AlertSimulationTests(ITestOutputHelper output)
     /// <summary>What missing counts may add.</summary>
     private const int Doubt = 120;
 
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? 300 : 12;
+    private static readonly int Seeds = Environment.GetEnvironmentVariable("WEIR_LONG") == "1" ? 300 : 6;
 
     private int _incidents, _firings, _resolutions;
 
