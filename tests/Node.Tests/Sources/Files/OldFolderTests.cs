@@ -1,3 +1,4 @@
+using Weir.Node.Sources.Files.Tailing;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Sources.Files;
@@ -90,10 +91,10 @@ public sealed class OldFolderTests
         time.Advance(TimeSpan.FromSeconds(1));
         await using var files = new FileSourceFixture(time: time);
         files.Write("a.log", "read\n");
-        files.Write("b.log", "");
+        files.Write("b.log", new string('x', ReadGap.ShortReadBytes) + "\n"); // so its next read is not put off
         await files.StartAsync("a.log", "b.log");
         await files.UntilDurableAsync("a.log", 5);
-        await files.UntilDurableAsync("b.log", 0);
+        await files.UntilDurableAsync("b.log", ReadGap.ShortReadBytes + 1);
 
         // The clock stands still, so a.log is not read again. The line of b.log shows that inotify has been heard.
         if (appended.Length > 0) files.Write("a.log", appended);
