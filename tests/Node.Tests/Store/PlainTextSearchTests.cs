@@ -82,8 +82,9 @@ public sealed class PlainTextSearchTests : SearchTrial
 
     [Theory]
     [InlineData(1, false)]
-    [InlineData(2, true)]
-    public void A_summary_without_the_words_of_plain_text_is_not_used(byte version, bool isUsed)
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_summary_of_an_older_version_is_not_used(byte version, bool isUsed)
     {
         byte[] content = [version, .. new byte[13]];
 

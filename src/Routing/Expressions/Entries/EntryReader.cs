@@ -18,7 +18,8 @@ internal struct EntryReader
     /// <inheritdoc cref="EntryJoiner.IsOpen"/>
     public readonly bool IsOpen => _levels.IsOpen;
 
-    /// <summary>The level of the current entry: the highest of its lines so far.</summary>
+    /// <summary>The level of the current entry: its first line's. A later line can only raise a level below warn,
+    /// because a label that a regular expression took from a frame must not hide an error.</summary>
     public LineLevel EntryLevel { get; private set; }
 
     /// <summary>Whether a line is a whole entry, whatever comes before and after it.</summary>
@@ -43,7 +44,7 @@ internal struct EntryReader
         if (timestamp - _timestamp is > PauseMax or < -PauseMax) _levels = default;
         _timestamp = timestamp;
         var level = _levels.Next(ofStream, metadata, line, timestamp);
-        if (!Continues || level > EntryLevel) EntryLevel = level;
+        if (!Continues || (EntryLevel < LineLevel.Warn && level > EntryLevel)) EntryLevel = level;
         return level;
     }
 }

@@ -69,7 +69,8 @@ public sealed class EntrySearchTests : SearchTrial
     {
         var store = OpenStore();
         Store(store, new { unit = "u", level = "error" }, (1, Failed));
-        Store(store, new { unit = "u", level = "info" }, (0, "started"), (2, Thrown), (3, Frame), (4, Cause));
+        Store(store, new { unit = "u", level = "info" }, (0, "started"), (2, Thrown), (3, Frame));
+        Store(store, new { unit = "u", level = "crit" }, (4, Cause));
         await using var rig = await StartAsync(store);
 
         Assert.Equal(Error, await FindAsync(rig, "level=error"));

@@ -25,7 +25,8 @@ export function createJoiner() {
       const continues = entry && (entry.timestamp !== line.timestamp || entry.line !== line.line);
       if (continues) {
         entry.rest.push(line);
-        if (levels.indexOf(line.level) > levels.indexOf(entry.level)) entry.level = line.level;
+        const rank = levels.indexOf(entry.level);
+        if (rank < levels.indexOf('warn') && levels.indexOf(line.level) > rank) entry.level = line.level;
       } else open.set(key, { ...line, rest: [] });
       changed.add(open.get(key));
       if (open.size > openMax) open.delete(open.keys().next().value);

@@ -4,7 +4,7 @@ import { useAnswer } from '../api.js';
 import { countCutBytes, createJoiner, linesOf, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { hasLabel, toggleLabel } from '../filter.js';
-import { count, exactly, nanoseconds } from '../format.js';
+import { count, exactly, many, nanoseconds } from '../format.js';
 import { marked } from '../message.js';
 import { Failure, Waiting } from '../parts.js';
 import { html, useEffect, useMemo, useRef, useState } from '../preact.js';
@@ -72,6 +72,7 @@ export function OpenLine({ query, listed, marks, go, close, isOldestFirst, colum
       <header>
         <p>${line && html`<b>${exactly(nanoseconds(line.timestamp))}</b> <span class="soft">${[
           line.node_name, line.source, line.tenant && `tenant ${line.tenant}`, states[line.state],
+          line.rest?.length > 0 && many(line.rest.length + 1, 'line'),
         ].filter(Boolean).map(showControls).join(' · ')}</span>`}</p>
         ${(data?.has_more || shown.length < near.length) && index >= 0 && around < aroundMax && html`
           <button type="button" onClick=${() => go({ around: `${Math.min(around * 5, aroundMax)}` })}>
