@@ -137,7 +137,7 @@ public sealed class AlertSimulationTests(ITestOutputHelper output)
                 .AsSpan(Math.Max(notice.ActiveAt, 0)..(notice.FiredAt + 1)).Contains(true);
         }
 
-        var isOver = !rule.Evaluate(lines, End, isSure: false)[^100..].Contains(true);
+        var isOver = !rule.Evaluate(lines, End, isSure: false).AsSpan(^100).Contains(true);
         if (isOver && notices.LastOrDefault() is { ResolvedAt: null }) yield return "it was never resolved";
     }
 }
