@@ -10,7 +10,7 @@ namespace Weir.Node.Alerting.Notifying;
 /// <summary>Writes a notification as plain text for people.</summary>
 internal static class ChatText
 {
-    private const int AlertsShownMax = 5, LineLengthMax = 600;
+    private const int AlertsShownMax = 5, OthersNamedMax = 30, LineLengthMax = 600;
 
     private static readonly string[] SummaryNames =
         ["summary", "description", "message", AlertRule.ConditionAnnotation];
@@ -48,6 +48,10 @@ internal static class ChatText
 
         if (total - Math.Min(alerts.Count, AlertsShownMax) is > 0 and var more)
             lines.AddRange("", $"and {Amount.Of(more, "more", "more")}: see weir alerts");
+        // They may have ended before anybody looks, so the message says at least where they were.
+        var others = alerts.Skip(AlertsShownMax).Select(alert => string.Join(", ", ListLabels(alert)))
+            .Where(labels => labels.Length > 0).Take(OthersNamedMax).ToList();
+        if (others.Count > 0) lines.Add($"Their labels: {string.Join("; ", others)}");
         return string.Join('\n', lines.Select(line => Flatten(FaultText.Cut(line, LineLengthMax))));
     }
 
@@ -59,6 +63,12 @@ internal static class ChatText
             : Encoding.UTF8.GetString(bytes, 0, bytesMax - "…"u8.Length).TrimEnd('\ufffd') + "…";
     }
 
+    private static List<string> ListLabels(AlertRecord alert) =>
+    [
+        .. alert.Labels.Where(label => label.Key is not ("alertname" or "tenant"))
+            .Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal),
+    ];
+
     /// <param name="shown">The annotations of earlier alerts, which are not repeated.</param>
     private static IEnumerable<string> Describe(AlertRecord alert, HashSet<string> shown)
     {
@@ -66,8 +76,7 @@ internal static class ChatText
         var isResolved = alert.ResolvedAt > 0 && !alert.IsRemoved;
         if (alert.Annotations.TryGetValue("summary", out var summary))
             yield return isResolved ? $"Resolved: {summary}" : summary;
-        var labels = alert.Labels.Where(label => label.Key is not ("alertname" or "tenant"))
-            .Select(label => $"{label.Key}={label.Value}").Order(StringComparer.Ordinal).ToList();
+        var labels = ListLabels(alert);
         if (labels.Count > 0) yield return $"Labels: {string.Join(", ", labels)}";
         if (alert.Node.Length > 0) yield return $"Last seen on: {alert.Node}";
         yield return $"Since: {Notification.FormatTime(alert.ActiveAt)}"
