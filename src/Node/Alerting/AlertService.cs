@@ -83,7 +83,7 @@ internal sealed class AlertService : IAsyncDisposable
         State.NoteReload();
     }
 
-    public List<RuleStatus> ListRules() => State.ListRules(Context.ListDestinations());
+    public List<RunningRule> ListRules() => State.ListRules(Context.ListDestinations());
 
     public Task RunAsync(Supervisor parent, Func<IReadOnlyList<ComponentState>> listComponents, CancellationToken stop)
     {

@@ -42,14 +42,14 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
             [.. rules.OrderBy(rule => rule.Name, StringComparer.Ordinal)], [.. problems.Select(fault => fault.Cause)]);
     }
 
-    private static RuleView Describe(RuleStatus status, IEnumerable<AlertRecord> alerts, AlertSettings settings)
+    private static RuleView Describe(RunningRule running, IEnumerable<AlertRecord> alerts, AlertSettings settings)
     {
-        var rule = status.Rule;
+        var rule = running.Rule;
         var state = alerts.Any(alert => alert.FiredAt > 0) ? "firing" : alerts.Any() ? "pending" : "inactive";
         return new RuleView(
             rule.Id, rule.Name, state, rule.Condition, rule.For.TotalSeconds, rule.File, rule.Expression.Scope.Tenants,
-            [.. status.Values.Select(one => double.IsFinite(one.Value ?? 0) ? one : one with { Value = null })],
+            [.. running.Values.Select(one => double.IsFinite(one.Value ?? 0) ? one : one with { Value = null })],
             [.. settings.Receivers.Where(receiver => receiver.MayAccept(rule)).Select(receiver => receiver.Name)],
-            status.IsKept);
+            running.IsKept);
     }
 }

@@ -136,12 +136,12 @@ internal sealed class AlertState
         }
     }
 
-    public List<RuleStatus> ListRules(LogDestinations destinations)
+    public List<RunningRule> ListRules(LogDestinations destinations)
     {
         lock (_gate)
         {
             var now = ReadClock();
-            return RuleStatus.List(new EvaluationRound(GetRules(now), destinations, now), _memory);
+            return RunningRule.List(new EvaluationRound(GetRules(now), destinations, now), _memory);
         }
     }
 
