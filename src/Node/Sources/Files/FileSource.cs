@@ -269,6 +269,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
 
         // All claim what they have read before anyone opens what another's file is named now.
         foreach (var (tail, positions) in added) tail.Recover(positions);
+        _shown = [.. _tails.Values]; // a file is listed before its first line arrives
         foreach (var (tail, _) in added) tail.Start();
     }
 
