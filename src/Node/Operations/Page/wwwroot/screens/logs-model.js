@@ -105,7 +105,7 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   const stop = useRef(new AbortController());
   /**
    * @param {Record<string, string | number>} more
-   * @param {(before: Held, page: Held) => Partial<Held>} take
+   * @param {(before: Held, page: Omit<Held, 'searched'>) => Partial<Held>} take
    */
   const load = async (more, take) => {
     const { signal } = stop.current;
