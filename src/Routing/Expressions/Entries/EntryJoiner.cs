@@ -203,6 +203,7 @@ internal struct EntryJoiner
         Grammar.Python when StackTraces.IsPythonException(line) => Grammar.Frames,
         Grammar.Go when StackTraces.IsGoFunction(line) => Grammar.Go,
         Grammar.Plain when _announces && StackTraces.IsFirstGoFunction(line) => Grammar.Go,
+        Grammar.Plain when _announces && _hasTime && StackTraces.IsQualifiedClass(line) => Grammar.Message,
         Grammar.NodeThrown => line[0] == '^' ? Grammar.NodeThrown : Grammar.Frames,
         Grammar.Message when shape.Level == LineLevel.Unknown && _messageLines < MessageLinesMax => Grammar.Message,
         _ => null,

@@ -53,11 +53,15 @@ internal static class LevelWords
         var name = LevelNames.Find(word);
         var isName = name.Spelling == LevelSpelling.Any || word.SequenceEqual("SEVERE"u8);
         if (name.Level == LineLevel.Unknown || !isName || IsPartOfName(before, after)) return LineLevel.Unknown;
-        if (isInCapitals || isInBrackets) return name.Level;
+        if (isInCapitals || isInBrackets) return IsSetting(before) ? LineLevel.Unknown : name.Level;
         // "stack trace:" and "more info:" end a phrase.
         var endsPhrase = name.Level == LineLevel.Trace || before.EndsWith("ore "u8);
         return endsPhrase || IsNothing(after[(colon + 1)..]) ? LineLevel.Unknown : name.Level;
     }
+
+    /// <summary>"Setting the log level to DEBUG", "level set to ERROR".</summary>
+    private static bool IsSetting(ReadOnlySpan<byte> before) =>
+        (before.EndsWith(" to "u8) || before.EndsWith(" is "u8)) && before.IndexOf("evel "u8) >= 0;
 
     private static LineLevel OfPair(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rest)
     {

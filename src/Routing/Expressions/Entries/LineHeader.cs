@@ -141,7 +141,7 @@ internal ref struct LineHeader
         var level = LevelNames.OfLetter(word[0]);
         if (level == LineLevel.Unknown) return level;
         var tail = word[1..];
-        var isDate = tail.Length is 4 or 8 && Timestamps.IsDigits(tail);
+        var isDate = tail.Length is 4 or 6 or 8 && Timestamps.IsDigits(tail);
         if (isDate && Timestamps.StartsWithClock(after.TrimStart((byte)' ')))
         {
             NoteTime();

@@ -78,16 +78,24 @@ internal static class StackTraces
         ("panic: ", TracePart.GoPanic), ("panic serving ", TracePart.GoPanic), ("fatal error: ", TracePart.GoPanic),
         ("SIGSEGV: ", TracePart.GoPanic), ("SIGABRT: ", TracePart.GoPanic), ("runtime stack:", TracePart.Goroutine),
         ("Caused by:", TracePart.Cause), ("Wrapped by: ", TracePart.Cause), ("---> ", TracePart.Cause),
+        ("Causing: ", TracePart.Cause),
         ("[previous exception] ", TracePart.Heading), ("[stacktrace]", TracePart.Heading),
         ("Stack trace:", TracePart.Heading), ("PHP Stack trace:", TracePart.Heading),
         ("stack backtrace:", TracePart.Heading), ("Stack backtrace:", TracePart.Heading),
         ("--- End of ", TracePart.Heading), ("Emitted 'error' event", TracePart.Heading),
         ("[signal SIG", TracePart.Trailer), ("created by ", TracePart.Trailer), ("PC=0x", TracePart.Trailer),
         ("...", TracePart.Trailer), ("PHP  ", TracePart.Trailer), ("Did you mean?", TracePart.Trailer),
-        ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer), ("DETAIL:  ", TracePart.Trailer),
-        ("(Background on this error", TracePart.Trailer), ("(Use `node --trace", TracePart.Trailer),
+        ("(Use `node --trace", TracePart.Trailer),
         ("Node.js v", TracePart.End), ("exit status ", TracePart.End), ("note: run with `RUST_", TracePart.End),
         ("note: Some details are omitted", TracePart.End),
+
+        // What database drivers add to an exception: psycopg, SQLAlchemy, MyBatis and SqlClient.
+        ("LINE ", TracePart.Trailer), ("DETAIL:  ", TracePart.Trailer), ("HINT:  ", TracePart.Trailer),
+        ("CONTEXT:  ", TracePart.Trailer), ("[SQL: ", TracePart.Trailer), ("[parameters: ", TracePart.Trailer),
+        ("(Background on this error", TracePart.Trailer), ("### Error querying ", TracePart.Trailer),
+        ("### Error updating ", TracePart.Trailer), ("### The error ", TracePart.Trailer),
+        ("### SQL: ", TracePart.Trailer), ("### Cause: ", TracePart.Trailer),
+        ("ClientConnectionId:", TracePart.Trailer), ("Error Number:", TracePart.Trailer),
     ]);
 
     /// <param name="line">One line, without colours.</param>
@@ -104,6 +112,8 @@ internal static class StackTraces
             case '#' when text is [_, >= (byte)'0' and <= (byte)'9', ..]: return TracePart.Trailer;
             case 'g' when text.StartsWith("goroutine "u8) && text.EndsWith("]:"u8): return TracePart.Goroutine;
             case 'N' when text.StartsWith("Next "u8) && IsException(text[5..], out _): return TracePart.Cause;
+            // Dropwizard marks each line of a trace.
+            case '!' when text is [_, (byte)' ', > (byte)'!', ..]: return Classify(text[2..]);
             // Some senders trim the indentation.
             case 'a' when text.StartsWith("at "u8) && IsCall(text[3..]): return TracePart.Frame;
             default: return ClassifyLocation(text);
@@ -154,6 +164,17 @@ internal static class StackTraces
             && (length < 0 || line[length] == ':' || line[length..].StartsWith("<locals>"u8));
     }
 
+    /// <summary>A class with its package or module, alone or before a colon. After a message that announces a trace,
+    /// it is the exception, whatever its name: <c>org.apache.axis2.AxisFault: …</c>.</summary>
+    public static bool IsQualifiedClass(ReadOnlySpan<byte> line)
+    {
+        var name = TakeName(line);
+        var after = line[name.Length..];
+        var dot = name.LastIndexOfAny((byte)'.', (byte)':');
+        return dot > 0 && char.IsAsciiLetter((char)name[0]) && (after.IsEmpty || after.StartsWith(": "u8))
+            && name[(dot + 1)..] is [>= (byte)'A' and <= (byte)'Z', _, ..] && !LevelNames.IsInCapitals(name[dot..]);
+    }
+
     /// <summary>The function of a Go frame, with its arguments or, as loggers print it, without.</summary>
     public static bool IsGoFunction(ReadOnlySpan<byte> line)
     {
@@ -198,25 +219,29 @@ internal static class StackTraces
     {
         isQualified = false;
         if (text.IsEmpty || !char.IsAsciiLetter((char)text[0])) return false;
-        var length = 0;
-        while (true)
-        {
-            var run = text[length..].IndexOfAnyExcept(NameBytes);
-            length = run < 0 ? text.Length : length + run;
-            if (!text[length..].StartsWith("::"u8)) break;
-            length += 2;
-        }
-
-        var name = text[..length];
-        var isException = name.EndsWith("Exception"u8) || name.EndsWith("Throwable"u8);
-        if (!isException && !name.EndsWith("Error"u8)) return false;
+        var name = TakeName(text);
+        var after = text[name.Length..];
+        var isException = name.EndsWith("Exception"u8) || name.EndsWith("Throwable"u8) || name.EndsWith("Error"u8)
+            || name.IndexOf("Exception$"u8) > 0 // a nested class
+            || (after.StartsWith(" ("u8) && after.EndsWith("):"u8) && name.Contains((byte)':')); // any in Rails
+        if (!isException) return false;
         isQualified = name.IndexOfAny(".:\\"u8) > 0;
-        var after = text[length..];
         if (after.IsEmpty) return isQualified || name.Length > "Exception".Length;
         if (after[0] == ':') return !LevelWords.IsNothing(after[1..]);
         // Node.js writes "Error [ERR_X]: text", .NET "X (0x80004005): text", and Rails "X (text):".
         return (after.StartsWith(" ["u8) && after.IndexOf("]: "u8) > 0)
             || (after.StartsWith(" ("u8) && after.IndexOf("):"u8) > 0);
+    }
+
+    /// <summary>The name of a class at the start of the text, with its namespace.</summary>
+    private static ReadOnlySpan<byte> TakeName(ReadOnlySpan<byte> text)
+    {
+        for (var length = 0; ; length += 2)
+        {
+            var run = text[length..].IndexOfAnyExcept(NameBytes);
+            length = run < 0 ? text.Length : length + run;
+            if (!text[length..].StartsWith("::"u8)) return text[..length];
+        }
     }
 
     /// <summary>Lines that start with a place in a source file: Ruby's, and the first of a crash of Node.js.</summary>

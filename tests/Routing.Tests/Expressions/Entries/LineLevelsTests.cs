@@ -53,6 +53,7 @@ public sealed class LineLevelsTests
     [InlineData("warn", "/app/a.py:3: DeprecationWarning: use b")]
     [InlineData("error", "E0131 08:00:00.000001       1 sync.go:12] cannot list")]
     [InlineData("warn", "2026-01-31T08:00:00.001Z\twarn\tads\tslow")]
+    [InlineData("warn", "W260131 08:00:00.000001 12 node.go:12  slow")]
     [InlineData("fatal", "FATA[0000] no port")]
     [InlineData("error", "8:00AM ERR cannot decode")]
     [InlineData("error", "2026-01-31 08:00:00.000001 E | raft: lost")]
@@ -77,6 +78,7 @@ public sealed class LineLevelsTests
     [InlineData("info", "1:M 31 Jan 2026 08:00:00.001 * Ready")]
     [InlineData("debug", "01-31 08:00:00.001  1702  2395 D Window: drawn")]
     [InlineData("error", "2026.01.31 08:00:00.000001 [ 7 ] {} <Error> Storage: lost")]
+    [InlineData("error", "### ERROR: no backup")]
     [InlineData("error", "<3>cannot mount")]
     [InlineData("info", "<14>Jan 31 08:00:00 web cron[7]: started")]
     [InlineData("error", "<14>Jan 31 08:00:00 web shop[7]: ERROR no disk")]
@@ -109,6 +111,9 @@ public sealed class LineLevelsTests
     [InlineData("/app/config.js:14")]
     [InlineData("Could not pay:\nTraceback (most recent call last):\n  File \"a.py\", line 1\nKeyError: 1")]
     [InlineData("Jan 31, 2026 8:00:00 AM shop.Start run\nSEVERE: no listener")]
+    [InlineData("feign.FeignException$NotFound: [404] during [GET]")]
+    [InlineData("ActiveRecord::RecordNotFound (no user 7):")]
+    [InlineData("the job has changed its state to ERROR")]
     [InlineData("node 7 of the rack reports an ERROR in its fan")]
     [InlineData("[01.31 08:00:00] chat.exe - example.com:80 error : cancelled")]
     [InlineData("the worker has stopped with level=error today")]
@@ -123,6 +128,7 @@ public sealed class LineLevelsTests
     [InlineData("sync done, err: <nil>")]
     [InlineData("starting with LOG_LEVEL=ERROR and --log-level=debug")]
     [InlineData("Debug mode is off")]
+    [InlineData("2026-01-31 08:00:00 the log level is set to ERROR")]
     [InlineData("see the stack trace: none, more info: none")]
     [InlineData("2026-01-31T08:00:00Z stdout F done")]
     [InlineData("2026-01-31 08:00:00 - started")]
@@ -168,6 +174,7 @@ public sealed class LineLevelsTests
             " ", "\t", "\n", "\r", "\"", "\\", "[", "]", "(", ")", "{", "}", "<", ">", ":", "::", "=", "|", "/", ".",
             ",", "-", "'", "\e[1m", "é", "1", "500", "08:00:00", "E0131", "E", "Error", "level", "\"msg\":", "GET",
             "] \"", "{\"", ":in `", "at ", "panic: ", "node:", "stdout", "thread '", " panicked at ", "\"log\":",
+            "! ",
         ];
         Fuzz.Run(20_000, random =>
         {

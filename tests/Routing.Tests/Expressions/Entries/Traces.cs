@@ -56,6 +56,48 @@ internal static class Traces
         ("info", "java.io.IOException", "08:00:00 INFO It failed\njava.io.IOException: reset\n\tat a.B.c(B.java:1)"),
         ("error", "Exception in thread", "Exception in thread \"main\" java.lang.Error: x\n\tat a.B.c(B.java:1)"),
         ("error", "", "2026-01-31T08:00:00Z\tERROR\tx\nmain.reserve\n\t/src/a.go:7\nruntime.main\n\t/go/p.go:2"),
+        ("error", "", "08:00:00 ERROR no answer\norg.shop.SoapFault: refused\n\tat a.B.c(B.java:1)"),
+        ("error", "feign.Feign", "08:00:00 ERROR x\nfeign.FeignException$NotFound: [404]\n\tat a.B.c(B.java:1)"),
+        ("error", "! java.io.IOException", """
+            ERROR [2026-01-31 08:00:00,001] shop.Errors: no answer
+            ! java.io.IOException: reset
+            ! at shop.Store.open(Store.java:58)
+            ! ... 4 common frames omitted
+            ! Causing: shop.StoreException: closed
+            ! at shop.Pool.open(Pool.java:200)
+            """),
+        ("error", "org.shop.PersistenceException", """
+            08:00:00 ERROR no order
+            org.shop.PersistenceException:
+            ### Error querying database.  Cause: java.sql.SQLException: closed
+            ### The error may exist in orders.xml
+            	at org.shop.Store.open(Store.java:58)
+            """),
+        ("error", "shop.Unavailable", """
+            Traceback (most recent call last):
+              File "/app/db.py", line 31, in load
+            psycopg2.errors.UndefinedColumn: column "totl" does not exist
+            LINE 1: SELECT totl FROM orders
+                           ^
+            HINT:  Perhaps you meant to reference the column "orders.total".
+
+
+            The above exception was the direct cause of the following exception:
+
+            Traceback (most recent call last):
+              File "/app/orders.py", line 17, in load
+            shop.Unavailable: no order
+            """),
+        ("error", "Shop.StoreException", """
+            2026-01-31 08:00:00.001 +00:00 [ERR] no order
+            Shop.StoreException: outer
+             ---> Microsoft.Data.SqlClient.SqlException (0x80131904): timeout
+               at Shop.Store.Open() in /src/Store.cs:line 41
+            ClientConnectionId:00000000-0000-0000-0000-000000000000
+            Error Number:-2,State:0,Class:11
+               --- End of inner exception stack trace ---
+               at Program.Main()
+            """),
         ("error", "Npgsql.PostgresException", """
             fail: Shop.Login[1]
                   An unhandled exception has occurred.
