@@ -74,6 +74,7 @@ internal static class StackTraces
         ("Exception in thread ", TracePart.Uncaught), ("Exception ignored ", TracePart.Uncaught),
         ("Unhandled exception. ", TracePart.Uncaught), ("Unhandled Exception:", TracePart.Uncaught),
         ("Stack overflow.", TracePart.Uncaught), ("Uncaught ", TracePart.BareException),
+        ("runtime error: ", TracePart.BareException),
         ("terminate called ", TracePart.BareException), ("Segmentation fault", TracePart.BareException),
         ("panic: ", TracePart.GoPanic), ("panic serving ", TracePart.GoPanic), ("fatal error: ", TracePart.GoPanic),
         ("SIGSEGV: ", TracePart.GoPanic), ("SIGABRT: ", TracePart.GoPanic), ("runtime stack:", TracePart.Goroutine),
@@ -82,6 +83,7 @@ internal static class StackTraces
         ("[previous exception] ", TracePart.Heading), ("[stacktrace]", TracePart.Heading),
         ("Stack trace:", TracePart.Heading), ("PHP Stack trace:", TracePart.Heading),
         ("stack backtrace:", TracePart.Heading), ("Stack backtrace:", TracePart.Heading),
+        ("Error has been observed at ", TracePart.Heading), ("Original Stack Trace:", TracePart.Heading),
         ("--- End of ", TracePart.Heading), ("Emitted 'error' event", TracePart.Heading),
         ("[signal SIG", TracePart.Trailer), ("created by ", TracePart.Trailer), ("PC=0x", TracePart.Trailer),
         ("...", TracePart.Trailer), ("PHP  ", TracePart.Trailer), ("Did you mean?", TracePart.Trailer),
@@ -227,7 +229,10 @@ internal static class StackTraces
         if (!isException) return false;
         isQualified = name.IndexOfAny(".:\\"u8) > 0;
         if (after.IsEmpty) return isQualified || name.Length > "Exception".Length;
+        // Logback writes ": null" for an exception without a message.
+        if (isQualified && after.SequenceEqual(": null"u8)) return true;
         if (after[0] == ':') return !LevelWords.IsNothing(after[1..]);
+        if (after[0] == '[') return name.EndsWith("Exception"u8); // Elasticsearch
         // Node.js writes "Error [ERR_X]: text", .NET "X (0x80004005): text", and Rails "X (text):".
         return (after.StartsWith(" ["u8) && after.IndexOf("]: "u8) > 0)
             || (after.StartsWith(" ("u8) && after.IndexOf("):"u8) > 0);
@@ -244,7 +249,8 @@ internal static class StackTraces
         }
     }
 
-    /// <summary>Lines that start with a place in a source file: Ruby's, and the first of a crash of Node.js.</summary>
+    /// <summary>Lines that start with a place in a source file: Ruby's, Gin's, and the first of a crash of
+    /// Node.js.</summary>
     private static TracePart ClassifyLocation(ReadOnlySpan<byte> text)
     {
         if (text[0] is (>= (byte)'0' and <= (byte)'9') or (byte)'[') return TracePart.None;
@@ -256,6 +262,13 @@ internal static class StackTraces
             var spaces = text[..method].Count((byte)' ');
             if (spaces != 0 && (spaces != 2 || text.IndexOf(") "u8) < 0)) return TracePart.None;
             return text[method..].IndexOf("': "u8) > 0 ? TracePart.RubyException : TracePart.Frame;
+        }
+
+        if (text[^1] == ')' && text.IndexOf(" (0x"u8) is > 0 and var address)
+        {
+            var place = text[..address];
+            var isPlace = !place.Contains((byte)' ') && place.TrimEnd("0123456789"u8) is [_, .., (byte)':'];
+            return isPlace ? TracePart.Frame : TracePart.None;
         }
 
         if (!char.IsAsciiDigit((char)text[^1]) || text.Contains((byte)' ')) return TracePart.None;

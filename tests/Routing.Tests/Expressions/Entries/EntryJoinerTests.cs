@@ -35,6 +35,7 @@ public sealed class EntryJoinerTests
     [InlineData("Warning: slow\nError: no disk\nError: no file\nretrying")]
     [InlineData("2026-01-31 08:00:00 ERROR no disk\nplain text\nexample.com\n#5 DONE\n}")]
     [InlineData("2026-01-31 08:00:00 ERROR no disk\nexample.com: down\nREADME.TXT\n! rejected\n### Summary")]
+    [InlineData("2026-01-31 08:00:00 ERROR no disk\nopened port:7 (0x07)\nLastError: null")]
     [InlineData("ERROR no disk\nshop.Store: opened")]
     [InlineData("2026-01-31 08:00:00 INFO served\nshop.Store: opened")]
     [InlineData("{\"level\":\"error\"}\n  indented")]

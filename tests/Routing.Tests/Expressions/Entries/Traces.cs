@@ -58,6 +58,23 @@ internal static class Traces
         ("error", "", "2026-01-31T08:00:00Z\tERROR\tx\nmain.reserve\n\t/src/a.go:7\nruntime.main\n\t/go/p.go:2"),
         ("error", "", "08:00:00 ERROR no answer\norg.shop.SoapFault: refused\n\tat a.B.c(B.java:1)"),
         ("error", "feign.Feign", "08:00:00 ERROR x\nfeign.FeignException$NotFound: [404]\n\tat a.B.c(B.java:1)"),
+        ("error", "java.lang.Null", "ERROR no cart\njava.lang.NullPointerException: null\n\tat a.B.c(B.java:1)"),
+        ("warn", "NodeException", "[08:00:00][WARN ] no shard\nNodeException[[a] closed]\n\tat a.B.c(B.java:1)"),
+        ("error", "java.io.IOException", """
+            java.io.IOException: reset
+            	Suppressed: reactor.core.publisher.FluxOnAssembly$OnAssemblyException:
+            Error has been observed at the following site(s):
+            	*__checkpoint ⇢ HTTP GET "/cart"
+            Original Stack Trace:
+            		at shop.Cart.open(Cart.java:58)
+            """),
+        ("error", "runtime error", """
+            runtime error: index out of range [1] with length 0
+            /src/cart.go:12 (0x7a4f1c)
+            	show: item := items[1]
+            /usr/local/go/src/runtime/asm_amd64.s:1700 (0x47b2a0)
+            	goexit: BYTE	$0x90
+            """),
         ("error", "! java.io.IOException", """
             ERROR [2026-01-31 08:00:00,001] shop.Errors: no answer
             ! java.io.IOException: reset
