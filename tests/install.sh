@@ -55,6 +55,9 @@ if [[ ${1:-all} != fast && ${1:-all} != simulations ]]; then
   need_conda kube-apiserver kubernetes kubernetes-server etcd
   need_conda helm helm kubernetes-helm=4.2.0
   need_conda actionlint actionlint actionlint=1.7.12
+elif [[ $1 = fast && -n ${CI:-} ]]; then
+  # A contributor's run may skip the tests that write journal files. In CI, a skip is a failure.
+  need /lib/systemd/systemd-journal-remote systemd-journal-remote
 fi
 [ "${#missing[@]}" -gt 0 ] || exit 0
 
