@@ -1,5 +1,6 @@
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Relabeling;
+using Weir.Support;
 using static Weir.Node.Tests.Docker.LogText;
 using static Weir.Node.Tests.Docker.SourceTrial;
 
@@ -231,6 +232,7 @@ public sealed class DockerSourceTests
         await trial.StartAsync(Target("job"));
         await trial.Receiver.LinesAsync(1);
         await trial.Engine.RequestedAsync("/containers/job/json", times: 2);
+        await Signals.PollAsync("the end of the log", () => trial.Tails is [{ State: "waiting" }]);
 
         await trial.StopAsync();
         var asked = trial.Engine.Requests.Count(request => request.Contains("/job/logs"));
