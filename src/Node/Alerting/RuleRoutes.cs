@@ -35,7 +35,7 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
     {
         var settings = service.Settings;
         var alerts = service.State.List().Active.ToLookup(alert => alert.Rule);
-        var rules = service.ListRules().Select(status => Describe(status, alerts[status.Rule.Id], settings));
+        var rules = service.ListRules().Select(running => Describe(running, alerts[running.Rule.Id], settings));
         var problems = settings.Faults.Where(fault =>
             fault.Kind == AlertFaults.RuleInvalid || fault.Kind == NotificationFaults.UnknownLevel);
         return new RulesAnswer(
@@ -48,7 +48,7 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
         var state = alerts.Any(alert => alert.FiredAt > 0) ? "firing" : alerts.Any() ? "pending" : "inactive";
         return new RuleView(
             rule.Id, rule.Name, state, rule.Condition, rule.For.TotalSeconds, rule.File, rule.Expression.Scope.Tenants,
-            [.. running.Values.Select(one => double.IsFinite(one.Value ?? 0) ? one : one with { Value = null })],
+            running.Values,
             [.. settings.Receivers.Where(receiver => receiver.MayAccept(rule)).Select(receiver => receiver.Name)],
             running.IsKept);
     }
