@@ -24,10 +24,14 @@ internal sealed class AlertSettings
     /// <param name="previous">Supplies the rules of the files that are unchanged.</param>
     public AlertSettings(AlertingOptions? block, Func<string, string?> getVariable, AlertSettings? previous)
     {
+        Topics = NotifyOn.Parse(getVariable(NotifyOn.Variable), Faults);
         Options = block ?? new AlertingOptions();
+        // The receivers of the block have not asked for fewer messages.
+        if (!Topics.HasFlag(NotifyTopics.Problems) && Options.Receivers.Count == 0)
+            Options = Options with { Problems = AlertedProblems.None };
         _scope = new RuleScope(Options.Tenants, Options.Destination, Options.ExampleLines);
         var url = new Secret(getVariable(UrlVariable) ?? "");
-        if (block is null && url.IsEmpty) return;
+        if (block is null && url.IsEmpty && Topics == NotifyTopics.Problems) return;
 
         if (!url.IsEmpty) AddReceiver(new() { Name = UrlVariable, Url = url, Type = getVariable(TypeVariable) ?? "" });
         foreach (var receiver in Options.Receivers) AddReceiver(receiver);
@@ -39,7 +43,8 @@ internal sealed class AlertSettings
         if (Receivers.Count == 0 && Rules.Count > 0) Faults.Add(NotificationFaults.Unrouted.Create().With("all", true));
 
         Digest = AlertRule.Hash([
-            $"{Options.Problems} {Options.ProblemsFor}", .. Rules.Select(rule => rule.Digest),
+            $"{Options.Problems} {Options.ProblemsFor}{(Topics.HasFlag(NotifyTopics.Host) ? " host" : "")}",
+            .. Rules.Select(rule => rule.Digest),
             .. Receivers.Select(one => $"{one.Name} {one.Type} {one.Url} {string.Join(',', one.Options.Match)} "
                 + $"{string.Join(',', one.Options.Tenants)} {one.Options.GroupInterval} {one.Options.RepeatInterval}"
                 + one.Options.Body.Reveal())
@@ -47,6 +52,8 @@ internal sealed class AlertSettings
     }
 
     public AlertingOptions Options { get; }
+
+    public NotifyTopics Topics { get; }
 
     /// <summary>Writers compare it. "" if alerting is not configured.</summary>
     public string Digest { get; } = "";

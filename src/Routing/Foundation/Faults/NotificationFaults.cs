@@ -20,6 +20,13 @@ internal static class NotificationFaults
         Remedy = "[[write {meant}; ]]the levels are trace, debug, info, warn, error, critical and fatal",
     };
 
+    public static readonly FaultKind UnknownTopic = new("alert.unknown_topic", FaultLevel.Warning)
+    {
+        Meaning = "`WEIR_NOTIFY_ON` has a word that Weir does not know. The other words apply, and problems are sent.",
+        Cause = "WEIR_NOTIFY_ON has the unknown word {subject}",
+        Remedy = "[[write {meant}; ]]set it to a comma-separated list of problems, errors and host, and restart Weir",
+    };
+
     public static readonly FaultKind BodyInvalid = new("alert.body_invalid", FaultLevel.Warning)
     {
         Meaning = "The `body` template of a receiver is invalid, or fails on an alert.",

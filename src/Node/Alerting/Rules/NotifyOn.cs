@@ -1,0 +1,36 @@
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Alerting.Rules;
+
+/// <summary>The kinds of messages that <c>WEIR_NOTIFY_ON</c> asks for.</summary>
+[Flags]
+internal enum NotifyTopics : byte { None = 0, Problems = 1, Errors = 2, Host = 4 }
+
+/// <summary>Reads <c>WEIR_NOTIFY_ON</c>, which turns on alerts without an <c>alerting</c> block.</summary>
+internal static class NotifyOn
+{
+    public const string Variable = "WEIR_NOTIFY_ON";
+
+    private static readonly string[] Words = ["problems", "errors", "host"];
+    private static readonly char[] Separators = [',', ' ', '\t'];
+
+    /// <summary>The rule that <c>errors</c> stands for.</summary>
+    public static AlertRuleOptions ErrorRule { get; } = new() { Name = "NewError", Filter = "level>=error" };
+
+    /// <param name="faults">Gets one for each unknown word.</param>
+    public static NotifyTopics Parse(string? text, List<Fault> faults)
+    {
+        var topics = NotifyTopics.None;
+        foreach (var word in (text ?? "").Split(Separators, StringSplitOptions.RemoveEmptyEntries).Distinct())
+        {
+            var index = Array.FindIndex(Words, known => known.Equals(word, StringComparison.OrdinalIgnoreCase));
+            // The word can be a misspelt "problems", and a mistake must not silence them.
+            topics |= index < 0 ? NotifyTopics.Problems : (NotifyTopics)(1 << index);
+            if (index < 0)
+                faults.Add(NotificationFaults.UnknownTopic.Create(word).With("meant", Suggestion.Closest(word, Words)));
+        }
+
+        return topics == NotifyTopics.None ? NotifyTopics.Problems : topics;
+    }
+}
