@@ -64,12 +64,15 @@ internal sealed class ContainerSources : ISources
     {
         // A frame a line: the stream (1 is stdout), three zeros, the length; then the time, a space and the line.
         var time = Encoding.ASCII.GetBytes($"{TimeProvider.System.GetUtcNow().UtcDateTime:O} ");
-        var frame = new byte[8 + time.Length + lines.Length];
-        frame[0] = 1;
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(4), frame.Length - 8);
-        time.CopyTo(frame, 8);
-        lines.CopyTo(frame.AsSpan(8 + time.Length));
-        foreach (var reader in _readers[source]) reader.TryWrite(frame);
+        for (int length; (length = lines.IndexOf((byte)'\n') + 1) > 0; lines = lines[length..])
+        {
+            var frame = new byte[8 + time.Length + length];
+            frame[0] = 1;
+            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(4), frame.Length - 8);
+            time.CopyTo(frame, 8);
+            lines[..length].CopyTo(frame.AsSpan(8 + time.Length));
+            foreach (var reader in _readers[source]) reader.TryWrite(frame);
+        }
     }
 
     public async ValueTask DisposeAsync()

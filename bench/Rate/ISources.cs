@@ -10,6 +10,6 @@ internal interface ISources : IAsyncDisposable
     /// <summary>Returns when so many processes read all of them.</summary>
     Task ReadByAsync(int processes);
 
-    /// <param name="lines">Each with its newline. Only files accept several at once.</param>
+    /// <param name="lines">Each with its newline. The journal and UDP accept only one.</param>
     void Write(int source, ReadOnlySpan<byte> lines);
 }

@@ -3,10 +3,10 @@ using Weir.Bench.Throughput;
 namespace Weir.Bench.Rate;
 
 /// <summary>The sources of a load. <c>Host</c> combines the journal, containers and host metrics.</summary>
-internal enum SourceKind { Files, Docker, Journal, Syslog, Host }
+internal enum SourceKind { Files, Docker, Journal, Syslog, SyslogUdp, Host }
 
 /// <summary>Lines at a steady rate.</summary>
-/// <param name="Sources">They take turns.</param>
+/// <param name="Sources">Each line goes to a random one.</param>
 /// <param name="LinesPerSecond">Of all sources together.</param>
 internal sealed record Load(string Name, int Sources, int LinesPerSecond)
 {
@@ -27,6 +27,16 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
         new("burst", 1, 0) { Burst = 1_000_000, IsOnRequest = true },
         new("files-3000", 3_000, 3_000) { IsOnRequest = true },
         new("files-100", 100, 10_000) { IsOnRequest = true },
+
+        // Connections that carry single lines, and one that is read at full speed.
+        new("docker-20", 20, 20) { Kind = SourceKind.Docker, IsOnRequest = true },
+        new("docker-400", 20, 400) { Kind = SourceKind.Docker, IsOnRequest = true },
+        new("tcp-200", 20, 200) { Kind = SourceKind.Syslog, IsOnRequest = true },
+        new("tcp-2000", 20, 2_000) { Kind = SourceKind.Syslog, IsOnRequest = true },
+        new("udp-200", 20, 200) { Kind = SourceKind.SyslogUdp, IsOnRequest = true },
+        new("files-400", 20, 400) { IsOnRequest = true },
+        new("docker-burst", 1, 0) { Kind = SourceKind.Docker, Burst = 500_000, IsOnRequest = true },
+        new("tcp-burst", 1, 0) { Kind = SourceKind.Syslog, Burst = 1_000_000, IsOnRequest = true },
 
         // Pairs: ten times the work should cost ten times as much at the most.
         new("files-1000", 1_000, 2_000) { IsOnRequest = true },
@@ -52,10 +62,6 @@ internal sealed record Load(string Name, int Sources, int LinesPerSecond)
 
     /// <summary>The stages of <c>loki.process</c>; "" for none.</summary>
     public string Process { get; init; } = "";
-
-    /// <summary>Between two writes. A program that logs much writes many lines at a time; many programs write each when
-    /// it likes.</summary>
-    public TimeSpan Turn => TimeSpan.FromMilliseconds(Sources > 1 ? 2 : 20);
 
     /// <summary>The last digits of a line's number name its tenant.</summary>
     private static string TenantByDigits(int digits) =>

@@ -13,6 +13,7 @@ internal sealed class MeasuredNode : IAsyncDisposable
     private readonly SampleSink _sampleSink = new();
     private readonly List<double> _latencies = []; // milliseconds; under its own lock
     private readonly HashSet<long> _numbers = []; // of the delivered lines; under the same lock
+    private Dictionary<string, long> _switches = [];
     private Delivered? _metrics;
     private WeirRun? _run;
     private Broker? _broker;
@@ -83,6 +84,14 @@ internal sealed class MeasuredNode : IAsyncDisposable
             _latencies.Clear();
             return found;
         }
+    }
+
+    /// <summary>Context switches since the last call. Threads that have ended meanwhile are left out.</summary>
+    public long TakeContextSwitches()
+    {
+        var before = _switches;
+        _switches = _run!.ReadContextSwitches();
+        return _switches.Sum(thread => thread.Value - before.GetValueOrDefault(thread.Key));
     }
 
     public async ValueTask DisposeAsync()

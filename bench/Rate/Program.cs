@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Weir.Bench.Rate;
 using Weir.Bench.Throughput;
@@ -16,24 +17,30 @@ var first = seconds / 3;
 var only = Option("--load");
 string[] programs = [binary, .. args.Where((_, at) => at > 0 && args[at - 1] == "--beside")];
 Console.WriteLine($"| load | program | start, CPU s | cores, first {first.TotalSeconds:F0} s | cores, later "
-    + "| CPU s per million lines, later | RSS | private | peak RSS | median latency | 99 % | requests/s | delivered |");
-Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---|");
+    + "| CPU s per million lines, later | context switches per line | RSS | private | peak RSS | median latency | 99 % "
+    + "| requests/s | delivered |");
+Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---|");
 var status = 0;
 foreach (var load in Load.All.Where(load => only?.Split(',').Contains(load.Name) ?? !load.IsOnRequest))
 {
-    var folder = Directory.CreateTempSubdirectory("weir-rate-").FullName;
-    try
+    // A burst takes all the CPU there is, so the programs take turns.
+    string[][] groups = load.Burst > 0 ? programs.Chunk(1).ToArray() : [programs];
+    foreach (var group in groups)
     {
-        await MeasureAsync(load, folder);
-    }
-    catch (Exception failure) when (failure is InvalidDataException or TimeoutException)
-    {
-        Console.Error.WriteLine($"rate: {load.Name}: {failure.Message}");
-        status = 1;
-    }
-    finally
-    {
-        Directory.Delete(folder, recursive: true);
+        var folder = Directory.CreateTempSubdirectory("weir-rate-").FullName;
+        try
+        {
+            await MeasureAsync(load, group, folder);
+        }
+        catch (Exception failure) when (failure is InvalidDataException or TimeoutException)
+        {
+            Console.Error.WriteLine($"rate: {load.Name}: {failure.Message}");
+            status = 1;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
     }
 }
 
@@ -45,16 +52,16 @@ static async Task<ISources> StartSourcesAsync(Load load, string folder) => load.
 {
     SourceKind.Docker => await ContainerSources.StartAsync(folder, load.Sources),
     SourceKind.Journal => await JournalSources.StartAsync(folder),
-    SourceKind.Syslog => new SyslogSources(load.Sources),
+    SourceKind.Syslog or SourceKind.SyslogUdp => new SyslogSources(load.Sources, load.Kind == SourceKind.SyslogUdp),
     SourceKind.Host => new HostSources(
         await JournalSources.StartAsync(folder), await ContainerSources.StartAsync(folder, load.Sources - 1)),
     _ => new FileSources(folder, load.Sources),
 };
 
-async Task MeasureAsync(Load load, string folder)
+async Task MeasureAsync(Load load, string[] measured, string folder)
 {
     await using var sources = await StartSourcesAsync(load, folder);
-    var nodes = programs.Select(program => new MeasuredNode(program)).ToList();
+    var nodes = measured.Select(program => new MeasuredNode(program)).ToList();
     try
     {
         foreach (var (number, node) in nodes.Index())
@@ -63,11 +70,18 @@ async Task MeasureAsync(Load load, string folder)
         var feed = new Feed(load, sources);
         feed.Greet();
         foreach (var node in nodes) await node.ArrivedAsync(feed.Lines);
+        var burstAt = feed.WriteBurst();
+        foreach (var node in nodes) await node.ArrivedAsync(feed.Lines);
+        var burst = load.Burst > 0 ? $", {load.Burst / Stopwatch.GetElapsedTime(burstAt).TotalSeconds:F0}/s" : "";
         var start = nodes.ConvertAll(node => node.Cost);
         await feed.RunAsync(first);
         var middle = nodes.ConvertAll(node => (node.Cost, node.Requests));
         foreach (var node in nodes) node.TakeLatencies(); // of the first lines
+        foreach (var node in nodes) node.TakeContextSwitches();
+        var linesBefore = feed.Lines;
         await feed.RunAsync(seconds - first);
+        var lines = feed.Lines - linesBefore;
+        var switches = nodes.ConvertAll(node => node.TakeContextSwitches());
         var end = nodes.ConvertAll(node => node.Cost);
         foreach (var node in nodes) await node.ArrivedAsync(feed.Lines);
         for (var i = 0; i < nodes.Count; i++)
@@ -81,8 +95,9 @@ async Task MeasureAsync(Load load, string folder)
                 $"| {load.Name} | {nodes[i].Name} | {start[i].CpuSeconds:F2} "
                 + $"| {(middle[i].Cost.CpuSeconds - start[i].CpuSeconds) / first.TotalSeconds:F4} | {cores:F4} "
                 + $"| {(load.LinesPerSecond > 0 ? cores * 1e6 / load.LinesPerSecond : 0):F2} "
+                + $"| {(lines > 0 ? (double)switches[i] / lines : 0):F2} "
                 + $"| {end[i].Mebibytes} MB | {end[i].PrivateMebibytes} MB | {end[i].PeakMebibytes} MB "
-                + $"| {median:F0} ms | {high:F0} ms | {requests:F1} | {feed.Lines} lines{metrics} |"));
+                + $"| {median:F0} ms | {high:F0} ms | {requests:F1} | {feed.Lines} lines{burst}{metrics} |"));
         }
     }
     finally

@@ -13,6 +13,27 @@ internal class MeasuredProcess(string program, IEnumerable<string> arguments) : 
 
     public ProcessCost Cost => ProcessCost.Of(_process.Id);
 
+    /// <summary>The context switches of each running thread, by its folder in <c>/proc</c>.</summary>
+    public Dictionary<string, long> ReadContextSwitches()
+    {
+        Dictionary<string, long> switches = [];
+        foreach (var thread in Directory.GetDirectories($"/proc/{_process.Id}/task"))
+        {
+            try
+            {
+                switches[thread] = File.ReadLines($"{thread}/status")
+                    .Where(line => line.Contains("ctxt_switches:", StringComparison.Ordinal))
+                    .Sum(line => long.Parse(line.Split(':')[1], CultureInfo.InvariantCulture));
+            }
+            catch (IOException)
+            {
+                // The thread has ended.
+            }
+        }
+
+        return switches;
+    }
+
     public async Task StopAsync()
     {
         _ = Kill(_process.Id, 15);
