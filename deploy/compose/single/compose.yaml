@@ -1,7 +1,8 @@
 # One host: Weir collects every container's log and the host's metrics, Loki and Prometheus keep them, Grafana shows them.
 #   echo "DOCKER_GROUP=$(stat -c %g /var/run/docker.sock)" > .env
 #   docker compose up --build
-# Grafana: http://127.0.0.1:3000 (dashboards in the folder Weir; Explore for lines); Weir: http://127.0.0.1:12345/-/ready
+# Logs, errors and alerts: http://127.0.0.1:12345/. Dashboards: http://127.0.0.1:3000, in the folder Weir.
+# Grafana shows dashboards without a login. For Explore, sign in as admin; the first password is admin.
 # Weir's web UI asks for a token. It generates one at each start: docker compose exec weir sh -c 'grep -h . /dev/shm/weir-*.token'
 # For a permanent one: echo "WEIR_TOKEN=$(openssl rand -hex 32)" >> .env (docs/reference/api.md).
 services:
@@ -20,8 +21,13 @@ services:
       - /etc/weir/config.alloy
       - --storage.path=/var/lib/weir
       - --server.http.listen-addr=0.0.0.0:12345
+      # A local copy of the lines that go to Loki, for the Logs screen and `weir errors`.
+      - --store.copy=3d
     environment:
       WEIR_TOKEN: "${WEIR_TOKEN:-}"
+      # To be notified, set these in .env (docs/alerts.md).
+      WEIR_NOTIFY_URL: "${WEIR_NOTIFY_URL:-}"
+      WEIR_NOTIFY_ON: "${WEIR_NOTIFY_ON:-}"
     ports: ["127.0.0.1:12345:12345"]
     volumes:
       - ./config.alloy:/etc/weir/config.alloy:ro

@@ -55,8 +55,12 @@ public sealed partial class ComposeTests
         Assert.Contains("--web.enable-remote-write-receiver", compose, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_single_node_keeps_lines_for_its_own_Logs_screen() => Assert.Matches(
+        @"(?m)^ +- --store\.copy=", File.ReadAllText(Path.Combine(Folder, "compose", "single", "compose.yaml")));
+
     private static IEnumerable<string> Files(string pattern) =>
-        new[] { "compose", "kubernetes" }
+        new[] { "compose", "kubernetes", "package" }
             .SelectMany(name =>
                 Directory.EnumerateFiles(Path.Combine(Folder, name), pattern, SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Folder, file)).Order(StringComparer.Ordinal);
