@@ -49,24 +49,27 @@ internal static class CommandLine
     private static string? FindMistake(ParseResult parsed)
     {
         var of = parsed.CommandResult;
+        var isGroup = of.Command.Arguments.Count == 0 && of.Command.Subcommands.Count > 0;
+        var commands = of.Command.Subcommands.Select(one => one.Name).ToList();
+        // The options after a mistyped command belong to the command that was meant.
+        if (isGroup && parsed.UnmatchedTokens is [var word, ..] && !word.StartsWith('-'))
+            return WithNearest($"{PathOf(of)} has no command {word}", word, commands);
         if (FindMissingValue(parsed) is { } missing) return missing;
-        if (UnknownOption(parsed) is { } option) return ForeignFlags.RemedyFor(of.Command.Name, option) ?? WithNearest(
-            $"{PathOf(of)} has no option {option}", option, VisibleNamesOf(of));
-        if (of.Command.Arguments.Count == 0 && of.Command.Subcommands.Count > 0)
-        {
-            var commands = of.Command.Subcommands.Select(one => one.Name).ToList();
-            if (parsed.UnmatchedTokens.Count > 0)
-            {
-                var word = parsed.UnmatchedTokens[0];
-                return WithNearest($"{PathOf(of)} has no command {word}", word, commands);
-            }
-
-            if (of.Command.Action is null) return $"expected a command: {string.Join(", ", commands)}";
-        }
-
+        if (UnknownOption(parsed) is { } option) return ExplainUnknown(parsed, option);
+        if (isGroup && of.Command.Action is null) return $"expected a command: {string.Join(", ", commands)}";
         return parsed.UnmatchedTokens.Count > 0
             ? $"unexpected argument {parsed.UnmatchedTokens[0]} for {PathOf(of)}"
             : parsed.Errors.Count > 0 ? Readable.Line(parsed.Errors[0].Message) : null;
+    }
+
+    private static string ExplainUnknown(ParseResult parsed, string option)
+    {
+        var of = parsed.CommandResult;
+        var problem = $"{PathOf(of)} has no option {option}";
+        var words = parsed.Tokens.Select(token => token.Value).ToList();
+        var form = TakesFilter(of) ? LogToolFlags.FindForm(option, words, NamesOf(of)) : null;
+        return form is not null ? Readable.Line($"{problem}: use {form}")
+            : ForeignFlags.RemedyFor(of.Command.Name, option) ?? WithNearest(problem, option, VisibleNamesOf(of));
     }
 
     /// <summary>Finds an option without its value. The parser takes the next option for that value.</summary>

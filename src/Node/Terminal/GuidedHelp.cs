@@ -7,6 +7,15 @@ namespace Weir.Node.Terminal;
 /// <summary><c>--help</c>: lists the commands by task, or adds examples to the standard help of one command.</summary>
 internal sealed class GuidedHelp : SynchronousCommandLineAction
 {
+    private const string FirstSteps =
+        """
+        Get started:
+          weir run                       # collect this host's logs; needs no configuration
+          weir errors                    # see what broke
+          weir logs timeout --since 1h   # search
+          The web UI is at http://127.0.0.1:12345/ unless --server.http.listen-addr changes that.
+        """;
+
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
@@ -30,6 +39,7 @@ internal sealed class GuidedHelp : SynchronousCommandLineAction
     private static void PrintCommands(Command root, TextWriter output)
     {
         output.WriteLine($"{root.Description}\n\nUsage:\n  weir COMMAND [options]");
+        output.WriteLine($"\n{FirstSteps}");
         var commands = root.Subcommands.Where(command => !command.Hidden).ToList();
         var width = commands.Max(command => command.Name.Length);
         foreach (var group in commands.GroupBy(command => CommandGuide.GetPlace(command.Name).Group))

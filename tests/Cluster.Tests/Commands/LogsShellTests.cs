@@ -24,7 +24,12 @@ public sealed class LogsShellTests : SinkTrial
         Assert.DoesNotContain("indented", piped.Output);
         terminal.Expect(0, "app.log", "indented", "--contains finds 1 more", "2024-01-01 is read as UTC");
         followed.Expect(0, "may fail");
-        foreach (var (term, hint) in new[] { ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value") })
+        (string, string)[] habits =
+        [
+            ("-c", "not an option"), ("^x", "use LogQL"), ("a=b", "whole value"), ("level:error", "use level=error"),
+            ("OR other", "either of two words"),
+        ];
+        foreach (var (term, hint) in habits)
         {
             var script = $"TERM=dumb script -qec \"{logs} {term}\" /dev/null < /dev/null";
             Assert.Contains(hint, (await Machine.RunAsync("sh", "-c", script)).Output);

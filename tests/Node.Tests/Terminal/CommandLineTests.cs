@@ -5,6 +5,7 @@ using Weir.Node.Hosting;
 using Weir.Node.Migration.Takeover;
 using Weir.Node.Operations.DeadLetters;
 using Weir.Node.Operations.Nodes;
+using Weir.Node.Operations.Search;
 using Weir.Node.Operations.Status;
 using Weir.Node.Settings;
 using Weir.Node.Terminal;
@@ -29,6 +30,14 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("weir status has no option --josn: did you mean --json?", "status", "--josn")]
     [InlineData("weir has no option --bogus", "--bogus")]
     [InlineData("weir has no command stauts: did you mean status?", "stauts")]
+    [InlineData("weir has no command log: did you mean logs?", "log", "--since", "1h")]
+    [InlineData("weir lanes has no command puase: did you mean pause?", "lanes", "puase", "a", "--bogus")]
+    [InlineData("weir logs has no option --tail: use --limit 50", "logs", "--tail", "50")]
+    [InlineData("weir logs has no option --tail: use --limit 100", "logs", "--tail")]
+    [InlineData("weir logs has no option --level: use the filter 'level>=warn'", "logs", "--level=warn")]
+    [InlineData("weir logs has no option --service: use the filter service=api", "logs", "--service", "api", "-f")]
+    [InlineData("weir logs has no option --service: use the filter service=NAME", "logs", "--service", "a; b")]
+    [InlineData("weir status has no option --service", "status", "--service", "api")]
     [InlineData("unexpected argument b for weir lanes pause", "lanes", "pause", "a", "b")]
     [InlineData("unexpected argument b for weir nodes", "nodes", "a", "b")]
     public async Task A_mistake_comes_first_and_a_line_of_usage_below_it(string expected, params string[] arguments)
@@ -170,7 +179,7 @@ public sealed class CommandLineTests : CommandTrial
         [
             RunCommand.Create(), ValidateCommand.Create(new HostInspection()),
             FormatCommand.Create(TextReader.Null), StatusCommand.Create(), NodesCommand.Create(),
-            LanesCommand.Create(terminal: null), DeadLettersCommand.Create(),
+            LanesCommand.Create(terminal: null), DeadLettersCommand.Create(), LogsCommand.Create(),
         ],
         arguments);
 }

@@ -85,8 +85,10 @@ internal sealed class LinePrinter(AdminClient client, bool isJson, TimeZoneInfo?
         if (answer.HasMore)
         {
             var (end, option) = isForward ? ("oldest", "--since") : ("newest", "--until");
-            var unit = ReadsEntries ? "entries" : "lines";
-            Say($"these are the {end} {answer.GroupEntries().Count} {unit}: --limit and {option} show more");
+            var count = answer.GroupEntries().Count;
+            var shown = count == 1 ? $"this is the {end} {(ReadsEntries ? "entry" : "line")}"
+                : $"these are the {end} {count} {(ReadsEntries ? "entries" : "lines")}";
+            Say($"{shown}: --limit and {option} show more");
         }
 
         if (answer.Lines.Count == 0 && reach.Stores < reach.Nodes)

@@ -163,8 +163,17 @@ internal sealed class LogsCommand
         if (!isEmpty || filter.Contains('~')) return null;
         if (filter.Contains(".*", StringComparison.Ordinal) || filter.AsSpan().ContainsAny('^', '$'))
             return "a filter is not a regular expression. For one, use LogQL: '{} |~ \"(?i)failed.*root\"'";
-        return filter.Contains('=') ? "name=value matches the whole value. For a part, use name=~\".*part.*\"." : null;
+        var terms = filter.Split(' ');
+        if (Array.Find(terms, IsFieldWithColon) is { } field)
+            return $"{field} is searched as text. To select by a field, use {field.Replace(':', '=')}.";
+        if (terms.Contains("OR"))
+            return "OR is searched as a word. For either of two words, use LogQL: '{} |~ \"(?i)first|second\"'";
+        return Array.Exists(terms, term => term.Contains('=') && !term.StartsWith("level", StringComparison.Ordinal))
+            ? "name=value matches the whole value. For a part, use name=~\".*part.*\"." : null;
     }
+
+    private static bool IsFieldWithColon(string term) =>
+        term.Split(':') is ["level" or "service" or "container" or "host" or "unit" or "status", { Length: > 0 }];
 
     private static SearchTime? Parse(string? time, TimeZoneInfo? zone) =>
         time is null ? null : SearchTime.Parse(time, TimeProvider.System.GetUtcNow(), zone ?? TimeZoneInfo.Utc);
