@@ -74,13 +74,13 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         delivery.History = await DeliveryHistoryFile.OpenAsync(Spool.Directory, spool, links, Log, time);
         copy?.Follow(delivery, Address);
         var kept = Store is null ? null : new StoreSearch(Store, Labels);
-        await using var searches = new OpenSearches(
-            new NodeSearch(spool, delivery, kept, copy is not null, time), Events.Metrics, time);
 
         // The cluster tells others of the components, and components ask the cluster: this list stands between them.
         List<Func<IEnumerable<ComponentState>>> shown = [Shown];
         if (links.Broker is null) shown.Add(FormerBroker.WarnIfUsed(Spool.Directory, Log, time.GetUtcNow()));
         Func<IReadOnlyList<ComponentState>> running = () => [.. shown.SelectMany(part => part())];
+        var search = new NodeSearch(spool, delivery, kept, copy is not null, time) { ListComponents = running };
+        await using var searches = new OpenSearches(search, Events.Metrics, time);
         AlertService? alerts = null;
         var ties = Ties with { GetAlerts = () => alerts };
         var cluster = new ClusterPart(

@@ -11,6 +11,21 @@ internal static class ComponentEdges
 {
     public static void Write(Utf8JsonWriter json, IReadOnlyList<ComponentState> components)
     {
+        json.WriteStartArray("edges");
+        foreach (var (from, to, signal) in List(components))
+        {
+            json.WriteStartObject();
+            json.WriteString("from", from);
+            json.WriteString("to", to);
+            json.WriteString("signal", signal);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    public static IEnumerable<(string From, string To, string Signal)> List(IReadOnlyList<ComponentState> components)
+    {
         var owners = new Dictionary<object, string>(ReferenceEqualityComparer.Instance);
         foreach (var component in components)
         {
@@ -22,21 +37,11 @@ internal static class ComponentEdges
             }
         }
 
-        json.WriteStartArray("edges");
         foreach (var component in components)
         {
             foreach (var (receiver, signal) in FindReceivers(component.Options))
-            {
-                if (!owners.TryGetValue(receiver, out var owner)) continue;
-                json.WriteStartObject();
-                json.WriteString("from", component.Id);
-                json.WriteString("to", owner);
-                json.WriteString("signal", signal);
-                json.WriteEndObject();
-            }
+                if (owners.TryGetValue(receiver, out var owner)) yield return (component.Id, owner, signal);
         }
-
-        json.WriteEndArray();
     }
 
     private static IEnumerable<(object Receiver, string Signal)> FindReceivers(object? options) => options is null ? []

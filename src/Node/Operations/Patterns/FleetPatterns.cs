@@ -19,6 +19,7 @@ internal sealed class FleetPatterns(
     private const double ComparedShareMin = 0.1;
 
     private readonly PatternTable _table = new();
+    private readonly StagePlaces _places = new();
     private readonly List<Member> _unstored = [];
     private readonly List<string> _notes = [];
     private long _oldest = long.MaxValue;
@@ -48,7 +49,7 @@ internal sealed class FleetPatterns(
         var basis = samples && !_hasStored ? new PatternBasis("live", sampleSeconds, _notes, reach)
             : new PatternBasis(_hasSampled ? "mixed" : "store", StoredSeconds, _notes, reach);
         AddNotes(basis, sampleSeconds, previousSeconds);
-        return new PatternReport(_table, basis, previousSeconds);
+        return new PatternReport(_table, basis, previousSeconds) { Places = _places };
     }
 
     private Task<SearchReach> SampleAsync(int seconds, CancellationToken cancel)
@@ -81,13 +82,15 @@ internal sealed class FleetPatterns(
 
     private static bool IsValid(PatternPart? part) =>
         part is { Patterns.Count: <= PatternScan.PatternsMax, Scale: >= 1, Oldest: >= 0 }
-        && part.Patterns.Append(part.Other).All(pattern => pattern?.IsValid(PatternScan.TrendBuckets) == true);
+        && part.Patterns.Append(part.Other).All(pattern => pattern?.IsValid(PatternScan.TrendBuckets) == true)
+        && (part.Paths ?? []).All(path => path?.IsValid() == true);
 
     /// <returns>Whether the node had any lines.</returns>
     private bool Add(PatternPart part, double scale)
     {
         foreach (var pattern in part.Patterns) _table.Add(pattern.Template).AddCounts(pattern, scale);
         _table.Other.AddCounts(part.Other, scale);
+        _places.Add(part.Paths ?? []);
         if (part.Effect is not null) Effect = Effect.Add(part.Effect, scale);
         return part.Effect?.Lines > 0 || part.Patterns.Append(part.Other).Any(pattern => pattern.Lines > 0);
     }

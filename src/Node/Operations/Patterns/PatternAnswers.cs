@@ -34,9 +34,10 @@ internal sealed record PatternsAnswer(
 /// <param name="Stage">In Alloy syntax.</param>
 /// <param name="Reason">Under which the ledger counts the dropped lines.</param>
 /// <param name="AlsoMatches">Other patterns, with the counts of their matching lines.</param>
+/// <param name="Places">Where to add the stage. Empty if no node knows a source of lines.</param>
 internal sealed record StageAnswer(
     string Stage, string Reason, StageEffect Effect, IReadOnlyList<PatternAnswer> AlsoMatches,
-    IReadOnlyList<string> Warnings, PatternBasis Basis);
+    IReadOnlyList<string> Warnings, PatternBasis Basis, IReadOnlyList<StagePlace>? Places = null);
 
 /// <summary>Turns grouped lines into answers.</summary>
 /// <param name="previousSeconds">How much of the preceding period was read; 0 if there is no comparison.</param>
@@ -50,6 +51,8 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
     private const int GrowingLinesMin = 10;
 
     private readonly List<Pattern> _patterns = table.Complete().FindAll(pattern => pattern.Lines > 0);
+
+    public StagePlaces Places { get; init; } = new();
 
     public PatternsAnswer List(int limit)
     {
@@ -74,7 +77,8 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
             warnings.Add("No matching line was seen, so the effect is unknown, also on errors.");
         return new StageAnswer(
             stage.ToAlloy(), stage.Reason, effect,
-            [.. others.Take(LimitDefault).Select(pattern => Describe(pattern, effect.Bytes))], warnings, basis);
+            [.. others.Take(LimitDefault).Select(pattern => Describe(pattern, effect.Bytes))], warnings, basis,
+            Places.Find(_patterns.Find(pattern => pattern.Id == stage.Id)));
     }
 
     private (long Lines, long Bytes) Total(IEnumerable<Pattern> patterns) => patterns.Aggregate(

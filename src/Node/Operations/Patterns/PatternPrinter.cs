@@ -84,9 +84,14 @@ internal sealed class PatternPrinter(Screen screen, TextWriter errors, bool isJs
         screen.Output.WriteLine(answer.Stage);
         foreach (var one in answer.AlsoMatches)
             errors.WriteLine(Readable.Line($"Also matches {Amount.Of(one.Lines, "line")} of {one.Id}: {one.Template}"));
-        errors.WriteLine(
-            "Nothing was changed. Add the stage at the end of your loki.process block, then run `weir reload`. "
-            + "If you have no such block, put one between your sources and loki.write.");
+        foreach (var place in answer.Places ?? []) errors.WriteLine(Readable.Line(place.Advice));
+        if (answer.Places is null or [])
+        {
+            errors.WriteLine("Add the stage at the end of the last loki.process that these lines pass. If they pass "
+                + "none, put one between their source and loki.write.");
+        }
+
+        errors.WriteLine("Nothing was changed. After you edit the configuration, run `weir reload`.");
     }
 
     private int PrintNotes(PatternBasis basis, int exitCode)

@@ -5,6 +5,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Operations.Search;
 
@@ -18,6 +19,8 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
 
     private static readonly string Late =
         $"did not finish in {SearchLimits.TimeMax.TotalSeconds:0} s: narrow the time range or the filter";
+
+    public Func<IReadOnlyList<ComponentState>> ListComponents { get; init; } = () => [];
 
     /// <summary>What a search has when its time was over before its turn came.</summary>
     public SearchPart Unstarted => new(true, store is not null, "is busy with other searches: try again");
@@ -82,6 +85,8 @@ internal sealed class NodeSearch(ISpool spool, NodeDelivery delivery, ILineStore
         return new SearchPart(true, store is not null, problem, Patterns: scan.Complete() with
         {
             Oldest = Math.Max(0, store?.Oldest ?? long.MaxValue), IsCopy = isCopy, Scale = sample?.Scale ?? 1,
+            Paths = request.Expression.Length > 0
+                ? LinePaths.Find(ListComponents(), delivery.Taps.Sources.List()) : null,
         });
     }
 

@@ -11,9 +11,10 @@ namespace Weir.Node.Operations.Search;
 /// <param name="Oldest">The time of the oldest stored line, ns.</param>
 /// <param name="IsCopy">The store has everything that the node sends.</param>
 /// <param name="Scale">Above 1 if a live sample skipped lines.</param>
+/// <param name="Paths">Null unless a stage was measured, and from nodes before 0.5.0.</param>
 internal sealed record PatternPart(
     IReadOnlyList<Pattern> Patterns, Pattern Other, StageEffect? Effect, long Oldest = long.MaxValue,
-    bool IsCopy = false, double Scale = 1);
+    bool IsCopy = false, double Scale = 1, IReadOnlyList<LinePath>? Paths = null);
 
 /// <summary>One pass over lines for a <see cref="GroupLines"/> request: which lines it needs, and its result.</summary>
 internal sealed class PatternScan : IDisposable

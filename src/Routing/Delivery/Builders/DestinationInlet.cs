@@ -195,6 +195,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var guarded = _guard?.Apply(visible, tenant, destination.Labels) ?? new GuardedStream(visible, []);
         var changed = ReferenceEquals(guarded.Labels, visible) ? null
             : destination.Changed(tenant, _guard!.Options.Action);
+        destination.Taps.Sources.Add(_source, guarded.Labels);
         var partition = (int)(guarded.Labels.Hash % (ulong)Math.Max(settings.Partitions, 1));
         return new Route(
             guarded.Labels, BuilderOf(tenant, partition), [.. guarded.Metadata, .. refused], changed,

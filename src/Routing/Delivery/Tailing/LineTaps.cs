@@ -26,6 +26,8 @@ public sealed class LineTaps(TimeProvider time)
     /// <summary>Sees the same lines as the tails, for alert rules.</summary>
     internal LineCounting Counting { get; } = new(time);
 
+    internal ServiceSources Sources { get; } = new();
+
     /// <summary>Takes or renews an order; a refusal is sent to its asker.</summary>
     public void Take(string asker, TailOrder order)
     {

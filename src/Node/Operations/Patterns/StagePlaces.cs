@@ -1,0 +1,64 @@
+using Weir.Node.Operations.Search;
+using Weir.Routing.Expressions.Grouping;
+
+namespace Weir.Node.Operations.Patterns;
+
+/// <summary>Where a stage affects the lines of some sources.</summary>
+/// <param name="Process">The id of the <c>loki.process</c> to add it to; "" if these lines pass none.</param>
+/// <param name="Advice">What to do, as a sentence.</param>
+internal sealed record StagePlace(IReadOnlyList<string> Sources, string Process, string Advice);
+
+/// <summary>Merges the paths of all nodes, and finds those that the lines of a pattern take.</summary>
+internal sealed class StagePlaces
+{
+    private const int PlacesMax = 20;
+    private const int NamedSourcesMax = 5;
+
+    /// <summary>The services of each path. The key has none.</summary>
+    private readonly Dictionary<LinePath, HashSet<string>> _services = [];
+
+    public void Add(IEnumerable<LinePath> paths)
+    {
+        foreach (var path in paths)
+        {
+            var key = path with { Services = Array.Empty<string>() };
+            if (_services.Count < LinePaths.PathsMax) _services.TryAdd(key, []);
+            _services.GetValueOrDefault(key)?.UnionWith(path.Services);
+        }
+    }
+
+    /// <param name="pattern">Null if no line of it was seen.</param>
+    /// <returns>The places for all sources, if it is unknown which of them send the pattern.</returns>
+    public List<StagePlace> Find(Pattern? pattern)
+    {
+        var services = pattern?.Services ?? [];
+        var isKnown = services.Count is > 0 and < Pattern.ServicesMax
+            && services.TrueForAll(service => _services.Values.Any(sent => sent.Contains(service)));
+        return
+        [
+            .. _services.Keys.Where(path => !isKnown || _services[path].Overlaps(services))
+                .OrderBy(path => path.Source, StringComparer.Ordinal)
+                .GroupBy(path => (path.Process, Destination: path.Process.Length > 0 ? "" : path.Destination))
+                .Take(PlacesMax).Select(paths => Describe([.. paths], isKnown)),
+        ];
+    }
+
+    private static StagePlace Describe(List<LinePath> paths, bool isKnown)
+    {
+        string[] sources = [.. paths.Select(path => path.Source).Distinct()];
+        var process = paths[0].Process;
+        var destination = paths[0].Destination;
+        var origin = $"{(isKnown ? "For the lines of" : "If the lines come from")} {Name(sources)}";
+        var advice = process.Length > 0 ? $"{origin}, add the stage at the end of {process}."
+            : destination.Contains("loki.write.", StringComparison.Ordinal)
+                ? $"{origin}, put the stage in a new block, because they pass no loki.process: "
+                    + $"loki.process \"reduce\" with forward_to = [{destination}.receiver]. Then replace "
+                    + $"{destination}.receiver with loki.process.reduce.receiver in "
+                    + $"{Name([.. paths.Select(path => path.Sender).Distinct()])}."
+                : $"{origin}, use otelcol.processor.filter instead: they reach {destination} without a loki.process.";
+        return new StagePlace(sources, process, advice);
+    }
+
+    private static string Name(string[] ids) => string.Join(", ", ids.Take(NamedSourcesMax))
+        + (ids.Length > NamedSourcesMax ? $" and {ids.Length - NamedSourcesMax} more" : "");
+}
