@@ -26,7 +26,8 @@ internal static class LineFields
     /// <param name="found">Gets each label; "" where the line has nothing at its path.</param>
     /// <returns>False when the line is no JSON.</returns>
     public static bool TryReadJson(
-        ReadOnlySpan<byte> line, IEnumerable<(string Label, JsonPath Path)> wanted, Action<string, string> found) =>
+        ReadOnlySpan<byte> line, IEnumerable<(string Label, LogQlJsonPath Path)> wanted,
+        Action<string, string> found) =>
         TryRead(line, root =>
         {
             foreach (var (label, path) in wanted) found(label, path.Follow(root) is { } value ? TextOf(value) : "");

@@ -134,7 +134,7 @@ public abstract class LogStageParser : LogQlReader
                 Take();
                 var token = Current;
                 path = TakeText();
-                if (isJson && JsonPath.Parse(path) is null)
+                if (isJson && LogQlJsonPath.Parse(path) is null)
                     throw Fault("a path in JSON is written as a.b, a[0] or a[\"b c\"]", token);
             }
 

@@ -2,8 +2,10 @@ using System.Text;
 
 namespace Weir.Routing.Expressions.LogQl;
 
-/// <summary>Pairs of a logfmt line, for queries; pipelines have a scanner of their own that allocates
-/// nothing.</summary>
+/// <summary>A lenient logfmt grammar that rejects nothing. The OpenTelemetry bridge uses it to decide whether a body
+/// already consists of pairs.</summary>
+/// <remarks>Stages and queries use Go's grammar, <see cref="Foundation.Text.LogfmtScanner"/>. Unlike that one, this
+/// accepts quotes and equals signs in bare words, unknown escapes and unclosed quotes.</remarks>
 public static class Logfmt
 {
     /// <summary><c>key=value key="quoted value" flag</c>: a key alone has an empty value.</summary>

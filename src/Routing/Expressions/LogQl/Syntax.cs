@@ -87,8 +87,8 @@ public sealed record LineFilterStage(LineFilter Filter) : LogStage;
 /// <param name="Wanted">Label and path; empty: everything.</param>
 public sealed record JsonLineStage(IReadOnlyList<KeyValuePair<string, string>> Wanted) : LogStage
 {
-    internal IReadOnlyList<(string Label, JsonPath Path)> Paths { get; } =
-        [.. Wanted.Select(one => (one.Key, JsonPath.Parse(one.Value) ?? new JsonPath([(one.Value, 0)])))];
+    internal IReadOnlyList<(string Label, LogQlJsonPath Path)> Paths { get; } =
+        [.. Wanted.Select(one => (one.Key, LogQlJsonPath.Parse(one.Value) ?? new LogQlJsonPath([(one.Value, 0)])))];
 }
 
 /// <summary><c>| logfmt</c> or <c>| logfmt status, code="status"</c>.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.Json;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;

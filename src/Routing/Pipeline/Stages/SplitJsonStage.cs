@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.Json;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;

@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Routing.Configuration.Binding;
+using Weir.Routing.Expressions.Json;
 using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Routing.Tests.Pipeline.Stages;

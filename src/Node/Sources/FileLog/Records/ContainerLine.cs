@@ -1,5 +1,6 @@
 using Weir.Node.Sources.FileLog.Operators;
 using Weir.Protocol.Time;
+using Weir.Routing.Expressions.Json;
 using Weir.Routing.Pipeline.Stages;
 
 namespace Weir.Node.Sources.FileLog.Records;

@@ -2,9 +2,8 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
-using Weir.Routing.Expressions.Json;
 
-namespace Weir.Routing.Pipeline.Stages;
+namespace Weir.Routing.Expressions.Json;
 
 internal enum JsonTokenKind : byte { Missing, Null, True, False, Number, String, Container }
 

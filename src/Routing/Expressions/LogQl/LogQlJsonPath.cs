@@ -5,10 +5,10 @@ namespace Weir.Routing.Expressions.LogQl;
 
 /// <summary>Where a value stands in a JSON line: <c>request.headers["User-Agent"]</c>, <c>servers[0]</c>.</summary>
 /// <param name="steps">Names of fields, and places in arrays.</param>
-internal sealed class JsonPath(IReadOnlyList<(string? Name, int Index)> steps)
+internal sealed class LogQlJsonPath(IReadOnlyList<(string? Name, int Index)> steps)
 {
     /// <returns>Null when it is malformed.</returns>
-    public static JsonPath? Parse(string text)
+    public static LogQlJsonPath? Parse(string text)
     {
         var steps = new List<(string?, int)>();
         for (var rest = text.AsSpan().Trim(); !rest.IsEmpty;)
@@ -38,7 +38,7 @@ internal sealed class JsonPath(IReadOnlyList<(string? Name, int Index)> steps)
             }
         }
 
-        return steps.Count > 0 ? new JsonPath(steps) : null;
+        return steps.Count > 0 ? new LogQlJsonPath(steps) : null;
     }
 
     /// <returns>Null when there is nothing.</returns>

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Weir.Routing.Pipeline.Stages;
+namespace Weir.Routing.Expressions.Json;
 
 /// <summary>Keys and dotted paths of a JSON object, as a tree: one pass over a line finds all of them.</summary>
 /// <remarks>Leaves are numbered in the order of the tree, so that those below a key are a range.</remarks>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 
-namespace Weir.Routing.Pipeline.Stages;
+namespace Weir.Routing.Expressions.Json;
 
 /// <summary>A key as it stood in the line before, with its quotes and its colon. Lines of one program mostly have the
 /// same keys in the same order.</summary>
