@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Cluster;
 
@@ -27,19 +28,7 @@ internal readonly record struct NodeIdentity(string Id, DateTimeOffset MadeAt)
         Directory.CreateDirectory(spool);
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Bytes));
         // Whole or not at all: half an id would refuse the next start.
-        var temporary = path + ".new";
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Create, Access = FileAccess.Write,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
-        using (var file = new FileStream(temporary, options))
-        {
-            file.Write(System.Text.Encoding.ASCII.GetBytes(id + "\n"));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, path, overwrite: true);
+        WholeFile.Replace(path, id + "\n", WholeFile.Private);
         return new NodeIdentity(id, File.GetLastWriteTimeUtc(path));
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Cluster.Sharding;
 using Weir.Routing.Foundation.Ports;
 
@@ -53,19 +53,11 @@ internal static class EpochFile
         }
     }
 
-    /// <summary>Whole or not at all.</summary>
     private static void Write(string path, List<FragmentEpoch> starts)
     {
         var text = string.Concat(starts.Select(start =>
             string.Create(CultureInfo.InvariantCulture, $"{start.FirstId} {start.Epoch:x16}\n")));
-        var temporary = path + ".new";
-        using (var file = File.Create(temporary))
-        {
-            file.Write(Encoding.ASCII.GetBytes(text));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, path, overwrite: true);
+        WholeFile.Replace(path, text, WholeFile.Private);
     }
 
     private static long NewEpoch() =>

@@ -1,4 +1,5 @@
 using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Platform.Linux;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -98,7 +99,7 @@ internal sealed class RemoteConfiguration(
         _refused = File.ReadAllText(path);
         if (File.Exists(_before))
         {
-            File.Move(_before, path, overwrite: true);
+            WholeFile.Move(_before, path);
             return false;
         }
 
@@ -132,10 +133,8 @@ internal sealed class RemoteConfiguration(
         // Loaded once more, so that nobody reads of the refused one any longer.
         if (File.Exists(path) && text == File.ReadAllText(path)) return wasRefused;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var next = path + ".next";
-        File.WriteAllText(next, text);
-        if (File.Exists(path) && !_isNew) File.Move(path, _before, overwrite: true);
-        File.Move(next, path, overwrite: true);
+        if (File.Exists(path) && !_isNew) WholeFile.ReplaceBytes(_before, File.ReadAllBytes(path), WholeFile.Private);
+        WholeFile.Replace(path, text, WholeFile.Private);
         return _isNew = true;
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Routing.Foundation.Ports;
@@ -175,7 +176,7 @@ internal sealed class HeldFile : IDisposable
             UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
         };
         new FileStream(_path, options).Dispose();
-        LinuxFile.SyncDirectory(Path.GetDirectoryName(_path)!);
+        FolderSync.Sync(Path.GetDirectoryName(_path)!);
         return File.OpenHandle(_path, FileMode.Open, FileAccess.ReadWrite);
     }
 

@@ -6,8 +6,6 @@ namespace Weir.Node.Spool;
 /// <summary>System calls for files that .NET does not have.</summary>
 internal static partial class LinuxFile
 {
-    private const int OpenReadOnly = 0;
-    private const int OpenCloseOnExec = 0x80000;
     private const int Interrupted = 4;
     private const int NoSpace = 28; // ENOSPC
     private const int QuotaUsedUp = 122; // EDQUOT
@@ -36,15 +34,6 @@ internal static partial class LinuxFile
             var error = Marshal.GetLastPInvokeError();
             if (error != Interrupted) throw Failure("fdatasync", error);
         }
-    }
-
-    /// <summary>Makes creations, renames and deletions in a directory durable.</summary>
-    /// <exception cref="IOException">The disk failed.</exception>
-    public static void SyncDirectory(string path)
-    {
-        using var directory = Open(path, OpenReadOnly | OpenCloseOnExec);
-        if (directory.IsInvalid) throw Failure($"open {path}", Marshal.GetLastPInvokeError());
-        if (FileSync(directory) != 0) throw Failure($"fsync {path}", Marshal.GetLastPInvokeError());
     }
 
     /// <summary>Frees the whole blocks of a range and writes zeros over the partial blocks at its ends. The length
@@ -91,15 +80,9 @@ internal static partial class LinuxFile
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int DataSync(SafeFileHandle file);
 
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FileSync(SafeFileHandle file);
-
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     private static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int State(int directory, string path, int flags, uint mask, long* facts);
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial SafeFileHandle Open(string path, int flags);
 }

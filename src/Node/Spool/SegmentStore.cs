@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.Platform.Linux;
 
 namespace Weir.Node.Spool;
 
@@ -251,7 +252,7 @@ internal sealed class SegmentStore : IDisposable
         try
         {
             _disk.Write(file, [_fileHeader], 0);
-            LinuxFile.SyncDirectory(_directory);
+            FolderSync.Sync(_directory);
         }
         catch (IOException)
         {

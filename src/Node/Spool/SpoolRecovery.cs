@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Platform.Linux;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Ledger;
 
@@ -189,7 +190,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         for (var i = 2; File.Exists(aside); i++) aside = $"{_databasePath}.damaged-{stamp}-{i}";
         foreach (var suffix in Suffixes)
             if (File.Exists(_databasePath + suffix)) File.Move(_databasePath + suffix, aside + suffix);
-        LinuxFile.SyncDirectory(options.Directory);
+        FolderSync.Sync(options.Directory);
         _isIndexSetAside = true;
         events.IndexSetAside(aside, fault.Message);
     }

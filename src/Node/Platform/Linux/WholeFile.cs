@@ -3,8 +3,13 @@ using System.Text;
 namespace Weir.Node.Platform.Linux;
 
 /// <summary>Writes files so that a crash leaves the old one or the new one, never half of one.</summary>
+/// <remarks>When a call returns, the new file survives a power cut. That takes two syncs, of the file and of its
+/// folder, so it is not for writes per batch.</remarks>
 internal static class WholeFile
 {
+    /// <summary>Only the owner may read and write.</summary>
+    public const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
     /// <summary>Runs <see cref="Replace"/> on the thread pool, because it waits for the disk.</summary>
     public static Task ReplaceAsync(string path, string text, UnixFileMode mode, CancellationToken cancel = default) =>
         Task.Run(() => Replace(path, text, mode), cancel);
@@ -36,11 +41,19 @@ internal static class WholeFile
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, path, overwrite: true);
+            Move(temporary, path);
         }
         finally
         {
             File.Delete(temporary); // there is none after the move
         }
+    }
+
+    /// <summary>Puts a file that is already durable in the place of another one in the same folder.</summary>
+    /// <inheritdoc cref="Replace" path="/exception"/>
+    public static void Move(string source, string path)
+    {
+        File.Move(source, path, overwrite: true);
+        FolderSync.SyncIfSupported(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Weir.Node.Platform.Linux;
 using Weir.Node.Platform.Logging;
 using Weir.Routing.Fleet;
 
@@ -44,7 +45,7 @@ internal sealed class VersionFolder
     /// <summary>Keeps the state, and of the texts those that it speaks of.</summary>
     public void Keep(FleetState state)
     {
-        Write(_state, JsonText.ToBytes(state));
+        WholeFile.ReplaceBytes(_state, JsonText.ToBytes(state), WholeFile.Private);
         var used = state.Files.SelectMany(file => (string[])[file.Newest, file.Proven])
             .Concat(state.Nodes.Select(node => node.Given)).ToHashSet();
         foreach (var path in Directory.GetFiles(_folder))
@@ -56,7 +57,7 @@ internal sealed class VersionFolder
     {
         var version = VersionOf(text);
         var path = Path.Combine(_folder, version);
-        if (!File.Exists(path)) Write(path, Encoding.UTF8.GetBytes(text));
+        if (!File.Exists(path)) WholeFile.Replace(path, text, WholeFile.Private);
         return version;
     }
 
@@ -66,12 +67,5 @@ internal sealed class VersionFolder
         // A node may send anything as a hash.
         var path = Path.Combine(_folder, Path.GetFileName(version));
         return version.Length > 0 && File.Exists(path) ? File.ReadAllText(path) : null;
-    }
-
-    private static void Write(string path, byte[] content)
-    {
-        var next = path + ".next"; // whole or not at all
-        File.WriteAllBytes(next, content);
-        File.Move(next, path, overwrite: true);
     }
 }
